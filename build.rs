@@ -1,4 +1,5 @@
-//! Embeds the playground if `HBSIM_PLAYGROUND` names its page. Releases do that; other builds need only Rust.
+//! Embeds the playground if `HBSIM_PLAYGROUND` names its page. Releases do that; other builds need
+//! only Rust.
 
 use std::path::PathBuf;
 use std::{env, fs, io};
@@ -8,7 +9,8 @@ fn main() -> io::Result<()> {
     let page = match env::var("HBSIM_PLAYGROUND") {
         Ok(path) if !path.is_empty() => {
             println!("cargo::rerun-if-changed={path}");
-            fs::read(&path).map_err(|error| io::Error::other(format!("HBSIM_PLAYGROUND={path}: {error}")))?
+            fs::read(&path)
+                .map_err(|error| io::Error::other(format!("HBSIM_PLAYGROUND={path}: {error}")))?
         }
         _ => Vec::new(),
     };

@@ -1,17 +1,18 @@
-//! Writes unusual reports for the browser test: empty charts, very large ones, and hostile texts. All figures are
-//! invented. Run it with `cargo run --example gallery FOLDER`.
+//! Writes unusual reports for the browser test: empty charts, very large ones, and hostile texts.
+//! All figures are invented. Run it with `cargo run --example gallery FOLDER`.
 
 use std::path::PathBuf;
 
 use hbsim::Report;
 use hbsim::internals::{
-    AxisUnit, BandPoint, Block, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell,
-    Lane, MinMax, NodeCondition, NumberAxis, OpinionPeriod, ReportTable, ScatterPoint, Section, StackedBar,
-    VerticalLine,
+    AxisUnit, BandPoint, Block, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar,
+    HeatmapCell, Lane, MinMax, NodeCondition, NumberAxis, OpinionPeriod, ReportTable, ScatterPoint,
+    Section, StackedBar, VerticalLine,
 };
 
 fn main() -> std::io::Result<()> {
-    let folder = PathBuf::from(std::env::args().nth(1).unwrap_or_else(|| "target/gallery".to_owned()));
+    let folder =
+        PathBuf::from(std::env::args().nth(1).unwrap_or_else(|| "target/gallery".to_owned()));
     std::fs::create_dir_all(&folder)?;
     for (name, report) in [("empty", empty()), ("hostile", hostile()), ("huge", huge())] {
         std::fs::write(folder.join(format!("{name}.html")), report.to_html())?;
@@ -24,7 +25,8 @@ struct Random(u64);
 
 impl Random {
     fn next(&mut self) -> f64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as f64 / (1_u64 << 31) as f64
     }
 }
@@ -161,7 +163,10 @@ fn drawings(
 }
 
 fn section(kind: &str, drawing: Drawing) -> Section {
-    Section::new(kind, [Block::Chart(Chart { title: kind.to_owned(), summary: kind.to_owned(), drawing })])
+    Section::new(
+        kind,
+        [Block::Chart(Chart { title: kind.to_owned(), summary: kind.to_owned(), drawing })],
+    )
 }
 
 /// Charts without data, and charts with values that are not numbers.
@@ -204,8 +209,12 @@ fn empty() -> Report {
         upper_limits: vec![[4.0, 0.5], [5.0, f64::NAN]],
     };
     let axis = |logarithmic| NumberAxis { label: "odd".into(), unit: AxisUnit::Share, logarithmic };
-    let curves =
-        Drawing::Curves { x: axis(false), y: axis(true), curves: vec![odd], vertical_lines: Vec::new() };
+    let curves = Drawing::Curves {
+        x: axis(false),
+        y: axis(true),
+        curves: vec![odd],
+        vertical_lines: Vec::new(),
+    };
     sections.push(section("Curves", curves));
     Report { title: "Empty".into(), details: sections, ..Report::default() }
 }
@@ -218,7 +227,8 @@ const HOSTILE: [&str; 9] = [
     "'\"`--><!--<script>alert('hostile')//",
     "]]></style><iframe src=//hostile.example></iframe>",
     "&lt;b&gt;&#60;script&#62; \u{2028}\u{2029} \u{0}\u{7}\u{1b}[31m\r",
-    "\u{202e}desrever \\u003cscript\\u003e ${alert('hostile')} {{constructor.constructor('alert(1)')()}}",
+    "\u{202e}desrever \\u003cscript\\u003e ${alert('hostile')} \
+     {{constructor.constructor('alert(1)')()}}",
     "javascript:alert('hostile')",
     "url(https://hostile.example/x.png) var(--ink) __proto__ constructor toString",
 ];
@@ -284,7 +294,9 @@ fn huge() -> Report {
         counter += 1;
         format!("name {}", counter % 17)
     };
-    let sections =
-        drawings(&amount, name, true).into_iter().map(|(kind, drawing)| section(kind, drawing)).collect();
+    let sections = drawings(&amount, name, true)
+        .into_iter()
+        .map(|(kind, drawing)| section(kind, drawing))
+        .collect();
     Report { title: "Huge".into(), details: sections, ..Report::default() }
 }

@@ -2,7 +2,9 @@
 //!
 //! It allows one more second after each heartbeat that was late.
 
-use hbsim::{Detector, Error, HeartbeatArrival, Metric, ScenarioInput, Session, Simulation, Span, Time};
+use hbsim::{
+    Detector, Error, HeartbeatArrival, Metric, ScenarioInput, Session, Simulation, Span, Time,
+};
 
 const SCENARIO: &str = r#"
     duration = "1h"
@@ -72,7 +74,8 @@ fn only_a_timeout_that_does_not_grow_gives_the_results_of_the_scenario() -> Resu
     let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
     let fixed = Simulation::new(&scenario)?.run(&session)?;
     for (growth, is_same) in [(0, true), (1, false)] {
-        let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(growth) };
+        let detector =
+            GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(growth) };
         let own = Simulation::new(&scenario)?.with_detector(&detector).run(&session)?;
         assert_eq!(own.digest() == fixed.digest(), is_same);
     }

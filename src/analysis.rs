@@ -1,14 +1,16 @@
 //! Many runs, and what follows from them.
 //!
-//! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that will take.
+//! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that
+//!   will take.
 //! - [`runner`] simulates the runs of an experiment on all cores.
 //! - [`sampling`] estimates rates that are too low to count.
 //! - [`tuning`] searches for settings that meet goals.
 //! - [`topologies`] compares topologies on equal terms.
 //! - [`theory`] has formulas, which explain results and check the engine.
 //!
-//! It uses `model`, `engine` and `base`. Its results are data, and `answers` makes reports of them. So a change of
-//! wording cannot change a result, and stored runs can be described again without simulating them.
+//! It uses `model`, `engine` and `base`. Its results are data, and `answers` makes reports of them.
+//! So a change of wording cannot change a result, and stored runs can be described again without
+//! simulating them.
 
 pub(crate) mod cost;
 pub(crate) mod runner;

@@ -1,14 +1,14 @@
 //! What results say: one [`Report`](formats::Report) for each command, and the files of `--out`.
 //!
-//! The commands that simulate have a module of their name. For example, the first sentences of `hbsim run` are in
-//! `run/headline.rs`. The other modules are parts that several answers share. [`formats`] writes any report as
-//! text, HTML, JSON or CSV.
+//! The commands that simulate have a module of their name. For example, the first sentences of
+//! `hbsim run` are in `run/headline.rs`. The other modules are parts that several answers share.
+//! [`formats`] writes any report as text, HTML, JSON or CSV.
 //!
-//! It uses the results of `analysis` and all folders below, but never simulates. So stored results give the same answer
-//! as new ones.
+//! It uses the results of `analysis` and all folders below, but never simulates. So stored results
+//! give the same answer as new ones.
 //!
-//! An answer is data, not printed text. Otherwise the terminal, the HTML report and the playground would each need their own
-//! sentences, and would soon disagree.
+//! An answer is data, not printed text. Otherwise the terminal, the HTML report and the playground
+//! would each need their own sentences, and would soon disagree.
 
 mod alternatives;
 mod charts;
@@ -53,4 +53,6 @@ pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;
 pub(crate) use tune::{tuning_report, write_tuning};
-pub(crate) use why::{ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction};
+pub(crate) use why::{
+    ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction,
+};

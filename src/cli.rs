@@ -1,10 +1,12 @@
-//! The command line. Each command has one file, which parses its arguments, calls `commands` and prints.
+//! The command line. Each command has one file, which parses its arguments, calls `commands` and
+//! prints.
 //!
-//! Whatever needs a terminal, a clock or signals belongs here. So does `storage`, which keeps results on the disk. It gets its
-//! reports only from `commands`, and never plans or starts runs itself. Logic placed here would be missing in the library
-//! and in the playground.
+//! Whatever needs a terminal, a clock or signals belongs here. So does `storage`, which keeps
+//! results on the disk. It gets its reports only from `commands`, and never plans or starts runs
+//! itself. Logic placed here would be missing in the library and in the playground.
 //!
-//! Results go to standard output and everything else to standard error, so that a pipe only receives results.
+//! Results go to standard output and everything else to standard error, so that a pipe only
+//! receives results.
 
 mod check;
 mod compare;
@@ -51,8 +53,9 @@ struct Cli {
     command: Command,
 }
 
-const EXIT_CODES: &str = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid arguments or scenario, \
-    3 input/output error or internal error, 4 parts of a sweep are missing or the budget was too small, 130 interrupted";
+const EXIT_CODES: &str = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid \
+    arguments or scenario, 3 input/output error or internal error, 4 parts of a sweep are missing \
+    or the budget was too small, 130 interrupted";
 
 #[derive(Debug, Subcommand)]
 enum Command {
@@ -117,7 +120,8 @@ pub fn main() -> ExitCode {
     })
 }
 
-/// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option takes one file.
+/// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option
+/// takes one file.
 fn parse_arguments() -> Cli {
     let parse = |program: clap::Command| Cli::from_arg_matches(&program.try_get_matches()?);
     parse(help::with_grouped_commands(Cli::command())).unwrap_or_else(|error| {
@@ -175,7 +179,8 @@ fn internal_error(panic: &(dyn Any + Send)) -> Error {
     let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     let message = message.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default();
     Error::system(format!("internal error: {message}")).with_help(concat!(
-        "this is a bug in hbsim, not in the scenario; please report it with the scenario and the version ",
+        "this is a bug in hbsim, not in the scenario; please report it with the scenario and the \
+         version ",
         env!("CARGO_PKG_VERSION")
     ))
 }

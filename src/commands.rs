@@ -1,9 +1,12 @@
-//! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file for each command.
+//! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file
+//! for each command.
 //!
-//! Most have `analysis` simulate, and `answers` describe the result. They may use every folder except `cli`.
+//! Most have `analysis` simulate, and `answers` describe the result. They may use every folder
+//! except `cli`.
 //!
-//! Nothing here knows a terminal or a clock, and files are only read or written in folders that the caller provides. So
-//! the command line, the library and the playground give the same answers, although a browser has no terminal and no files.
+//! Nothing here knows a terminal or a clock, and files are only read or written in folders that the
+//! caller provides. So the command line, the library and the playground give the same answers,
+//! although a browser has no terminal and no files.
 
 mod check;
 mod command_line;
@@ -56,13 +59,20 @@ impl Session {
             | Request::Sweep { .. }
             | Request::Compare { .. }
             | Request::CompareTopologies { .. }
-            | Request::Tune { .. } => Job::prepare(request.clone())?.execute(&mut Workspace::new(self)),
+            | Request::Tune { .. } => {
+                Job::prepare(request.clone())?.execute(&mut Workspace::new(self))
+            }
             Request::Why { scenario, run, wrong_opinion, crash } => {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
             }
             Request::Incident { scenario, at, ping, gc, ping_start, gc_start } => {
                 let logs = measure::read_logs(ping, gc)?;
-                incident::incident(scenario, &incident::with_starts(logs, ping_start, gc_start)?, at, self)
+                incident::incident(
+                    scenario,
+                    &incident::with_starts(logs, ping_start, gc_start)?,
+                    at,
+                    self,
+                )
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self)?.into_report(),

@@ -6,8 +6,9 @@ pub use crate::analysis::single_run::{run_alone, run_in_detail, run_together, si
 pub use crate::analysis::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
 pub use crate::answers::ComparedScenario;
 pub use crate::answers::formats::chart::{
-    AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
-    NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
+    AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar,
+    HeatmapCell, Lane, NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar,
+    VerticalLine,
 };
 pub use crate::answers::formats::{Block, ReportTable, Section};
 pub use crate::base::config::{Document, FileLoader};
@@ -22,7 +23,8 @@ pub use crate::commands::Experiment;
 pub use crate::engine::control::RunControl;
 pub use crate::engine::outcome::history::{History, Status, StopReason};
 pub use crate::engine::outcome::run_outcome::{
-    Cause, CrashRecord, Durations, Leadership, LeavesAndJoins, MissingCounts, WrongOpinion, WrongOpinionEnd,
+    Cause, CrashRecord, Durations, Leadership, LeavesAndJoins, MissingCounts, WrongOpinion,
+    WrongOpinionEnd,
 };
 pub use crate::engine::protocol::Latency;
 pub use crate::engine::protocol::cluster::NodeId;

@@ -1,4 +1,5 @@
-//! Runs several programs on the same workload, checks their results and compares their speed with the targets.
+//! Runs several programs on the same workload, checks their results and compares their speed with
+//! the targets.
 
 mod check;
 mod program;
@@ -51,7 +52,8 @@ pub struct Figure {
 
 pub struct Column {
     pub name: &'static str,
-    /// An additional tolerance relative to the expected value, because hbsim does more than the workload requires.
+    /// An additional tolerance relative to the expected value, because hbsim does more than the
+    /// workload requires.
     pub slack: f64,
 }
 
@@ -120,7 +122,8 @@ pub fn run_peer(peer: &Baseline, nodes: u32, seconds: u64) -> Result<(), Failure
     }
 
     let figures = (peer.run)(Size { nodes, seconds, rounds: 1 });
-    let line = Line { program: peer.verb, nodes, figures, seconds_user: measure::own_user_seconds() };
+    let line =
+        Line { program: peer.verb, nodes, figures, seconds_user: measure::own_user_seconds() };
     println!("{}", serde_json::to_string(&line)?);
     Ok(())
 }
@@ -151,7 +154,8 @@ fn compare_at(
     costs: &mut Costs,
     diagnostics: &mut Vec<String>,
 ) {
-    let able: Vec<&Program> = programs.iter().filter(|program| size.nodes <= program.largest()).collect();
+    let able: Vec<&Program> =
+        programs.iter().filter(|program| size.nodes <= program.largest()).collect();
     let mut runs: BTreeMap<&str, Result<Vec<Run>, Failure>> = BTreeMap::new();
     for _ in 0..size.rounds {
         for program in &able {

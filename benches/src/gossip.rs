@@ -1,5 +1,5 @@
-//! W2, gossip: every node keeps a table of all heartbeat counters, sends it to three others each second and uses it to
-//! watch all nodes.
+//! W2, gossip: every node keeps a table of all heartbeat counters, sends it to three others each
+//! second and uses it to watch all nodes.
 
 mod check;
 mod on_desque;
@@ -9,8 +9,10 @@ mod workload;
 use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
 
 /// The large size takes a minute or two per program, so it runs only once.
-const SIZES: [Size; 2] =
-    [Size { nodes: 1_000, seconds: 120, rounds: 3 }, Size { nodes: 10_000, seconds: 120, rounds: 1 }];
+const SIZES: [Size; 2] = [
+    Size { nodes: 1_000, seconds: 120, rounds: 3 },
+    Size { nodes: 10_000, seconds: 120, rounds: 1 },
+];
 
 const QUICK: [Size; 1] = [Size { nodes: 1_000, seconds: 120, rounds: 1 }];
 

@@ -1,4 +1,5 @@
-//! Growth: the processor time of `large.toml` against the number of nodes, for the topologies of large clusters.
+//! Growth: the processor time of `large.toml` against the number of nodes, for the topologies of
+//! large clusters.
 
 use std::path::Path;
 use std::process::Command;
@@ -24,7 +25,8 @@ const TOPOLOGIES: [(&str, &[&str]); 8] = [
     ("gossip, all followed", &["topology.follow=all"]),
 ];
 
-/// The runs that the speed of SWIM and gossip is judged by: the name, the changes, and the number of nodes.
+/// The runs that the speed of SWIM and gossip is judged by: the name, the changes, and the number
+/// of nodes.
 const LARGE_RUNS: [(&str, &[&str], u32); 6] = [
     ("swim", &["topology.kind=swim"], 3_000),
     ("swim", &["topology.kind=swim"], 5_000),
@@ -43,12 +45,15 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     for (name, changes) in TOPOLOGIES {
         let mut times: Vec<f64> = Vec::new();
         for nodes in sizes {
-            if matches!(times[..], [.., before, last] if last > 1.0 && last * last / before > MAX_SECONDS) {
+            if matches!(times[..], [.., before, last] if last > 1.0 && last * last / before > MAX_SECONDS)
+            {
                 break;
             }
             times.push(run_topology(&hbsim, name, changes, *nodes)?.user_s);
         }
-        let cell = |position| times.get(position).map_or(" – |".to_owned(), |time| format!(" {time:.2} |"));
+        let cell = |position| {
+            times.get(position).map_or(" – |".to_owned(), |time| format!(" {time:.2} |"))
+        };
         println!("| {name} |{}", (0..sizes.len()).map(cell).collect::<String>());
     }
     if !effort.quick {
@@ -61,7 +66,12 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     Ok(())
 }
 
-fn run_topology(hbsim: &Path, name: &str, changes: &[&str], nodes: u32) -> Result<Measured, Failure> {
+fn run_topology(
+    hbsim: &Path,
+    name: &str,
+    changes: &[&str],
+    nodes: u32,
+) -> Result<Measured, Failure> {
     let file = std::env::temp_dir().join("hbsim-bench-growth.toml");
     let text = std::fs::read_to_string(folder().join("large.toml"))?;
     // SWIM has its own failure detector.

@@ -1,7 +1,7 @@
 //! Measures processor time and memory of a process.
 //!
-//! The operating system only reports these for all children of a process together. So each program is started by its own
-//! instance of this program, with the command `measure`.
+//! The operating system only reports these for all children of a process together. So each program
+//! is started by its own instance of this program, with the command `measure`.
 
 use std::io;
 use std::process::{Command, Stdio};

@@ -20,7 +20,8 @@ pub struct Crash {
 }
 
 impl Plan {
-    /// Draws phases within an interval, and crashes of distinct nodes at random times within `when`.
+    /// Draws phases within an interval, and crashes of distinct nodes at random times within
+    /// `when`.
     pub fn draw(size: Size, crashes: u32, when: Range<u64>) -> Self {
         let mut rng = generator();
         let phases = (0..size.nodes).map(|_| rng.random_range(0..INTERVAL)).collect();

@@ -1,4 +1,5 @@
-//! Presets: the processor time for the yearly rate of false positives and for `hbsim tune`, for every real system.
+//! Presets: the processor time for the yearly rate of false positives and for `hbsim tune`, for
+//! every real system.
 
 use std::path::Path;
 use std::process::Command;
@@ -15,18 +16,23 @@ const QUICK_STEP: usize = 11;
 pub fn compare(effort: Effort) -> Result<(), Failure> {
     let hbsim = build_hbsim()?;
     let (_, systems) = ask(&hbsim, "list systems")?;
-    let names =
-        systems.as_array().ok_or("hbsim lists no systems")?.iter().filter_map(|row| row["scenario"].as_str());
+    let names = systems
+        .as_array()
+        .ok_or("hbsim lists no systems")?
+        .iter()
+        .filter_map(|row| row["scenario"].as_str());
     println!("## Presets in `zone`: seconds of processor time\n");
     println!(
-        "| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer | `tune --survive` |"
+        "| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer | \
+         `tune --survive` |"
     );
     println!("|---|---|---:|---:|---:|---|---:|");
     let (mut times, mut imprecise) = ([const { Vec::new() }; 4], Vec::new());
     for name in names.step_by(if effort.quick { QUICK_STEP } else { 1 }) {
         let (run_s, rows) =
             ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1 --quiet"))?;
-        let per_year = |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
+        let per_year =
+            |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
         let [low, rate, high] = ["_low", "", "_high"].map(per_year);
         if !(high < 1.0 || low >= 0.8 * rate && high <= 1.2 * rate) {
             imprecise.push(name);
@@ -37,16 +43,21 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
         let goals = format!("--detect {limit:.1}s --false-positives 1/month");
         let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1 --quiet"))?;
         let length = 2.0 * number(&review["current"]["survives_outage_s"]).max(1.0);
-        let (survive_s, _) = ask(&hbsim, &format!("tune {name} --survive {length}s --threads 1 --quiet"))?;
+        let (survive_s, _) =
+            ask(&hbsim, &format!("tune {name} --survive {length}s --threads 1 --quiet"))?;
         let answer = match (&search["kept"], &search["recommendation"]) {
             (Value::Bool(true), _) => "keep",
             (_, Value::Null) => "no setting",
             _ => "change",
         };
-        let rate =
-            if high < 1.0 { "below 1".to_owned() } else { format!("{rate:.1} ({low:.1} to {high:.1})") };
+        let rate = if high < 1.0 {
+            "below 1".to_owned()
+        } else {
+            format!("{rate:.1} ({low:.1} to {high:.1})")
+        };
         println!(
-            "| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} | {survive_s:.1} |"
+            "| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} | \
+             {survive_s:.1} |"
         );
         times
             .iter_mut()

@@ -24,7 +24,14 @@ pub fn build_hbsim() -> Result<PathBuf, Failure> {
     }
 
     let output = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()))
-        .args(["build", "--release", "--bin", "hbsim", "--message-format", "json-render-diagnostics"])
+        .args([
+            "build",
+            "--release",
+            "--bin",
+            "hbsim",
+            "--message-format",
+            "json-render-diagnostics",
+        ])
         .arg("--manifest-path")
         .arg(folder().join("../Cargo.toml"))
         .stderr(Stdio::inherit())
@@ -40,7 +47,8 @@ pub fn build_hbsim() -> Result<PathBuf, Failure> {
         .ok_or_else(|| "cargo has built hbsim but names no program".into())
 }
 
-/// Returns a Python interpreter with the required packages, in a virtual environment in the folder for temporary files.
+/// Returns a Python interpreter with the required packages, in a virtual environment in the folder
+/// for temporary files.
 pub fn python() -> Result<PathBuf, Failure> {
     let environment = env::temp_dir().join("hbsim-bench-python");
     let python = environment.join("bin").join("python");
@@ -57,5 +65,9 @@ pub fn python() -> Result<PathBuf, Failure> {
 }
 
 fn succeeds(command: &mut Command) -> bool {
-    command.stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok_and(|status| status.success())
+    command
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status()
+        .is_ok_and(|status| status.success())
 }

@@ -1,4 +1,5 @@
-//! W1, push: every node sends a heartbeat per second to one monitor, which watches all nodes with a timeout.
+//! W1, push: every node sends a heartbeat per second to one monitor, which watches all nodes with a
+//! timeout.
 
 mod check;
 mod on_desque;
@@ -11,7 +12,8 @@ use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target
 use crate::plan::Plan;
 use workload::Outcome;
 
-/// All programs simulate the same time. It is shorter for large clusters, because slow programs would not finish otherwise.
+/// All programs simulate the same time. It is shorter for large clusters, because slow programs
+/// would not finish otherwise.
 const SIZES: [Size; 4] = [
     Size { nodes: 1_000, seconds: 600, rounds: 3 },
     Size { nodes: 10_000, seconds: 600, rounds: 3 },
@@ -55,7 +57,9 @@ pub const PUSH: Workload = Workload {
     expected: check::expected,
     hbsim: Scenario {
         file: "w1.toml",
-        settings: |size| vec![format!("faults.0.at={{ between = [\"0s\", \"{}s\"] }}", size.seconds)],
+        settings: |size| {
+            vec![format!("faults.0.at={{ between = [\"0s\", \"{}s\"] }}", size.seconds)]
+        },
     },
     peers: &[
         Baseline {

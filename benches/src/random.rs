@@ -26,7 +26,8 @@ pub struct Latency {
 
 impl Latency {
     pub fn seeded(seed: u64) -> Self {
-        let distribution = LogNormal::new(0.0, SIGMA).expect("the deviation is finite and positive");
+        let distribution =
+            LogNormal::new(0.0, SIGMA).expect("the deviation is finite and positive");
         Self { distribution, rng: SmallRng::seed_from_u64(seed) }
     }
 

@@ -1,7 +1,8 @@
 //! Compares the speed of hbsim with other simulators and prints the results as Markdown.
 //!
-//! Usage: `hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]`. The program starts itself with further commands, each in its
-//! own process: `measure COMMAND…` and `w1-… NODES SECONDS` (also for W2 and W3).
+//! Usage: `hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]`. The program starts itself with
+//! further commands, each in its own process: `measure COMMAND…` and `w1-… NODES SECONDS` (also for
+//! W2 and W3).
 
 mod comparison;
 mod engines;
@@ -28,7 +29,8 @@ pub type Failure = Box<dyn Error>;
 const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]";
 
 /// The workloads for whole programs.
-const WORKLOADS: [(&str, &Workload); 3] = [("w1", &push::PUSH), ("w2", &gossip::GOSSIP), ("w3", &swim::SWIM)];
+const WORKLOADS: [(&str, &Workload); 3] =
+    [("w1", &push::PUSH), ("w2", &gossip::GOSSIP), ("w3", &swim::SWIM)];
 
 /// How much to measure.
 #[derive(Clone, Copy)]

@@ -1,4 +1,5 @@
-//! W3, SWIM-like: every node pings another node each second, and asks three helpers if no ack arrives.
+//! W3, SWIM-like: every node pings another node each second, and asks three helpers if no ack
+//! arrives.
 
 mod check;
 mod on_desque;
@@ -29,8 +30,12 @@ pub const SWIM: Workload = Workload {
         Figure { head: "suspicions", key: "suspicions", hbsim: None, decimals: 0 },
     ],
     expected: check::expected,
-    // The workload has no gossip messages. With them, one suspicion would add a tenth to all messages.
-    hbsim: Scenario { file: "w3.toml", settings: |_| vec!["topology.gossip_interval=0s".to_owned()] },
+    // The workload has no gossip messages. With them, one suspicion would add a tenth to all
+    // messages.
+    hbsim: Scenario {
+        file: "w3.toml",
+        settings: |_| vec!["topology.gossip_interval=0s".to_owned()],
+    },
     peers: &[
         Baseline {
             name: "std BinaryHeap",

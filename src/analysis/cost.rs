@@ -66,14 +66,18 @@ impl RunCost {
     }
 
     /// The cost of a run and, of that, the cost of its detector.
-    pub(super) fn with_detector_cost(scenario: &Scenario, counts_by_second: bool) -> (RunCost, DetectorCost) {
+    pub(super) fn with_detector_cost(
+        scenario: &Scenario,
+        counts_by_second: bool,
+    ) -> (RunCost, DetectorCost) {
         let cluster = scenario.cluster();
         let topology = scenario.topology_model();
         let interval = scenario.heartbeat_timing().interval.seconds()
             * (1.0 + topology.heartbeat_schedule.mean_jitter());
         let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
         let mut cost = cost_of_member(scenario);
-        if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX) {
+        if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX)
+        {
             // The heartbeat counters in tables need 32 bits instead of 16.
             (cost.bytes, cost.payload_bytes) = (2.0 * cost.bytes, 2.0 * cost.payload_bytes);
         }
@@ -83,10 +87,13 @@ impl RunCost {
         let kinds = scenario.topology.message_kinds().len() as f64;
         let copies = MessageCopies::of(&scenario.network);
         let in_flight = cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
-        // Most topologies use the same links in every interval. Those with random targets may use the links of all pairs.
+        // Most topologies use the same links in every interval. Those with random targets may use
+        // the links of all pairs.
         let heartbeat_messages = heartbeats * cost.messages;
         let fixed_links = members * cost.messages * 2.0;
-        let links = if scenario.topology_properties().detects_failures_itself() || cost.table_entries > 0.0 {
+        let links = if scenario.topology_properties().detects_failures_itself()
+            || cost.table_entries > 0.0
+        {
             (nodes * nodes).min(heartbeat_messages)
         } else {
             fixed_links
@@ -108,10 +115,14 @@ impl RunCost {
             + detector_cost.memory_bytes;
         let total = RunCost {
             messages: heartbeat_messages * copies.sent,
-            events: heartbeats * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
+            events: heartbeats
+                * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
                 + detector_cost.deadline_checks
                 + fault_changes
-                + members * scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration)),
+                + members
+                    * scenario
+                        .clients
+                        .map_or(0.0, |clients| clients.backlog_steps(scenario.duration)),
             fast_path_saving: fast_path_saving(scenario, cost.messages),
             network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
             detector_seconds: detector_cost.seconds,
@@ -129,7 +140,8 @@ impl RunCost {
 
     /// The cost of simulations that share their traffic.
     pub(super) fn combined(alone: impl Iterator<Item = (RunCost, DetectorCost)>) -> RunCost {
-        let add = |(sum, _): (RunCost, DetectorCost), (one, detector_cost): (RunCost, DetectorCost)| {
+        let add = |(sum, _): (RunCost, DetectorCost),
+                   (one, detector_cost): (RunCost, DetectorCost)| {
             let sum = RunCost {
                 events: sum.events + detector_cost.deadline_checks,
                 detector_seconds: sum.detector_seconds + detector_cost.seconds,
@@ -162,20 +174,21 @@ impl RunCost {
     pub(crate) fn too_many_events(&self) -> Option<String> {
         (self.events > MAX_EVENTS).then(|| {
             format!(
-                "one run would take about {:.1e} events, more than the limit of {MAX_EVENTS:.0e}; use fewer nodes, a \
-                 longer interval or a shorter duration",
+                "one run would take about {:.1e} events, more than the limit of {MAX_EVENTS:.0e}; \
+                 use fewer nodes, a longer interval or a shorter duration",
                 self.events
             )
         })
     }
 
-    /// An error message if `threads` runs at once, and the records of `kept` runs, need more than `memory` bytes.
+    /// An error message if `threads` runs at once, and the records of `kept` runs, need more than
+    /// `memory` bytes.
     pub(crate) fn too_much_memory(&self, kept: u32, threads: usize, memory: f64) -> Option<String> {
         let needed = self.memory_bytes * threads as f64 + self.kept_bytes * f64::from(kept);
         (needed > memory).then(|| {
             format!(
-                "{threads} parallel run(s) need about {} of memory, but only {} are free; use fewer nodes or --threads \
-                 1, or raise the limit with --memory",
+                "{threads} parallel run(s) need about {} of memory, but only {} are free; use \
+                 fewer nodes or --threads 1, or raise the limit with --memory",
                 format_bytes(needed),
                 format_bytes(memory)
             )
@@ -191,8 +204,10 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     }
     let cluster = scenario.cluster();
     let members = f64::from(cluster.members);
-    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.stops_nodes());
-    let events = |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+    let (crashes, others): (Vec<_>, Vec<_>) =
+        scenario.faults.iter().partition(|fault| fault.stops_nodes());
+    let events =
+        |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
     let followed = crashes.iter().map(events).sum::<f64>() / 2.0
         + FollowedMembers::expected_sample(
             members,
@@ -204,13 +219,15 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     Cost { table_entries, bytes, payload_bytes, ..cost }
 }
 
-/// The share of time that the fast path saves. Each lost message sends a round through the event queue.
+/// The share of time that the fast path saves. Each lost message sends a round through the event
+/// queue.
 fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
     /// What an interruption of the fast path costs, in rounds of the event queue.
     const COST_OF_LOSS: f64 = 5.0;
     /// It is of little use unless this share of the exchanges ends before the next one.
     const USUAL_LATENCIES: f64 = 0.99;
-    let has_exchanges = scenario.topology_properties().has_exchanges && !scenario.has_unplanned_changes();
+    let has_exchanges =
+        scenario.topology_properties().has_exchanges && !scenario.has_unplanned_changes();
     let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
     let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
     if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {
@@ -222,7 +239,8 @@ fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
 /// The expected number of state changes that faults cause.
 fn expected_fault_changes(scenario: &Scenario) -> f64 {
     let cluster = scenario.cluster();
-    let of = |fault: &FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+    let of =
+        |fault: &FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
     scenario.faults.iter().map(of).sum()
 }
 
@@ -259,7 +277,8 @@ impl MessageCopies<'_> {
         }
     }
 
-    /// How many histories a pair has in addition to its own: one for each channel, if there are several.
+    /// How many histories a pair has in addition to its own: one for each channel, if there are
+    /// several.
     fn channel_histories(&self) -> f64 {
         self.network.channels.len() as f64
     }
@@ -267,8 +286,9 @@ impl MessageCopies<'_> {
     /// The mean time that all copies together travel. Where links differ, the slowest link counts.
     fn time_in_flight_s(&self, duration: Span) -> f64 {
         let deliveries = self.network.deliveries();
-        let travels = deliveries
-            .map(|delivery| (1.0 + delivery.duplicate) * mean_latency_within(&delivery.latency, duration));
+        let travels = deliveries.map(|delivery| {
+            (1.0 + delivery.duplicate) * mean_latency_within(&delivery.latency, duration)
+        });
         if self.network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
     }
 
@@ -278,7 +298,8 @@ impl MessageCopies<'_> {
         if self.network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
     }
 
-    /// Memory for the state of links with bursts and, for each node, whether its links have overrides.
+    /// Memory for the state of links with bursts and, for each node, whether its links have
+    /// overrides.
     fn link_state_bytes(&self, links: f64, nodes: f64) -> f64 {
         let network = self.network;
         const BYTES_PER_NAME: f64 = 48.0;
@@ -291,8 +312,8 @@ impl MessageCopies<'_> {
     }
 }
 
-/// The mean latency, where a message travels until the end of the run at most. Computed from 20 quantiles, because
-/// the mean of a distribution can be infinite.
+/// The mean latency, where a message travels until the end of the run at most. Computed from 20
+/// quantiles, because the mean of a distribution can be infinite.
 fn mean_latency_within(latency: &LatencyDistribution, duration: Span) -> f64 {
     const SHARES: u32 = 20;
     let longest = duration.seconds();
@@ -303,7 +324,8 @@ fn mean_latency_within(latency: &LatencyDistribution, duration: Span) -> f64 {
 
 /// Unused capacity in the queues for events and for messages in flight.
 const QUEUE_SLACK: f64 = 1.4;
-/// A planned state change: once while the list is sorted, once as an event, and once as a recorded crash.
+/// A planned state change: once while the list is sorted, once as an event, and once as a recorded
+/// crash.
 const BYTES_PER_CHANGE: f64 = 400.0;
 /// One message counter.
 const BYTES_PER_COUNT: f64 = 8.0;

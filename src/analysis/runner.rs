@@ -1,5 +1,5 @@
-//! Simulates experiments: plans their runs, executes them on several threads, and stores the results, so that an interrupted
-//! experiment can be continued.
+//! Simulates experiments: plans their runs, executes them on several threads, and stores the
+//! results, so that an interrupted experiment can be continued.
 
 mod cell_result;
 mod execute;

@@ -1,11 +1,13 @@
 //! Fault sampling: what years of rare faults do to a cluster, from short simulations.
 //!
-//! Between rare faults nothing happens. So the faults are divided into `classes`, by kind, by role of the node and by
-//! length. The engine simulates some `trials` of each class, and the results are weighted by how often the class
-//! occurs. `survival` finds the lengths that are harmless, so that no time is spent on them.
+//! Between rare faults nothing happens. So the faults are divided into `classes`, by kind, by role
+//! of the node and by length. The engine simulates some `trials` of each class, and the results are
+//! weighted by how often the class occurs. `survival` finds the lengths that are harmless, so that
+//! no time is spent on them.
 //!
-//! The `ordinary_time` between harmful faults can have false positives, too: lost packets and harmless faults can meet.
-//! They are counted if that is affordable, and found by `extrapolation` from runs with `bad_luck` otherwise.
+//! The `ordinary_time` between harmful faults can have false positives, too: lost packets and
+//! harmless faults can meet. They are counted if that is affordable, and found by `extrapolation`
+//! from runs with `bad_luck` otherwise.
 //!
 //! Nothing here knows a protocol. Times are in seconds, and rates per second.
 
@@ -36,7 +38,8 @@ use extrapolation::{Aim, Extrapolated, extrapolate};
 use trials::{Spacing, Trials};
 
 const ONCE_A_YEAR: f64 = 1.0 / (365.0 * 86_400.0);
-/// Faults are not simulated if they could add less than this rate, or this share of what the ordinary time has.
+/// Faults are not simulated if they could add less than this rate, or this share of what the
+/// ordinary time has.
 const NEGLIGIBLE: f64 = 1e-6 * ONCE_A_YEAR;
 const NEGLIGIBLE_SHARE: f64 = 0.003;
 /// Each step of a refinement adds one run for this many that a class has.
@@ -49,7 +52,8 @@ const MINOR_SHARE: f64 = 0.03;
 const MAIN_SHARE: f64 = 0.1;
 /// A count is precise to a third from this many false positives on. An extrapolation hardly is.
 const WORTH_COUNTING: f64 = 40.0;
-/// For a detector that learns, an extrapolation can be far too high. Runs that expect this many can refute it.
+/// For a detector that learns, an extrapolation can be far too high. Runs that expect this many can
+/// refute it.
 const WORTH_REFUTING: f64 = 4.0;
 /// An extrapolation may take this share of the time that the classes took.
 const SHARE_OF_EXTRAPOLATION: f64 = 0.5;
@@ -58,18 +62,21 @@ const FIRST_ORDINARY_RUNS: usize = 8;
 const FIRST_FAULT_RUNS: usize = 2;
 /// A run should take this share of the usual effort, so that there are enough runs for an interval.
 const SHARE_OF_RUN: f64 = 0.01;
-/// The length of the longest trial, and that of a stretch of ordinary time, in reaction times. The minimum lets every
-/// timeout expire. Beyond the maximum, a longer run saves no time.
+/// The length of the longest trial, and that of a stretch of ordinary time, in reaction times. The
+/// minimum lets every timeout expire. Beyond the maximum, a longer run saves no time.
 const LONGEST_TRIAL: MinMax = MinMax { min: 16.0, max: 1024.0 };
 const ORDINARY_LENGTH: MinMax = MinMax { min: 2.0, max: 4096.0 };
-/// Runs in which the cluster is out of service for more of the time are repeated, shorter by the factor below.
+/// Runs in which the cluster is out of service for more of the time are repeated, shorter by the
+/// factor below.
 const SHARE_LOST_IF_TOO_LONG: f64 = 0.5;
 const SHORTER_RUNS: f64 = 4.0;
-/// In a large cluster, short runs with long faults gain little from the fast path. They take so many times their estimate.
+/// In a large cluster, short runs with long faults gain little from the fast path. They take so
+/// many times their estimate.
 const UNDERESTIMATED: f64 = 4.0;
 const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 
-/// How much to simulate. The time is estimated from the scenario, so results do not depend on the machine.
+/// How much to simulate. The time is estimated from the scenario, so results do not depend on the
+/// machine.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Effort {
     /// The seconds of CPU time that are spent for the usual precision.
@@ -78,12 +85,14 @@ pub(crate) struct Effort {
     pub at_most: f64,
     /// A rate that should lie outside of the interval.
     pub limit: Option<f64>,
-    /// The seconds that show that a length is harmless. Without any, it is guessed, and the upper limit stays wide.
+    /// The seconds that show that a length is harmless. Without any, it is guessed, and the upper
+    /// limit stays wide.
     pub proof: f64,
 }
 
 impl Effort {
-    /// The frequencies of faults are known far less precisely than this, so more would only cost time.
+    /// The frequencies of faults are known far less precisely than this, so more would only cost
+    /// time.
     const USUAL_PRECISION: f64 = 0.1;
     const LEAST_PRECISION: f64 = 0.15;
     /// A rate that needs more than the usual effort gets this many times as much.
@@ -96,13 +105,15 @@ impl Effort {
     /// For a remark that shows no interval.
     pub(crate) const VALUE_ONLY: Effort = Effort { proof: 0.0, ..Effort::ROUGH };
 
-    /// The seconds for the least precision, if the first runs took `first_look`. Cheap runs that are not precise by then
-    /// count something rare, and ten times as many would only be worth the wait for a goal.
+    /// The seconds for the least precision, if the first runs took `first_look`. Cheap runs that
+    /// are not precise by then count something rare, and ten times as many would only be worth the
+    /// wait for a goal.
     fn extended(&self, first_look: f64) -> f64 {
         (Effort::EXTENSION * self.usual.max(first_look)).min(self.at_most)
     }
 
-    /// The usual seconds of an extrapolation. In a large cluster, the `first_look` alone takes longer than the usual effort.
+    /// The usual seconds of an extrapolation. In a large cluster, the `first_look` alone takes
+    /// longer than the usual effort.
     fn for_extrapolation(&self, first_look: f64) -> f64 {
         self.usual.max(SHARE_OF_EXTRAPOLATION * first_look)
     }
@@ -120,10 +131,11 @@ impl Effort {
     }
 }
 
-/// The long-term rate of a count or a sum, for scenarios that share their traffic. Each has the same result as alone.
+/// The long-term rate of a count or a sum, for scenarios that share their traffic. Each has the
+/// same result as alone.
 ///
-/// Faults of many timeouts are cut short. So a metric that grows with their length, such as a downtime, is too low if
-/// such faults matter.
+/// Faults of many timeouts are cut short. So a metric that grows with their length, such as a
+/// downtime, is too low if such faults matter.
 pub fn sample_together(
     scenarios: &[&Scenario],
     metric: Metric,
@@ -156,17 +168,32 @@ pub(crate) struct FaultSampler<'a> {
 
 impl<'a> FaultSampler<'a> {
     /// A sampler of false positives.
-    pub(crate) fn new(scenario: &'a Scenario, effort: Effort, control: &'a RunControl) -> FaultSampler<'a> {
-        FaultSampler::with_trials(Trials::new(vec![scenario], Metric::FalsePositives, control), effort)
+    pub(crate) fn new(
+        scenario: &'a Scenario,
+        effort: Effort,
+        control: &'a RunControl,
+    ) -> FaultSampler<'a> {
+        FaultSampler::with_trials(
+            Trials::new(vec![scenario], Metric::FalsePositives, control),
+            effort,
+        )
     }
 
     fn with_trials(trials: Trials<'a>, effort: Effort) -> FaultSampler<'a> {
         let scenario = trials.scenario();
         let exposures = Exposure::disturbances(scenario);
-        FaultSampler { scenario, effort, trials, exposures, survived: BTreeMap::new(), first_look: 0.0 }
+        FaultSampler {
+            scenario,
+            effort,
+            trials,
+            exposures,
+            survived: BTreeMap::new(),
+            first_look: 0.0,
+        }
     }
 
-    /// The rate in the whole cluster. Faults that occur only once are left out, and so are crashes at fixed times.
+    /// The rate in the whole cluster. Faults that occur only once are left out, and so are crashes
+    /// at fixed times.
     pub(crate) fn rate(&mut self) -> Result<LongTermRate, Error> {
         let frequent = self.frequent_faults();
         let ordinary = self.count_ordinary_time(&frequent, &[])?;
@@ -193,11 +220,13 @@ impl<'a> FaultSampler<'a> {
             }
         }
         let mut rate = self.refine(&mut classes, is_counted)?;
-        rate.high += left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
+        rate.high +=
+            left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
         Ok(self.long_term_rate(rate, &classes, extrapolated))
     }
 
-    /// Adds the harmless classes to the ordinary time that was counted, unless they are too rare to change its rate.
+    /// Adds the harmless classes to the ordinary time that was counted, unless they are too rare to
+    /// change its rate.
     fn with_harmless_faults(
         &mut self,
         ordinary: FaultClass,
@@ -212,9 +241,11 @@ impl<'a> FaultSampler<'a> {
         }
     }
 
-    /// A first look at the ordinary time with the faults at the positions `frequent`, and the harmless classes of the others.
+    /// A first look at the ordinary time with the faults at the positions `frequent`, and the
+    /// harmless classes of the others.
     ///
-    /// A cluster that loses its nodes for good would seem the safer the longer it runs. So its runs are shortened.
+    /// A cluster that loses its nodes for good would seem the safer the longer it runs. So its runs
+    /// are shortened.
     fn count_ordinary_time(
         &mut self,
         frequent: &[usize],
@@ -276,7 +307,11 @@ impl<'a> FaultSampler<'a> {
             per_s,
             extrapolated_per_s: per_s.value - simulated.value,
             causes: largest_causes(&parts),
-            at_once: classes.iter().filter(is_main).map(FaultClass::largest_effect).fold(0.0, f64::max),
+            at_once: classes
+                .iter()
+                .filter(is_main)
+                .map(FaultClass::largest_effect)
+                .fold(0.0, f64::max),
             source: self.source(),
             members: self.scenario.cluster().members,
         }
@@ -311,7 +346,10 @@ impl<'a> FaultSampler<'a> {
 
     /// The longest fault that is simulated.
     fn longest_trial(&self) -> f64 {
-        self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual))
+        self.within(
+            LONGEST_TRIAL,
+            self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual),
+        )
     }
 
     /// The length from which a node leaves, if the exposure is a stall and there is such a limit.
@@ -334,25 +372,40 @@ impl<'a> FaultSampler<'a> {
     }
 
     fn within(&self, reactions: MinMax, time: f64) -> f64 {
-        time.clamp(reactions.min * self.trials.spacing.reaction, reactions.max * self.trials.spacing.reaction)
+        time.clamp(
+            reactions.min * self.trials.spacing.reaction,
+            reactions.max * self.trials.spacing.reaction,
+        )
     }
 
     /// The estimated CPU time so far, in seconds, for comparing it with that of other scenarios.
     pub(crate) fn spent(&self) -> f64 {
-        let missing = if self.trials.expects_fast_path() { UNDERESTIMATED * self.first_look } else { 0.0 };
+        let missing =
+            if self.trials.expects_fast_path() { UNDERESTIMATED * self.first_look } else { 0.0 };
         self.trials.spent() + missing
     }
 
     /// Adds runs where they narrow the interval most for their cost, until it is narrow enough.
-    fn refine(&mut self, classes: &mut [FaultClass], has_background: bool) -> Result<Bounds, Error> {
+    fn refine(
+        &mut self,
+        classes: &mut [FaultClass],
+        has_background: bool,
+    ) -> Result<Bounds, Error> {
         let (start, first_look) = (self.trials.spent(), classes.iter().map(FaultClass::cost).sum());
         loop {
-            let samples: Vec<WeightedSamples<'_>> = classes.iter().map(FaultClass::samples).collect();
+            let samples: Vec<WeightedSamples<'_>> =
+                classes.iter().map(FaultClass::samples).collect();
             let rate = statistics::weighted_sum(&samples);
             let best = classes.iter_mut().max_by(|one, other| one.gain().total_cmp(&other.gain()));
             match best.filter(|class| class.gain() > 0.0) {
-                Some(class) if !self.effort.is_enough(rate, self.trials.spent() - start, first_look) => {
-                    self.add_runs(class, class.runs().div_ceil(RUNS_PER_ADDED_RUN), has_background)?;
+                Some(class)
+                    if !self.effort.is_enough(rate, self.trials.spent() - start, first_look) =>
+                {
+                    self.add_runs(
+                        class,
+                        class.runs().div_ceil(RUNS_PER_ADDED_RUN),
+                        has_background,
+                    )?;
                 }
                 _ => return Ok(rate),
             }

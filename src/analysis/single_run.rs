@@ -19,7 +19,8 @@ pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<
     run_together(&[scenario], None, false, run, control)?.pop()
 }
 
-/// Simulates one run, and returns all that the engine knows of it, with the events that `event_filter` selects.
+/// Simulates one run, and returns all that the engine knows of it, with the events that
+/// `event_filter` selects.
 pub fn run_in_detail(
     scenario: &Scenario,
     run: u32,
@@ -29,13 +30,14 @@ pub fn run_in_detail(
     simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()
 }
 
-/// The maximum number of scenarios for [`run_together`]. More would save little time and need more memory, because all
-/// detectors keep their state at once.
+/// The maximum number of scenarios for [`run_together`]. More would save little time and need more
+/// memory, because all detectors keep their state at once.
 pub(crate) const MAX_TOGETHER: usize = 64;
 
 /// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
-/// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was stopped. `by_second`
-/// says whether to count messages for each second, and `detector` replaces those of the scenarios.
+/// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was
+/// stopped. `by_second` says whether to count messages for each second, and `detector` replaces
+/// those of the scenarios.
 pub fn run_together(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
@@ -75,7 +77,8 @@ pub fn simulate_scenarios(
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
     let end = Time::ZERO + scenario.duration;
-    let faults = with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
+    let faults =
+        with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
     let setup = RunSetup {
         cluster,
         network: &scenario.network.to_network(),
@@ -84,7 +87,8 @@ pub fn simulate_scenarios(
         count_from: Time::ZERO + scenario.warmup,
         end,
         counts_by_second,
-        keeps_history: event_filter.is_some() || scenarios.iter().any(|scenario| scenario.clients.is_some()),
+        keeps_history: event_filter.is_some()
+            || scenarios.iter().any(|scenario| scenario.clients.is_some()),
         event_filter,
         restart: scenario.restart_policy(),
         startup: scenario.members.startup,
@@ -103,7 +107,9 @@ fn start_engine(
     let topology = &scenarios.first().filter(|_| !control.must_stop())?.topology;
     let detectors: Vec<_> = scenarios
         .iter()
-        .map(|scenario| monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector())))
+        .map(|scenario| {
+            monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()))
+        })
         .collect();
     topology.visit(EngineVisitor { setup, detectors: &detectors, control })
 }
@@ -127,8 +133,9 @@ pub(super) fn with_monitor_lease(
 /// Converts the result of a run to the record that is kept.
 fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
-    let has_fault =
-        |kind, replayed| scenario.faults.iter().any(|fault| fault.kind() == kind || fault.replays(replayed));
+    let has_fault = |kind, replayed| {
+        scenario.faults.iter().any(|fault| fault.kind() == kind || fault.replays(replayed))
+    };
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
         dissemination: !scenario.topology_model().has_single_observer,
@@ -140,7 +147,10 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
     let clients = scenario.clients.zip(result.history.as_ref());
     let clients = clients.map(|(clients, history)| Box::new(clients.outcome(history, measured)));
-    RunRecord { clients, ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible) }
+    RunRecord {
+        clients,
+        ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
+    }
 }
 
 /// The detection settings of a scenario with its detector.

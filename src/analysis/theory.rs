@@ -1,5 +1,5 @@
-//! Formulas for the behaviour of a scenario: messages, detection times and wrong opinions. Where there is no formula, the
-//! reason is given.
+//! Formulas for the behaviour of a scenario: messages, detection times and wrong opinions. Where
+//! there is no formula, the reason is given.
 
 mod capacity;
 mod claim;
@@ -65,8 +65,8 @@ impl MinMeanMax {
     }
 }
 
-/// The minimum, mean and maximum latency in seconds. If the distribution has no maximum, only one in a billion messages
-/// exceeds the value.
+/// The minimum, mean and maximum latency in seconds. If the distribution has no maximum, only one
+/// in a billion messages exceeds the value.
 fn latency_range(scenario: &Scenario) -> MinMeanMax {
     const ALMOST_ALL: f64 = 1.0 - 1e-9;
     let latency = &scenario.network.default.latency;
@@ -78,7 +78,8 @@ fn latency_range(scenario: &Scenario) -> MinMeanMax {
     }
 }
 
-/// Whether nodes may restart, or crash again, before a crash is detected. `latest` is the maximum detection time in seconds.
+/// Whether nodes may restart, or crash again, before a crash is detected. `latest` is the maximum
+/// detection time in seconds.
 fn may_restart_within(scenario: &Scenario, latest: f64) -> bool {
     scenario.faults.iter().any(|fault| {
         let crash = fault.crash_profile();

@@ -1,7 +1,8 @@
 //! Reviews an interval and a timeout, and changes them as little as the goals require.
 //!
-//! `settings` lists the values to try, `assessment` has them simulated, and `search` chooses. `detection` measures the
-//! detection time in a `failure_experiment`. `cascade` tries what a false positive does to the chosen setting.
+//! `settings` lists the values to try, `assessment` has them simulated, and `search` chooses.
+//! `detection` measures the detection time in a `failure_experiment`. `cascade` tries what a false
+//! positive does to the chosen setting.
 
 mod assessment;
 mod cascade;

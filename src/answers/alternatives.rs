@@ -78,8 +78,9 @@ pub(super) struct MainMetrics {
 impl MainMetrics {
     pub(super) fn of(summary: &Summary) -> MainMetrics {
         let shown = MAIN_METRICS.map(|metric| Some((metric, shown_estimate(summary, metric)?)));
-        let per_run =
-            |metric| Some((metric, summary.estimate(metric)?.scaled(1.0 / f64::from(summary.replications))));
+        let per_run = |metric| {
+            Some((metric, summary.estimate(metric)?.scaled(1.0 / f64::from(summary.replications))))
+        };
         MainMetrics {
             replications: summary.replications,
             rate_basis: summary.rate_basis,
@@ -136,12 +137,14 @@ pub(super) struct Alternative {
 pub(super) struct Alternatives<'a> {
     /// `scenario` or `setting`.
     pub(super) noun: &'static str,
-    /// Whether they are settings to choose from. A setting is no better than another because its network is.
+    /// Whether they are settings to choose from. A setting is no better than another because its
+    /// network is.
     pub(super) is_choice: bool,
     /// The headings above the labels.
     pub(super) columns: Vec<String>,
     pub(super) all: Vec<Alternative>,
-    /// Whether pairs of runs show a difference in a metric between two alternatives whose own intervals overlap.
+    /// Whether pairs of runs show a difference in a metric between two alternatives whose own
+    /// intervals overlap.
     pub(super) pairs_differ: &'a dyn Fn([usize; 2], Metric) -> bool,
 }
 
@@ -154,8 +157,11 @@ pub(super) struct Criterion {
     pub(super) format: fn(f64) -> String,
 }
 
-pub(super) const DETECTION: Criterion =
-    Criterion { metric: Metric::DetectionMean, label: "mean detection time", format: short_duration };
+pub(super) const DETECTION: Criterion = Criterion {
+    metric: Metric::DetectionMean,
+    label: "mean detection time",
+    format: short_duration,
+};
 const RATE: Criterion = Criterion {
     metric: Metric::FalsePositivesPerNodeDay,
     label: "false positives per node and day",
@@ -171,8 +177,11 @@ const PER_RUN: Criterion = Criterion {
     label: "false positives per run",
     format: short_number,
 };
-pub(super) const MESSAGES: Criterion =
-    Criterion { metric: Metric::MessagesPerSecond, label: "messages per second", format: short_number };
+pub(super) const MESSAGES: Criterion = Criterion {
+    metric: Metric::MessagesPerSecond,
+    label: "messages per second",
+    format: short_number,
+};
 pub(super) const BYTES: Criterion =
     Criterion { metric: Metric::BytesPerSecond, label: "bytes per second", format: byte_rate };
 pub(super) const BUSIEST_MESSAGES: Criterion = Criterion {
@@ -186,14 +195,16 @@ pub(super) const BUSIEST_BYTES: Criterion = Criterion {
     format: byte_rate,
 };
 
-/// The lowest or highest value of a criterion, and the alternatives that do not differ measurably from it.
+/// The lowest or highest value of a criterion, and the alternatives that do not differ measurably
+/// from it.
 struct Extreme {
     value: f64,
     members: Vec<usize>,
 }
 
 impl Alternatives<'_> {
-    /// The same alternatives, but those that are overloaded have no results. Theirs would hide all other differences.
+    /// The same alternatives, but those that are overloaded have no results. Theirs would hide all
+    /// other differences.
     pub(super) fn without_overload(&self) -> Self {
         let mut healthy = self.clone();
         for one in healthy.all.iter_mut().filter(|one| one.metrics.is_overloaded) {
@@ -212,30 +223,43 @@ impl Alternatives<'_> {
         let undetected = self.undetected_sentence();
         // Their detection times only look good, because the nodes are mostly marked down already.
         let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
-        let usable = self.matching(|metrics| !metrics.has_too_short_timeout && !metrics.is_overloaded);
-        let start =
-            if undetected.is_some() || usable.len() < self.all.len() { "In the other cases, a" } else { "A" };
+        let usable =
+            self.matching(|metrics| !metrics.has_too_short_timeout && !metrics.is_overloaded);
+        let start = if undetected.is_some() || usable.len() < self.all.len() {
+            "In the other cases, a"
+        } else {
+            "A"
+        };
         let overloaded = self.matching(|metrics| metrics.is_overloaded);
-        let overloaded =
-            (!overloaded.is_empty()).then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
+        let overloaded = (!overloaded.is_empty())
+            .then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
         let stuck = warning(Metric::StuckDown, "Living nodes stay marked down");
         let collapsed = warning(Metric::CollapsedRuns, "The cluster collapses");
-        let unrecovered = warning(Metric::UnrecoveredRuns, "That can last until the end of the run");
+        let unrecovered =
+            warning(Metric::UnrecoveredRuns, "That can last until the end of the run");
         let problems = [collapsed, unrecovered, overloaded, stuck]
             .into_iter()
             .flatten()
             .reduce(|first, second| format!("{first} {second}"));
         if self.is_about_failed_requests() {
-            return self.fewest_failed_sentences().into_iter().chain(problems).collect::<Vec<_>>().join(" ");
+            return self
+                .fewest_failed_sentences()
+                .into_iter()
+                .chain(problems)
+                .collect::<Vec<_>>()
+                .join(" ");
         }
-        let too_short = (!too_short.is_empty())
-            .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short)));
+        let too_short = (!too_short.is_empty()).then(|| {
+            format!("The timeout is too short for the interval ({}).", self.names(&too_short))
+        });
         let estimated = self
             .all
             .iter()
             .any(|one| one.metrics.rate_basis == RateBasis::Estimated)
             .then(|| ESTIMATED.to_owned());
-        if let Some(trade_off) = self.trade_off_sentences(&usable).filter(|_| self.noun == "setting") {
+        if let Some(trade_off) =
+            self.trade_off_sentences(&usable).filter(|_| self.noun == "setting")
+        {
             let sentences =
                 [Some(trade_off), problems, undetected, too_short, estimated].into_iter().flatten();
             return sentences.chain(self.client_sentences()).collect::<Vec<_>>().join(" ");
@@ -258,20 +282,24 @@ impl Alternatives<'_> {
         sentences.join(" ")
     }
 
-    /// Which alternatives miss crashes is often the point of a comparison, so a few are named even if their names are long.
+    /// Which alternatives miss crashes is often the point of a comparison, so a few are named even
+    /// if their names are long.
     fn undetected_sentence(&self) -> Option<String> {
         const MOST_NAMED: usize = 3;
         let affected = self.matching(|metrics| metrics.has_any(Metric::Undetected));
         let names = Vec::from_iter(affected.iter().map(|index| self.all[*index].name.as_str()));
         let names = match names.len() {
             0 => return None,
-            count @ ..=MOST_NAMED if count < self.all.len() && names[0].contains(',') => names.join("; "),
+            count @ ..=MOST_NAMED if count < self.all.len() && names[0].contains(',') => {
+                names.join("; ")
+            }
             _ => self.names(&affected),
         };
         Some(format!("Some crashes are never detected ({names})."))
     }
 
-    /// Whether these are settings to choose from, and none is both the fastest and the least often wrong.
+    /// Whether these are settings to choose from, and none is both the fastest and the least often
+    /// wrong.
     pub(super) fn has_trade_off(&self) -> bool {
         self.is_choice
             && self.varies(DETECTION)
@@ -298,10 +326,15 @@ impl Alternatives<'_> {
                     )
                 }
                 _ if wrong.value == 0.0 => "none was seen".to_owned(),
-                Metric::FalsePositivesPerNodeDay => format!("each node has one {}", how_often(wrong.value)),
+                Metric::FalsePositivesPerNodeDay => {
+                    format!("each node has one {}", how_often(wrong.value))
+                }
                 _ => format!("a run has {}", short_number(wrong.value)),
             };
-            Some(format!("{start} {}, {how_often}.", short_duration(self.estimate(index, DETECTION)?.value)))
+            Some(format!(
+                "{start} {}, {how_often}.",
+                short_duration(self.estimate(index, DETECTION)?.value)
+            ))
         };
         let (fastest, safest) = (end(fastest, "At a mean detection time of")?, end(safest, "At")?);
         Some(format!("Faster detection costs more false positives. {fastest} {safest}"))
@@ -338,7 +371,10 @@ impl Alternatives<'_> {
                 fastest.unwrap_or_default()
             ))
         } else if criterion.metric == RATE.metric {
-            Some(format!("Per node, a false positive occurs {}.", self.range(criterion, how_often)?))
+            Some(format!(
+                "Per node, a false positive occurs {}.",
+                self.range(criterion, how_often)?
+            ))
         } else {
             Some(format!(
                 "The number of false positives per run is {}.",
@@ -349,13 +385,16 @@ impl Alternatives<'_> {
 
     /// The lowest and the highest rate from fault sampling.
     fn long_term_sentence(&self) -> Option<String> {
-        let [low, high] = self.extremes(PER_MONTH, &self.indices())?.map(|Extreme { value, members }| {
-            let rates = members.iter().map(|index| Bounds::from(self.estimate(*index, PER_MONTH)));
-            let rate =
-                rates.filter(|rate| rate.value == value).max_by(|one, other| one.high.total_cmp(&other.high));
-            let basis = self.all[*members.first()?].metrics.rate_basis;
-            rate.map(|rate| (basis.how_often(rate.times(1.0 / 30.0)), members))
-        });
+        let [low, high] =
+            self.extremes(PER_MONTH, &self.indices())?.map(|Extreme { value, members }| {
+                let rates =
+                    members.iter().map(|index| Bounds::from(self.estimate(*index, PER_MONTH)));
+                let rate = rates
+                    .filter(|rate| rate.value == value)
+                    .max_by(|one, other| one.high.total_cmp(&other.high));
+                let basis = self.all[*members.first()?].metrics.rate_basis;
+                rate.map(|rate| (basis.how_often(rate.times(1.0 / 30.0)), members))
+            });
         let ((low, lowest), (high, highest)) = (low?, high?);
         Some(match lowest == highest {
             true => format!("The cluster has a false positive {high} ({}).", self.names(&highest)),
@@ -370,9 +409,12 @@ impl Alternatives<'_> {
     /// The number of runs and the conditions.
     pub(super) fn setup(&self) -> String {
         let runs = || self.all.iter().map(|one| one.metrics.replications);
-        let [min, max] = [runs().min(), runs().max()].map(|runs| counted(runs.unwrap_or(0).into(), "run"));
+        let [min, max] =
+            [runs().min(), runs().max()].map(|runs| counted(runs.unwrap_or(0).into(), "run"));
         let conditions = match self.all.split_first() {
-            Some((first, others)) if others.iter().all(|other| other.conditions == first.conditions) => {
+            Some((first, others))
+                if others.iter().all(|other| other.conditions == first.conditions) =>
+            {
                 first.conditions.as_str()
             }
             _ => "under different conditions",
@@ -381,7 +423,9 @@ impl Alternatives<'_> {
         let sample = match sampled.len() {
             0 => String::new(),
             count => {
-                format!(" In {count} of them, false positives are estimated from a sample of the nodes.")
+                format!(
+                    " In {count} of them, false positives are estimated from a sample of the nodes."
+                )
             }
         };
         format!(
@@ -391,7 +435,8 @@ impl Alternatives<'_> {
         )
     }
 
-    /// The rate of false positives, or their number if a fault that happens only once gives no rate.
+    /// The rate of false positives, or their number if a fault that happens only once gives no
+    /// rate.
     pub(super) fn false_positives(&self) -> Criterion {
         if self.all.iter().all(|one| one.metrics.estimate(PER_MONTH.metric).is_some()) {
             PER_MONTH
@@ -404,7 +449,10 @@ impl Alternatives<'_> {
 
     /// The estimate of an alternative, if it has a finite one.
     pub(super) fn estimate(&self, index: usize, criterion: Criterion) -> Option<Estimate> {
-        self.all[index].metrics.estimate(criterion.metric).filter(|estimate| estimate.value.is_finite())
+        self.all[index]
+            .metrics
+            .estimate(criterion.metric)
+            .filter(|estimate| estimate.value.is_finite())
     }
 
     pub(super) fn indices(&self) -> Vec<usize> {
@@ -429,8 +477,10 @@ impl Alternatives<'_> {
 
     /// The lowest and the highest value among some alternatives.
     fn extremes(&self, criterion: Criterion, among: &[usize]) -> Option<[Extreme; 2]> {
-        let known: Vec<(usize, Estimate)> =
-            among.iter().filter_map(|index| Some((*index, self.estimate(*index, criterion)?))).collect();
+        let known: Vec<(usize, Estimate)> = among
+            .iter()
+            .filter_map(|index| Some((*index, self.estimate(*index, criterion)?)))
+            .collect();
         let extreme = |&(index, estimate): &(usize, Estimate)| {
             let is_tied = |(other_index, other): &&(usize, Estimate)| {
                 // A sum that is zero in all runs has no interval.
@@ -448,14 +498,16 @@ impl Alternatives<'_> {
                 members: known.iter().filter(is_tied).map(|(index, _)| *index).collect(),
             }
         };
-        let by_value =
-            |one: &&(usize, Estimate), other: &&(usize, Estimate)| one.1.value.total_cmp(&other.1.value);
+        let by_value = |one: &&(usize, Estimate), other: &&(usize, Estimate)| {
+            one.1.value.total_cmp(&other.1.value)
+        };
         Some([known.iter().min_by(by_value)?, known.iter().max_by(by_value)?].map(extreme))
     }
 
     /// Whether some alternatives differ by more than their uncertainty.
     pub(super) fn varies(&self, criterion: Criterion) -> bool {
-        self.extremes(criterion, &self.indices()).is_some_and(|[low, high]| low.members != high.members)
+        self.extremes(criterion, &self.indices())
+            .is_some_and(|[low, high]| low.members != high.members)
     }
 
     /// The lowest and the highest value. It names alternatives only if they differ measurably.
@@ -477,7 +529,8 @@ impl Alternatives<'_> {
                 count
                     if 2 * count > self.all.len()
                         && members.iter().all(|index| {
-                            self.estimate(*index, criterion).is_some_and(|other| !differ(value, other.value))
+                            self.estimate(*index, criterion)
+                                .is_some_and(|other| !differ(value, other.value))
                         }) =>
                 {
                     format!("about {} ({})", format(value), self.names(&members))
@@ -498,14 +551,19 @@ impl Alternatives<'_> {
 
     /// The title of a chart of a criterion; `None` if there is no difference to draw.
     pub(super) fn finding(&self, criterion: Criterion) -> Option<String> {
-        let [low, high] = self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
+        let [low, high] =
+            self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
         let (first, rest) = criterion.label.split_at(1);
         let without = self.matching(MainMetrics::has_no_false_positives);
         Some(match low.value {
             0.0 if criterion.metric == self.false_positives().metric => {
                 format!("No false positive was seen with {}", self.names(&without))
             }
-            0.0 => format!("{}{rest}: from zero to {}", first.to_uppercase(), (criterion.format)(high.value)),
+            0.0 => format!(
+                "{}{rest}: from zero to {}",
+                first.to_uppercase(),
+                (criterion.format)(high.value)
+            ),
             lowest => format!(
                 "{}{rest}: the highest is {} times the lowest",
                 first.to_uppercase(),
@@ -518,23 +576,29 @@ impl Alternatives<'_> {
     pub(super) fn axis(&self, criterion: Criterion) -> NumberAxis {
         let axis = match criterion.metric {
             Metric::DetectionMean => time_axis(criterion.label),
-            Metric::BytesPerSecond => NumberAxis { unit: AxisUnit::ByteRate, ..number_axis("traffic") },
+            Metric::BytesPerSecond => {
+                NumberAxis { unit: AxisUnit::ByteRate, ..number_axis("traffic") }
+            }
             Metric::BusiestNodeBytesPerSecond => {
                 NumberAxis { unit: AxisUnit::ByteRate, ..number_axis(criterion.label) }
             }
             _ => number_axis(criterion.label),
         };
         axis.fitted_to(
-            (0..self.all.len()).filter_map(|index| self.estimate(index, criterion)).map(plotted_value),
+            (0..self.all.len())
+                .filter_map(|index| self.estimate(index, criterion))
+                .map(plotted_value),
         )
     }
 
-    /// The alternatives that no other beats in both detection time and false positives, the fastest first.
+    /// The alternatives that no other beats in both detection time and false positives, the fastest
+    /// first.
     pub(super) fn best_trade_offs(&self) -> Vec<usize> {
         let criteria = [DETECTION, self.false_positives()];
         let point = |index: usize| match self.all[index].metrics.has_any(Metric::StuckDown) {
-            false => criteria
-                .map(|criterion| self.estimate(index, criterion).map_or(f64::NAN, |estimate| estimate.value)),
+            false => criteria.map(|criterion| {
+                self.estimate(index, criterion).map_or(f64::NAN, |estimate| estimate.value)
+            }),
             true => [f64::NAN; 2],
         };
         let points: Vec<[f64; 2]> = (0..self.all.len()).map(point).collect();

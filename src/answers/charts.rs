@@ -88,15 +88,25 @@ pub(in crate::answers) fn plotted_value(estimate: Estimate) -> f64 {
     }
 }
 
-/// The upper end of the interval, or the value if there is none. It compares settings fairly when some saw no event.
+/// The upper end of the interval, or the value if there is none. It compares settings fairly when
+/// some saw no event.
 pub(in crate::answers) fn upper_bound(estimate: Estimate) -> f64 {
-    estimate.interval.map(|interval| interval.high).filter(|high| high.is_finite()).unwrap_or(estimate.value)
+    estimate
+        .interval
+        .map(|interval| interval.high)
+        .filter(|high| high.is_finite())
+        .unwrap_or(estimate.value)
 }
 
 /// An estimate with its 95 % interval, in one line.
-pub(in crate::answers) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+pub(in crate::answers) fn format_estimate(
+    estimate: Estimate,
+    format: impl Fn(f64) -> String,
+) -> String {
     match estimate.interval {
-        Some(Interval { high, .. }) if is_bound(estimate) => format!("none seen; at most {}", format(high)),
+        Some(Interval { high, .. }) if is_bound(estimate) => {
+            format!("none seen; at most {}", format(high))
+        }
         Some(Interval { low, high }) if format(low) == format(high) => format(estimate.value),
         Some(Interval { low, high }) if high.is_infinite() => {
             format!("{} ({} … no upper limit)", format(estimate.value), format(low))
@@ -109,7 +119,10 @@ pub(in crate::answers) fn format_estimate(estimate: Estimate, format: impl Fn(f6
 }
 
 /// The 95 % interval alone; empty if there is none.
-pub(in crate::answers) fn interval_text(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+pub(in crate::answers) fn interval_text(
+    estimate: Estimate,
+    format: impl Fn(f64) -> String,
+) -> String {
     match estimate.interval.filter(|interval| interval.low.is_finite()) {
         Some(Interval { low, high }) if high.is_infinite() => format!("at least {}", format(low)),
         Some(Interval { high, .. }) if is_bound(estimate) => {
@@ -126,10 +139,13 @@ pub(in crate::answers) fn interval_text(estimate: Estimate, format: impl Fn(f64)
 
 /// A value with half the width of its 95 % interval: `12.6 s ±0.7 %`.
 pub(in crate::answers) fn with_margin(estimate: Estimate, format: fn(f64) -> String) -> String {
-    let percent = estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
+    let percent =
+        estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
     match percent.filter(|percent| percent.is_finite() && *percent >= 0.05) {
         Some(100.0..) => format!("{} (uncertain)", format(estimate.value)),
-        Some(percent) => format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0)),
+        Some(percent) => {
+            format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0))
+        }
         None => format(estimate.value),
     }
 }

@@ -48,7 +48,8 @@ pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
     },
 ];
 
-/// The end of a sentence that names the cause of most failed requests. It is empty if there is none.
+/// The end of a sentence that names the cause of most failed requests. It is empty if there is
+/// none.
 pub(super) fn main_cause_text(count: impl Fn(Metric) -> f64) -> String {
     let share = |cause: &CauseOfFailures| count(cause.total) / count(Metric::FailedRequests);
     match FAILURE_CAUSES.iter().find(|cause| share(cause) > 0.5) {

@@ -67,8 +67,8 @@ impl ComparedScenario {
         }
     }
 
-    /// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole difference due to the
-    /// scenarios.
+    /// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole
+    /// difference due to the scenarios.
     pub(crate) fn crashes_text(compared: &[ComparedScenario]) -> String {
         let Some((first, others)) = compared.split_first() else { return String::new() };
         let count: usize = first.crashes.iter().map(Vec::len).sum();
@@ -86,7 +86,9 @@ impl ComparedScenario {
     }
 
     /// The first scenario whose crashes differ from those of `compared[0]`.
-    pub(crate) fn first_with_other_crashes(compared: &[ComparedScenario]) -> Option<&ComparedScenario> {
+    pub(crate) fn first_with_other_crashes(
+        compared: &[ComparedScenario],
+    ) -> Option<&ComparedScenario> {
         let first = compared.first()?;
         compared.iter().find(|other| other.crashes != first.crashes)
     }

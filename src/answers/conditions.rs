@@ -1,4 +1,5 @@
-//! What conditions and changed parameters mean for a cluster. Short runs contain too few rare faults to show it.
+//! What conditions and changed parameters mean for a cluster. Short runs contain too few rare
+//! faults to show it.
 
 use super::long_term::RateBasis;
 use crate::analysis::theory::{PredictedValue, Prediction};
@@ -9,7 +10,12 @@ use crate::model::scenario::Scenario;
 
 /// What the logs contain, and what they cannot show.
 pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
-    scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Paragraph)
+    scenario
+        .conditions
+        .iter()
+        .flat_map(|conditions| &conditions.notes)
+        .cloned()
+        .map(Block::Paragraph)
 }
 
 /// The false positives of a system in some conditions, before and after a change of its parameters.
@@ -28,12 +34,14 @@ pub(super) fn before_and_after(scenario: &Scenario, changes: &[RateChange]) -> O
         _ => None,
     };
     let times = detection(&scenario.with_default_parameters().ok()?).zip(detection(scenario));
-    let mut rows =
-        Vec::from_iter(times.map(|(before, after)| vec!["mean detection time".to_owned(), before, after]));
+    let mut rows = Vec::from_iter(
+        times.map(|(before, after)| vec!["mean detection time".to_owned(), before, after]),
+    );
     for RateChange { conditions, basis, rates } in changes {
         let [before, after] = rates.each_ref().map(|rate| basis.how_often(rate.in_days(1.0)));
         rows.push(vec![format!("false positives in {conditions}"), before, after]);
     }
-    (!rows.is_empty())
-        .then(|| Block::Table(ReportTable::new(&["estimated, per cluster", "defaults", "changed"], rows)))
+    (!rows.is_empty()).then(|| {
+        Block::Table(ReportTable::new(&["estimated, per cluster", "defaults", "changed"], rows))
+    })
 }

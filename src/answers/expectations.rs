@@ -19,10 +19,11 @@ pub(crate) struct ExpectationResult {
 pub(crate) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
     let Some(estimate) = summary.estimate(metric) else {
-        let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
+        let is_rate =
+            matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
         let reason = if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
-            "a fault that happens once per run has no rate: repeat it with mtbf or every, or set an expectation for \
-             false_positives_per_run"
+            "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
+             an expectation for false_positives_per_run"
         } else {
             "there is nothing to measure, because it never happened or cannot happen here"
         };
@@ -35,7 +36,10 @@ pub(crate) fn check_expectation(expectation: &Expectation, summary: &Summary) ->
     let check = ExpectationCheck { expectation, estimate, metric, format, summary };
     let (met, reason) = check.evaluate();
     let word = if met { "met" } else { "not met" };
-    ExpectationResult { met, text: format!("{word}: {}; {reason}", expectation_text(expectation, format)) }
+    ExpectationResult {
+        met,
+        text: format!("{word}: {}; {reason}", expectation_text(expectation, format)),
+    }
 }
 
 /// An expectation and the estimate that it is checked against.
@@ -52,7 +56,11 @@ impl ExpectationCheck<'_> {
     /// Returns whether the expectation is met, and the reason.
     fn evaluate(&self) -> (bool, String) {
         let ExpectationCheck {
-            expectation: Expectation { below, above, .. }, estimate, metric, format, ..
+            expectation: Expectation { below, above, .. },
+            estimate,
+            metric,
+            format,
+            ..
         } = *self;
         if let Some(reason) = self.stuck_nodes().or_else(|| self.undetected_crashes()) {
             return (false, reason);
@@ -62,7 +70,9 @@ impl ExpectationCheck<'_> {
             below.is_none_or(|bound| high < bound.as_number())
                 && above.is_none_or(|bound| low > bound.as_number())
         };
-        if !metric.formula().is_estimate() || estimate.value.is_infinite() && estimate.interval.is_none() {
+        if !metric.formula().is_estimate()
+            || estimate.value.is_infinite() && estimate.interval.is_none()
+        {
             let exact = Interval { low: estimate.value, high: estimate.value };
             return (meets(exact), format!("the value is {value}"));
         }
@@ -91,7 +101,8 @@ impl ExpectationCheck<'_> {
         self.summary.estimates.total(metric)
     }
 
-    /// A node that stays marked down has few false positives, but this must not meet a goal about them.
+    /// A node that stays marked down has few false positives, but this must not meet a goal about
+    /// them.
     fn stuck_nodes(&self) -> Option<String> {
         let limits_errors = match self.metric.formula() {
             MetricFormula::Rate(_) => self.expectation.below.is_some(),
@@ -103,7 +114,10 @@ impl ExpectationCheck<'_> {
         };
         let stuck = self.count(Metric::StuckDown);
         (limits_errors && stuck > 0.0).then(|| {
-            format!("living nodes were marked down most of the time ({} in all runs)", format_number(stuck))
+            format!(
+                "living nodes were marked down most of the time ({} in all runs)",
+                format_number(stuck)
+            )
         })
     }
 
@@ -126,18 +140,21 @@ impl ExpectationCheck<'_> {
     /// Explains why there is no interval, and what to do about it.
     fn why_no_interval(&self) -> String {
         match self.metric.formula() {
-            _ if self.summary.replications == 1 => "one run gives no interval: use more replications".to_owned(),
+            _ if self.summary.replications == 1 => {
+                "one run gives no interval: use more replications".to_owned()
+            }
             MetricFormula::Accuracy(_) if self.estimate.value == 1.0 => {
-                "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an expectation for \
-                 wrong_opinions_per_pair_day"
+                "no wrong opinion was seen, so their duration is unknown: simulate longer, or set \
+                 an expectation for wrong_opinions_per_pair_day"
                     .to_owned()
             }
             MetricFormula::Sum(_) | MetricFormula::Share(_) if self.estimate.value == 0.0 => {
-                "it never happened, so its extent is unknown: simulate longer, or set an expectation for a rate, such \
-                as false_positives_per_node_day"
+                "it never happened, so its extent is unknown: simulate longer, or set an \
+                 expectation for a rate, such as false_positives_per_node_day"
                     .to_owned()
             }
-            _ => "events occurred in only one run, which gives no interval: use more replications".to_owned(),
+            _ => "events occurred in only one run, which gives no interval: use more replications"
+                .to_owned(),
         }
     }
 
@@ -150,23 +167,28 @@ impl ExpectationCheck<'_> {
             MetricFormula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
                 let needed = observations_to_bound(level) as f64;
                 let reason = if self.count(Metric::Detected) < needed {
-                    format!("an upper limit needs at least {} detected crashes", format_number(needed))
+                    format!(
+                        "an upper limit needs at least {} detected crashes",
+                        format_number(needed)
+                    )
                 } else if self.count(Metric::Undetected) > 0.0 {
                     format!("it has no upper limit, because {}", self.undetected_text())
                 } else {
                     format!(
-                        "an upper limit needs {} independent crashes, and crashes of the same run count less",
+                        "an upper limit needs {} independent crashes, and crashes of the same run \
+                         count less",
                         format_number(needed)
                     )
                 };
                 format!("{reason}: use more replications")
             }
             MetricFormula::CrashDuration(..) => {
-                "the longest observed time is no upper limit: set an expectation for a quantile, such as \
-                 detection_s_p99"
+                "the longest observed time is no upper limit: set an expectation for a quantile, \
+                 such as detection_s_p99"
                     .to_owned()
             }
-            _ => "the longest observed time is no upper limit: set an expectation for the mean".to_owned(),
+            _ => "the longest observed time is no upper limit: set an expectation for the mean"
+                .to_owned(),
         }
     }
 }

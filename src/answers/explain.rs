@@ -1,4 +1,5 @@
-//! Compares theory with the simulation: each claim with its formula, its numbers, and whether the runs agree.
+//! Compares theory with the simulation: each claim with its formula, its numbers, and whether the
+//! runs agree.
 
 use serde::Serialize;
 
@@ -74,7 +75,8 @@ impl<'a> Explanation<'a> {
         Explanation { scenario, claims, simulated: true }
     }
 
-    /// The number of claims that the runs agree with, and the descriptions of those that they disagree with.
+    /// The number of claims that the runs agree with, and the descriptions of those that they
+    /// disagree with.
     pub(crate) fn agreements(&self) -> (usize, Vec<&str>) {
         let with = |wanted: Agreement| {
             let claims = self.claims.iter();
@@ -94,8 +96,11 @@ impl<'a> Explanation<'a> {
             Some(detection) => format!("The detection time in theory: {detection}."),
             None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
         };
-        let setup =
-            format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
+        let setup = format!(
+            "{} The cluster runs {}.",
+            cluster_text(self.scenario),
+            conditions_text(self.scenario)
+        );
         let overview = super::conditions_notes(self.scenario).chain(self.blocks()).collect();
         Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
             .with_object(&self.object())
@@ -107,15 +112,20 @@ impl<'a> Explanation<'a> {
         let (mut rows, mut formulas) = (Vec::new(), Vec::new());
         let columns = &["", "#theory", "#simulated", ""][..if self.simulated { 4 } else { 2 }];
         for topic in ClaimTopic::ALL {
-            let claims: Vec<_> = self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
+            let claims: Vec<_> =
+                self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
             if claims.is_empty() {
                 continue;
             }
-            rows.push([vec![topic.word().to_owned()], vec![String::new(); columns.len() - 1]].concat());
-            rows.extend(claims.iter().map(|(claim, simulated)| claim_row(claim, simulated.as_ref())));
-            let facts = claims
-                .iter()
-                .map(|(claim, simulated)| (claim.description.clone(), derivation(claim, simulated.as_ref())));
+            rows.push(
+                [vec![topic.word().to_owned()], vec![String::new(); columns.len() - 1]].concat(),
+            );
+            rows.extend(
+                claims.iter().map(|(claim, simulated)| claim_row(claim, simulated.as_ref())),
+            );
+            let facts = claims.iter().map(|(claim, simulated)| {
+                (claim.description.clone(), derivation(claim, simulated.as_ref()))
+            });
             formulas.extend([
                 Block::Paragraph(format!("Formulas for {}:", topic.word())),
                 Block::Facts(facts.collect()),
@@ -127,7 +137,8 @@ impl<'a> Explanation<'a> {
             "Theory assumes that crashes happen at random times within the interval.".to_owned(),
         ));
         if self.simulated {
-            let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit disagrees if any value exceeds it.";
+            let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit \
+                disagrees if any value exceeds it.";
             blocks.push(Block::Note(rule.to_owned()));
         }
         blocks
@@ -140,7 +151,10 @@ impl<'a> Explanation<'a> {
             (false, _) => "Add --run to compare theory with the simulation.".to_owned(),
             (true, true) => format!("The simulation confirms {agreed} and contradicts none."),
             (true, false) => {
-                format!("The simulation confirms {agreed} and contradicts these: {}.", disagreeing.join("; "))
+                format!(
+                    "The simulation confirms {agreed} and contradicts these: {}.",
+                    disagreeing.join("; ")
+                )
             }
         }
     }
@@ -151,7 +165,11 @@ impl<'a> Explanation<'a> {
             scenario: &self.scenario.name,
             replications: self.scenario.replications,
             simulated: self.simulated,
-            claims: self.claims.iter().map(|(claim, seen)| ClaimJson::of(claim, seen.as_ref())).collect(),
+            claims: self
+                .claims
+                .iter()
+                .map(|(claim, seen)| ClaimJson::of(claim, seen.as_ref()))
+                .collect(),
         }
     }
 }
@@ -160,8 +178,9 @@ impl SimulatedValue {
     fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
         let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
         let without_value = |agreement| SimulatedValue { value: None, interval: None, agreement };
-        let detection_times =
-            |class| records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run));
+        let detection_times = |class| {
+            records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run))
+        };
         let extreme = match claim.observable {
             None => return without_value(cannot("")),
             Some(Observable::Metric(metric)) => {
@@ -217,9 +236,15 @@ impl SimulatedValue {
     }
 }
 
-/// Whether the interval is too wide to decide anything: no event was seen and few were expected, or the interval is wider
-/// than twice the expected value.
-fn is_inconclusive(metric: Metric, value: f64, theory: f64, wide: Interval, records: &[RunRecord]) -> bool {
+/// Whether the interval is too wide to decide anything: no event was seen and few were expected, or
+/// the interval is wider than twice the expected value.
+fn is_inconclusive(
+    metric: Metric,
+    value: f64,
+    theory: f64,
+    wide: Interval,
+    records: &[RunRecord],
+) -> bool {
     let counts = event_counts(metric.formula(), records);
     if let Some(counts) = counts {
         let observed: u64 = counts.iter().map(|(count, _)| count).sum();
@@ -237,7 +262,11 @@ fn is_inconclusive(metric: Metric, value: f64, theory: f64, wide: Interval, reco
 }
 
 /// The interval with an error probability of [`FALSE_DISAGREEMENT_PROBABILITY`].
-fn wide_interval(metric: Metric, interval: Option<Interval>, records: &[RunRecord]) -> Option<Interval> {
+fn wide_interval(
+    metric: Metric,
+    interval: Option<Interval>,
+    records: &[RunRecord],
+) -> Option<Interval> {
     let tail = FALSE_DISAGREEMENT_PROBABILITY / 2.0;
     if let Some(events) = event_counts(metric.formula(), records) {
         let total = statistics::expected_total_interval(&events, tail)?;
@@ -261,7 +290,9 @@ fn wide_interval(metric: Metric, interval: Option<Interval>, records: &[RunRecor
 /// The number of events in each run and their exposure, if the metric counts rare events.
 fn event_counts(formula: MetricFormula, records: &[RunRecord]) -> Option<Vec<(u64, f64)>> {
     match formula {
-        MetricFormula::RareCount(count) => Some(records.iter().map(|run| (count(run), 1.0)).collect()),
+        MetricFormula::RareCount(count) => {
+            Some(records.iter().map(|run| (count(run), 1.0)).collect())
+        }
         MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => {
             Some(records.iter().map(events).collect())
         }
@@ -274,7 +305,9 @@ fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreem
     let rounding = if claim.unit == ValueUnit::Seconds { ROUNDING_ERROR_S } else { 0.0 };
     let tolerance = |value: f64| claim.tolerance + rounding + RELATIVE_ROUNDING_ERROR * value.abs();
     let agrees = match claim.value {
-        PredictedValue::Exactly(value) => value >= low - tolerance(value) && value <= high + tolerance(value),
+        PredictedValue::Exactly(value) => {
+            value >= low - tolerance(value) && value <= high + tolerance(value)
+        }
         PredictedValue::AtLeast(value) => high >= value - tolerance(value),
         PredictedValue::AtMost(value) => low <= value + tolerance(value),
         PredictedValue::Unknown(_) => true,
@@ -318,8 +351,9 @@ fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String
         Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
             if value.is_finite() =>
         {
-            let interval =
-                interval_text(Estimate { value, interval }, |value| format_value(claim.unit, value));
+            let interval = interval_text(Estimate { value, interval }, |value| {
+                format_value(claim.unit, value)
+            });
             format!("{formula}; simulated (95 %): {interval}")
         }
         _ => formula,

@@ -1,4 +1,5 @@
-//! What a result says, as data, and its formats: text, HTML, JSON and CSV. This module knows nothing about the simulation.
+//! What a result says, as data, and its formats: text, HTML, JSON and CSV. This module knows
+//! nothing about the simulation.
 
 mod assets;
 pub(crate) mod chart;
@@ -24,8 +25,8 @@ use chart::Chart;
 
 /// The answer to a request.
 ///
-/// It displays as the command line prints it. Serialising it gives all of its texts, tables and charts, for a program that
-/// shows them in its own way. All texts are plain text, never HTML.
+/// It displays as the command line prints it. Serialising it gives all of its texts, tables and
+/// charts, for a program that shows them in its own way. All texts are plain text, never HTML.
 #[derive(Clone, Debug, Serialize, Default)]
 pub struct Report {
     /// The name of the scenario. Only HTML shows it.
@@ -72,7 +73,8 @@ impl Report {
         html::to_html(self)
     }
 
-    /// The main columns of its table, or all that have a value. It is empty for explanations, which have no table.
+    /// The main columns of its table, or all that have a value. It is empty for explanations, which
+    /// have no table.
     pub fn to_csv(&self, all_columns: bool) -> String {
         self.data_text(DataFormat::Csv { all_columns })
     }
@@ -111,7 +113,8 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.to_text(false);
-        // The details may not have been computed. If they were, they may consist of charts that only HTML shows.
+        // The details may not have been computed. If they were, they may consist of charts that
+        // only HTML shows.
         let has_all_text = !self.details.is_empty() && self.to_text(true) == text;
         let more = match (self.command.is_empty(), has_all_text) {
             (true, _) => "",

@@ -3,7 +3,8 @@
 use super::Summary;
 use crate::base::statistics::{Bounds, Estimate};
 use crate::base::units::numbers::{
-    counted, format_number, how_often_at_most, how_often_with_digits, round_to_two_digits, round_with,
+    counted, format_number, how_often_at_most, how_often_with_digits, round_to_two_digits,
+    round_with,
 };
 use crate::model::metrics::{LongTermRate, Metric, RateSource};
 use crate::model::scenario::Scenario;
@@ -26,7 +27,8 @@ impl RateBasis {
         if self == RateBasis::Estimated { 1 } else { 2 }
     }
 
-    /// No rarer false positives are claimed, because something that no conditions contain will go wrong first.
+    /// No rarer false positives are claimed, because something that no conditions contain will go
+    /// wrong first.
     pub(crate) fn longest_years(self) -> f64 {
         if self == RateBasis::Estimated { 10.0 } else { 100.0 }
     }
@@ -46,13 +48,17 @@ impl RateBasis {
         }
     }
 
-    /// The cell of a table for a rate of false positives, if it rests on estimates. It has no interval, because that would
-    /// leave out the error of the estimates.
+    /// The cell of a table for a rate of false positives, if it rests on estimates. It has no
+    /// interval, because that would leave out the error of the estimates.
     pub(super) fn rough_cell(self, metric: Metric, rate: Estimate) -> Option<String> {
-        let (bounds, lowest) =
-            (Bounds::from(Some(rate)), self.lowest(metric).filter(|_| self == RateBasis::Estimated)?);
+        let (bounds, lowest) = (
+            Bounds::from(Some(rate)),
+            self.lowest(metric).filter(|_| self == RateBasis::Estimated)?,
+        );
         Some(match bounds.value < lowest {
-            true => format!("<{}", format_number(round_with(bounds.high.max(lowest), 1, f64::ceil))),
+            true => {
+                format!("<{}", format_number(round_with(bounds.high.max(lowest), 1, f64::ceil)))
+            }
             false => format_number(round_with(bounds.value, 1, f64::round)),
         })
     }
@@ -85,7 +91,11 @@ pub(super) fn rate_sentence(scenario: &Scenario, rate: &LongTermRate) -> String 
 }
 
 /// The main causes, unless the rate is negligible.
-pub(super) fn causes_sentence(scenario: &Scenario, rate: &LongTermRate, of_what: &str) -> Option<String> {
+pub(super) fn causes_sentence(
+    scenario: &Scenario,
+    rate: &LongTermRate,
+    of_what: &str,
+) -> Option<String> {
     match &rate.causes[..] {
         _ if is_negligible(scenario, rate) => None,
         // Shares would be as uncertain as the frequencies.
@@ -93,8 +103,8 @@ pub(super) fn causes_sentence(scenario: &Scenario, rate: &LongTermRate, of_what:
             Some(format!("The main causes{of_what} are {} and {}.", first.name, second.name))
         }
         [first, second, ..] if first.share < 0.8 => {
-            let [first, second] =
-                [first, second].map(|cause| format!("{} ({:.0} %)", cause.name, 100.0 * cause.share));
+            let [first, second] = [first, second]
+                .map(|cause| format!("{} ({:.0} %)", cause.name, 100.0 * cause.share));
             Some(format!("The main causes{of_what} are {first} and {second}."))
         }
         causes => Some(format!("The main cause{of_what} is {}.", causes.first()?.name)),
@@ -112,15 +122,17 @@ fn is_negligible(scenario: &Scenario, rate: &LongTermRate) -> bool {
     rate.in_days(1.0).value < RateBasis::of(scenario).lowest_per_day()
 }
 
-/// What a rate rests on, and the faults at the positions that it leaves out. These sentences belong to the answer.
+/// What a rate rests on, and the faults at the positions that it leaves out. These sentences belong
+/// to the answer.
 pub(super) fn caveats(
     scenario: &Scenario,
     subject: &str,
     left_out: impl Iterator<Item = usize>,
 ) -> Vec<String> {
     let estimated = scenario.has_estimated_faults().then(|| ESTIMATED.to_owned());
-    let sentence =
-        |position| format!("{subject} leaves out {}, which occurs only once.", scenario.fault_name(position));
+    let sentence = |position| {
+        format!("{subject} leaves out {}, which occurs only once.", scenario.fault_name(position))
+    };
     estimated.into_iter().chain(left_out.map(sentence)).collect()
 }
 
@@ -129,12 +141,17 @@ pub(super) const ESTIMATED: &str = "False positives rest on estimated fault freq
 /// The rate with its interval, and how it was found.
 pub(super) fn rate_fact(scenario: &Scenario, rate: &LongTermRate) -> String {
     if let basis @ RateBasis::Estimated = RateBasis::of(scenario) {
-        return format!("{} in the cluster, from {}", basis.how_often(rate.in_days(1.0)), source_text(rate));
+        return format!(
+            "{} in the cluster, from {}",
+            basis.how_often(rate.in_days(1.0)),
+            source_text(rate)
+        );
     }
-    let (days, period) = if rate.in_days(30.0).value < 1.0 { (365.0, "year") } else { (30.0, "month") };
+    let (days, period) =
+        if rate.in_days(30.0).value < 1.0 { (365.0, "year") } else { (30.0, "month") };
     let bounds = rate.in_days(days);
-    let [low, value, high] =
-        [bounds.low, bounds.value, bounds.high.max(0.01)].map(|end| format_number(round_to_two_digits(end)));
+    let [low, value, high] = [bounds.low, bounds.value, bounds.high.max(0.01)]
+        .map(|end| format_number(round_to_two_digits(end)));
     let figure = match is_only_limit(bounds) || bounds.high < 0.01 {
         true => format!("at most {high} a {period}"),
         false => format!("{value} a {period} ({low} … {high})"),
@@ -155,7 +172,8 @@ fn source_text(rate: &LongTermRate) -> String {
     format!("{}{extrapolation}", counted(faults as f64, "sampled fault"))
 }
 
-/// An estimate for tables and charts. A sampled rate is shown as an upper limit if it is negligible, or hardly known.
+/// An estimate for tables and charts. A sampled rate is shown as an upper limit if it is
+/// negligible, or hardly known.
 pub(super) fn shown_estimate(summary: &Summary, metric: Metric) -> Option<Estimate> {
     let estimate = summary.estimate(metric);
     let per_month = summary.estimate(Metric::FalsePositivesPerMonth);

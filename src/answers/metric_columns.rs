@@ -23,7 +23,8 @@ pub struct Summary {
     pub(crate) replications: u32,
     /// The estimates.
     pub(crate) estimates: Estimates,
-    /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not depend on the simulation.
+    /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not
+    /// depend on the simulation.
     pub(crate) calculated: Option<f64>,
     /// Whether the rates of its faults are estimates.
     pub(crate) rate_basis: RateBasis,
@@ -89,13 +90,15 @@ impl Summary {
 
     /// The row of `summary.csv`.
     pub(crate) fn cells(&self) -> Vec<String> {
-        let mut cells = vec![self.name.clone(), self.seed.to_string(), self.replications.to_string()];
+        let mut cells =
+            vec![self.name.clone(), self.seed.to_string(), self.replications.to_string()];
         for metric in Metric::ALL {
             let estimate = self.estimate(*metric);
             cells.push(value_cell(estimate));
             if metric.formula().is_estimate() {
                 let interval = estimate.and_then(|estimate| estimate.interval);
-                let Interval { low, high } = interval.unwrap_or(Interval { low: f64::NAN, high: f64::NAN });
+                let Interval { low, high } =
+                    interval.unwrap_or(Interval { low: f64::NAN, high: f64::NAN });
                 cells.push(precise_number(low));
                 cells.push(precise_number(high));
             }
@@ -106,8 +109,9 @@ impl Summary {
     }
 }
 
-/// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts. It leaves out duplicates
-/// and slow nodes, which show in the runs: most messages wait, and for long. But a pause has that effect, too.
+/// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts.
+/// It leaves out duplicates and slow nodes, which show in the runs: most messages wait, and for
+/// long. But a pause has that effect, too.
 fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();
@@ -127,7 +131,8 @@ fn run_columns() -> Vec<String> {
 
 /// The row of one run in `runs.csv`.
 fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
-    let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
+    let mut cells =
+        vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
     let estimates = Estimates::of(&[RunRecord { long_term: None, ..record.clone() }]);
     cells.extend(Metric::ALL.iter().map(|metric| value_cell(estimates.get(*metric))));
     cells.push(record.digest.to_string());
@@ -170,7 +175,8 @@ const MAIN_METRICS: [Metric; 24] = [
     Metric::FailedRequestsPerMonthOverload,
 ];
 
-/// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
+/// Columns that are added if a count is not zero, with this count. The main columns alone would
+/// mislead then.
 const CONDITIONAL_COLUMNS: [(Metric, Metric); 11] = [
     (Metric::DetectedMean, Metric::Undetected),
     (Metric::StuckDown, Metric::StuckDown),
@@ -195,9 +201,11 @@ impl CsvColumns {
         let upper_limit = format!("{}_high", Metric::FalsePositivesPerNodeDay.name());
         let [low, high] =
             ["low", "high"].map(|end| format!("{}_{end}", Metric::FalsePositivesPerMonth.name()));
-        let main =
-            [&MAIN_METRICS.map(Metric::name)[..], &["scenario", "replications", &upper_limit, &low, &high]]
-                .concat();
+        let main = [
+            &MAIN_METRICS.map(Metric::name)[..],
+            &["scenario", "replications", &upper_limit, &low, &high],
+        ]
+        .concat();
         let column = |name: String| DataColumn {
             is_main: main.contains(&name.as_str()) || !of_summary.contains(&name),
             has_value: false,
@@ -222,9 +230,11 @@ impl CsvColumns {
         for (column, cell) in self.0.iter_mut().zip(row) {
             column.has_value |= !cell.is_empty();
         }
-        // Without a rate, tables show the false positives per run. In the row of a single run, that is their number.
+        // Without a rate, tables show the false positives per run. In the row of a single run, that
+        // is their number.
         let rate = self.position(Metric::FalsePositivesPerNodeDay.name());
-        if rate.is_some_and(|rate| row[rate].is_empty()) && self.position("replications").is_some() {
+        if rate.is_some_and(|rate| row[rate].is_empty()) && self.position("replications").is_some()
+        {
             self.include(Metric::FalsePositivesPerRun.name());
         }
         for (column, count) in CONDITIONAL_COLUMNS {

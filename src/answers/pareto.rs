@@ -1,7 +1,7 @@
 //! Finds the Pareto front of points with two values that should both be low.
 
-/// Marks the points for which no other point is lower in one value and no higher in the other. Equal points are all on the
-/// front; points with a value that is not finite never are.
+/// Marks the points for which no other point is lower in one value and no higher in the other.
+/// Equal points are all on the front; points with a value that is not finite never are.
 pub(in crate::answers) fn pareto_front(points: &[[f64; 2]]) -> Vec<bool> {
     let mut order: Vec<usize> = (0..points.len())
         .filter(|position| points[*position].iter().all(|value| value.is_finite()))
@@ -32,12 +32,15 @@ mod tests {
         // Pseudorandom numbers, many of them equal.
         let mut state = 12_345_u64;
         let mut next = |below: u64| {
-            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             ((state >> 33) % below) as f64
         };
         for size in [0, 1, 2, 7, 60, 300] {
             for range in [2, 10, 1000] {
-                let mut points: Vec<[f64; 2]> = (0..size).map(|_| [next(range), next(range)]).collect();
+                let mut points: Vec<[f64; 2]> =
+                    (0..size).map(|_| [next(range), next(range)]).collect();
                 if size > 5 {
                     points[3] = [f64::NAN, 0.0];
                     points[4] = [0.0, f64::INFINITY];

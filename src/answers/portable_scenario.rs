@@ -1,4 +1,5 @@
-//! Stores a scenario with all files that it names, so that its folder of results can be moved and run again.
+//! Stores a scenario with all files that it names, so that its folder of results can be moved and
+//! run again.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -27,10 +28,12 @@ fn stored_names(files: &[InputFile]) -> Vec<String> {
     // Some file systems ignore the case of letters.
     let mut used = BTreeSet::new();
     for file in files {
-        let name = Path::new(&file.name).file_name().map_or("file".into(), |name| name.to_string_lossy());
+        let name =
+            Path::new(&file.name).file_name().map_or("file".into(), |name| name.to_string_lossy());
         let numbered = (2..).map(|number| format!("{number}-{name}"));
-        let free =
-            std::iter::once(name.to_string()).chain(numbered).find(|name| used.insert(name.to_lowercase()));
+        let free = std::iter::once(name.to_string())
+            .chain(numbered)
+            .find(|name| used.insert(name.to_lowercase()));
         paths.push(format!("files/{}", free.unwrap_or_default()));
     }
     paths
@@ -64,13 +67,15 @@ fn file_names_in(text: &str) -> Result<Vec<(String, usize, usize)>, Error> {
 fn collect_file_names(value: &Value, names: &mut Vec<(String, usize, usize)>) {
     match &value.kind {
         ValueKind::Table(entries) => {
-            let text =
-                |key: &str| match entries.get(key).map(|entry| (&entry.value.kind, &entry.value.origin)) {
-                    Some((ValueKind::Text(text), SourceLocation::File { start, end, .. })) => {
-                        Some((text, *start, *end))
-                    }
-                    _ => None,
-                };
+            let text = |key: &str| match entries
+                .get(key)
+                .map(|entry| (&entry.value.kind, &entry.value.origin))
+            {
+                Some((ValueKind::Text(text), SourceLocation::File { start, end, .. })) => {
+                    Some((text, *start, *end))
+                }
+                _ => None,
+            };
             if text("kind").is_some_and(|(kind, ..)| kind == "empirical") {
                 names.extend(text("file").map(|(name, start, end)| (name.clone(), start, end)));
             }

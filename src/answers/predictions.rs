@@ -48,20 +48,29 @@ impl SystemPrediction {
     }
 
     fn cells(&self) -> Vec<String> {
-        let timeout =
-            self.timeout.map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
-        let mut cells =
-            vec![self.name.clone(), format_number(f64::from(self.nodes)), self.interval.to_string(), timeout];
-        for ((value, side), format) in
-            self.values().into_iter().zip([format_seconds, format_seconds, format_seconds, format_number])
-        {
+        let timeout = self
+            .timeout
+            .map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
+        let mut cells = vec![
+            self.name.clone(),
+            format_number(f64::from(self.nodes)),
+            self.interval.to_string(),
+            timeout,
+        ];
+        for ((value, side), format) in self.values().into_iter().zip([
+            format_seconds,
+            format_seconds,
+            format_seconds,
+            format_number,
+        ]) {
             cells.push(format_prediction(value, side, format));
         }
         cells
     }
 
     fn row(&self) -> Vec<String> {
-        let end = |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
+        let end =
+            |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
         let mut row = vec![
             self.name.clone(),
             self.nodes.to_string(),
@@ -90,7 +99,11 @@ enum BoundDirection {
 const UNKNOWN: &str = "–";
 
 /// Formats a value, with a sign if it is a bound and its column is not.
-fn format_prediction(value: &PredictedValue, side: BoundDirection, format: fn(f64) -> String) -> String {
+fn format_prediction(
+    value: &PredictedValue,
+    side: BoundDirection,
+    format: fn(f64) -> String,
+) -> String {
     match value {
         PredictedValue::Exactly(value) => format(*value),
         PredictedValue::AtLeast(value) if side == BoundDirection::Lower => format(*value),
@@ -158,7 +171,11 @@ pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
     let data = DataTable::new(&COLUMNS, all.iter().map(SystemPrediction::row).collect());
     Report {
         data,
-        ..Report::of_blocks(vec![Block::Table(table), Block::Lines(LEGEND.to_owned()), by_evidence(all)])
+        ..Report::of_blocks(vec![
+            Block::Table(table),
+            Block::Lines(LEGEND.to_owned()),
+            by_evidence(all),
+        ])
     }
 }
 

@@ -64,7 +64,8 @@ impl RunReport<'_> {
     /// The report. Its details take time to calculate, so they are optional.
     pub(crate) fn report(&self, timeline: Option<&Timeline<'_>>, with_details: bool) -> Report {
         let (question, chart) = (self.question(), self.main_chart(timeline));
-        let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
+        let details =
+            if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
         overview.extend(
             self.long_term()
@@ -81,8 +82,12 @@ impl RunReport<'_> {
         overview.extend(few_runs_note(self.summary.replications));
         Report {
             title: self.scenario.name.clone(),
-            question: if self.is_about_clients() { "What do clients experience?" } else { question.text() }
-                .to_owned(),
+            question: if self.is_about_clients() {
+                "What do clients experience?"
+            } else {
+                question.text()
+            }
+            .to_owned(),
             answer: self.answer(question),
             setup: cluster_text(self.scenario),
             overview,
@@ -109,7 +114,8 @@ impl RunReport<'_> {
         let charts = [
             self.detection_histogram(),
             self.detection_curves(),
-            // The timeline shows when a partition causes them. Over all runs, bursts would only show when it begins.
+            // The timeline shows when a partition causes them. Over all runs, bursts would only
+            // show when it begins.
             self.wrong_opinions_over_time().filter(|_| self.question() != Question::Partition),
             self.wrong_opinion_durations(),
             self.messages_over_time(),
@@ -118,8 +124,14 @@ impl RunReport<'_> {
         let theory = Explanation::with_runs(self.scenario, self.summary, self.records);
         vec![
             author_notes(self.scenario, self.is_changed),
-            Section::new("More charts", charts.into_iter().flatten().filter(is_new).map(Block::Chart)),
-            Section::new("One run", timeline.into_iter().flat_map(|timeline| timeline.blocks(main_chart))),
+            Section::new(
+                "More charts",
+                charts.into_iter().flatten().filter(is_new).map(Block::Chart),
+            ),
+            Section::new(
+                "One run",
+                timeline.into_iter().flat_map(|timeline| timeline.blocks(main_chart)),
+            ),
             Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),
             Section::new("Theory and simulation", theory.blocks()),
             all_values(self.scenario),
@@ -134,7 +146,8 @@ impl RunReport<'_> {
         self.summary.estimates.total(metric)
     }
 
-    /// False positives per node-day. If nodes stay marked down, a rate would only depend on the duration of the run.
+    /// False positives per node-day. If nodes stay marked down, a rate would only depend on the
+    /// duration of the run.
     fn false_positive_rate(&self) -> Option<Estimate> {
         self.summary
             .estimate(Metric::FalsePositivesPerNodeDay)

@@ -1,4 +1,5 @@
-//! Describes what was simulated. The texts follow from the values of the scenario, so they stay true after `--set`.
+//! Describes what was simulated. The texts follow from the values of the scenario, so they stay
+//! true after `--set`.
 
 use crate::answers::formats::{Block, Remark, Section};
 use crate::base::units::numbers::{counted, format_number, format_seconds, short_duration};
@@ -27,13 +28,20 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         ("centralized", _) => format!("{heartbeats} to {monitors}"),
         ("pull", _) => format!("{nodes} {are} probed {every} by {monitors}"),
         ("hierarchical", _) => format!("{heartbeats} to the coordinator of their region"),
-        ("pairs", _) if cluster.members == 1 => "1 node has no partner to send heartbeats to".to_owned(),
+        ("pairs", _) if cluster.members == 1 => {
+            "1 node has no partner to send heartbeats to".to_owned()
+        }
         ("gossip", _) => format!("{nodes} gossip {every}"),
         ("swim", _) => format!("{nodes} each probe another node {every}"),
         ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
         ("leader", _) => format!("The leader of {nodes} sends a heartbeat {every}"),
-        (_, DetectionModel::Observers { observers, .. }) if scenario.topology_properties().polls_subjects => {
-            format!("{nodes} {are} probed {every} by {} each", counted(observers.into(), "observer"))
+        (_, DetectionModel::Observers { observers, .. })
+            if scenario.topology_properties().polls_subjects =>
+        {
+            format!(
+                "{nodes} {are} probed {every} by {} each",
+                counted(observers.into(), "observer")
+            )
         }
         (_, DetectionModel::Observers { observers, .. }) => {
             format!("{heartbeats} to {} each", counted(observers.into(), "observer"))
@@ -56,7 +64,8 @@ pub(super) fn evidence_text(scenario: &Scenario) -> String {
 }
 
 fn rule_text(scenario: &Scenario) -> String {
-    let range = |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
+    let range =
+        |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
     let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
     let agreement = match scenario.topology_model().detection {
@@ -64,14 +73,21 @@ fn rule_text(scenario: &Scenario) -> String {
             return format!("A follower starts an election after {} of silence", range(min, max));
         }
         DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
-            return format!("A suspected node is declared dead after {}{by_majority}", range(min, max));
+            return format!(
+                "A suspected node is declared dead after {}{by_majority}",
+                range(min, max)
+            );
         }
-        DetectionModel::Observers { quorum: quorum @ 2.., .. } => format!(" if {quorum} observers agree"),
+        DetectionModel::Observers { quorum: quorum @ 2.., .. } => {
+            format!(" if {quorum} observers agree")
+        }
         _ => by_majority.to_owned(),
     };
     let mut when = match &scenario.detector.kind {
         _ if scenario.detector.is_disabled() => "by the protocol".to_owned(),
-        DetectorKind::Timeout(detector) => format!("after {} of silence", span_text(detector.timeout)),
+        DetectorKind::Timeout(detector) => {
+            format!("after {} of silence", span_text(detector.timeout))
+        }
         DetectorKind::Misses(detector) => match scenario.topology_model().probe_timeout {
             Some(timeout) => format!(
                 "after {} without an answer in {}",
@@ -79,7 +95,10 @@ fn rule_text(scenario: &Scenario) -> String {
                 span_text(timeout)
             ),
             None if detector.counts_ticks() => {
-                format!("after {} without a heartbeat", counted(detector.misses.into(), "watchdog tick"))
+                format!(
+                    "after {} without a heartbeat",
+                    counted(detector.misses.into(), "watchdog tick")
+                )
             }
             None => format!("after {}", counted(detector.misses.into(), "missed heartbeat")),
         },
@@ -98,12 +117,22 @@ fn rule_text(scenario: &Scenario) -> String {
     if let channels @ 2.. = u32::from(network.channel_count()) {
         when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
     }
-    if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) = scenario.detector.check {
+    if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) =
+        scenario.detector.check
+    {
         when += &format!(" (checked every {})", span_text(interval));
     }
-    match scenario.verdict.policy.map(|policy| policy.confirm_after).filter(|delay| *delay > Span::ZERO) {
+    match scenario
+        .verdict
+        .policy
+        .map(|policy| policy.confirm_after)
+        .filter(|delay| *delay > Span::ZERO)
+    {
         Some(delay) => {
-            format!("A node is suspected {when}, and declared dead {} later{agreement}", span_text(delay))
+            format!(
+                "A node is suspected {when}, and declared dead {} later{agreement}",
+                span_text(delay)
+            )
         }
         None if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
         None => format!("A node is declared dead {when}{agreement}"),
@@ -141,7 +170,9 @@ pub(super) fn conditions_text(scenario: &Scenario) -> String {
         (Some(_), true) => scenario.conditions_text(),
         (Some(_), false) => format!("{}, with {}", scenario.conditions_text(), list_text(&parts)),
         (None, true) => "without packet loss or faults".to_owned(),
-        (None, false) if scenario.network.can_lose_messages() => format!("with {}", list_text(&parts)),
+        (None, false) if scenario.network.can_lose_messages() => {
+            format!("with {}", list_text(&parts))
+        }
         (None, false) => format!("with {}, without packet loss", list_text(&parts)),
     }
 }
@@ -162,9 +193,13 @@ pub(super) fn range_text([low, high]: [String; 2]) -> String {
 
 /// What the author of the scenario says about it. After a change it may be wrong, and is left out.
 pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
-    let notes = [("", &scenario.about), ("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)];
+    let notes =
+        [("", &scenario.about), ("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)];
     let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !is_changed);
-    Section::new("About this scenario", notes.map(|(start, text)| Block::Paragraph(format!("{start}{text}"))))
+    Section::new(
+        "About this scenario",
+        notes.map(|(start, text)| Block::Paragraph(format!("{start}{text}"))),
+    )
 }
 
 /// With fewer runs, intervals are unreliable.
@@ -185,9 +220,14 @@ pub(super) fn few_runs_note(replications: u32) -> Option<Block> {
 /// All values of the scenario, including the defaults.
 pub(super) fn all_values(scenario: &Scenario) -> Section {
     let values = toml::Value::try_from(scenario).ok();
-    let keys = ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
+    let keys =
+        ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
     let fact = |key: &str| Some((key.to_owned(), values.as_ref()?.get(key)?.to_string()));
     let faults = scenario.own_faults().iter().filter_map(|fault| toml::Value::try_from(fault).ok());
-    let faults = faults.enumerate().map(|(number, fault)| (format!("faults.{number}"), fault.to_string()));
-    Section::new("All values", [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())])
+    let faults =
+        faults.enumerate().map(|(number, fault)| (format!("faults.{number}"), fault.to_string()));
+    Section::new(
+        "All values",
+        [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())],
+    )
 }

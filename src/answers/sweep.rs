@@ -13,7 +13,8 @@ use crate::base::units::numbers::exact_seconds;
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
 
-/// A sweep over the size of the cluster is about these metrics, so its CSV has them without `--all-columns`.
+/// A sweep over the size of the cluster is about these metrics, so its CSV has them without
+/// `--all-columns`.
 pub(crate) const LOAD_METRICS: [Metric; 4] = [
     Metric::BusiestNodeMessagesPerSecond,
     Metric::BusiestNodeBytesPerSecond,
@@ -37,7 +38,12 @@ pub(crate) struct CellRow {
 
 impl CellRow {
     /// Summarises the runs of a cell.
-    pub(crate) fn of(cell: u32, labels: Vec<String>, scenario: &Scenario, records: &[RunRecord]) -> CellRow {
+    pub(crate) fn of(
+        cell: u32,
+        labels: Vec<String>,
+        scenario: &Scenario,
+        records: &[RunRecord],
+    ) -> CellRow {
         let summary = Summary::of(scenario, records);
         // With a single observer, the rate of a pair is also the rate of the node.
         let has_single_observer = scenario.topology_model().has_single_observer;
@@ -76,7 +82,8 @@ impl CellColumns {
         let mut swept = Vec::new();
         // A summary already has `seed` and `replications`.
         for (key, path) in keys.iter().enumerate().filter(|(_, path)| !of_summary.contains(path)) {
-            let is_unique = keys.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
+            let is_unique =
+                keys.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
             let name = column_name(if is_unique { short_name(path) } else { path });
             swept.push(SweptColumn { name: name.clone(), key, in_seconds: false });
             if has_duration[key] {
@@ -104,7 +111,11 @@ impl CellColumns {
 /// A key without its table, where it is clear without it: `timeout` for `detector.timeout`.
 fn short_name(path: &str) -> &str {
     match path.split_once('.') {
-        Some(("cluster" | "topology" | "detector" | "verdict" | "network", key)) if key != "kind" => key,
+        Some(("cluster" | "topology" | "detector" | "verdict" | "network", key))
+            if key != "kind" =>
+        {
+            key
+        }
         _ => path,
     }
 }

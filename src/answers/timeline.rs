@@ -14,7 +14,9 @@ pub(crate) use replay::Replay;
 use super::charts::time_axis;
 use super::setup::list_text;
 use crate::answers::formats::Block;
-use crate::answers::formats::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
+use crate::answers::formats::chart::{
+    Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod,
+};
 use crate::base::units::numbers::{counted, format_number, short_duration, sort_by_number};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
@@ -90,13 +92,17 @@ impl<'a> Timeline<'a> {
             .into_iter()
             .find(|state| state.condition == NodeCondition::Crashed)?
             .from;
-        let verdicts = self.opinions(*node, later).filter(|opinion| opinion.dead && opinion.from >= crash);
+        let verdicts =
+            self.opinions(*node, later).filter(|opinion| opinion.dead && opinion.from >= crash);
         let verdict = verdicts.map(|opinion| opinion.from).reduce(f64::min)?;
         let window = TimeRange { from: first, until: verdict };
         let margin = (verdict - first) / 10.0;
-        let window = TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
-        let lane =
-            Lane { heartbeats: heartbeats.iter().map(|at| at - crash).collect(), ..self.lane(*node, window) };
+        let window =
+            TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
+        let lane = Lane {
+            heartbeats: heartbeats.iter().map(|at| at - crash).collect(),
+            ..self.lane(*node, window)
+        };
         let title = format!(
             "One crash close up: {} is declared dead {} later, after {} of silence",
             lane.name,
@@ -106,11 +112,13 @@ impl<'a> Timeline<'a> {
         Some(self.chart(title, vec![lane], window, crash))
     }
 
-    /// The chart of the whole run, with a note. There is none if nothing happened beyond what `main_chart` shows.
+    /// The chart of the whole run, with a note. There is none if nothing happened beyond what
+    /// `main_chart` shows.
     pub(super) fn blocks(&self, main_chart: Option<&Chart>) -> Vec<Block> {
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
-        let periods = |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
+        let periods =
+            |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
         let shown: usize = match main_chart.map(|chart| &chart.drawing) {
             Some(Drawing::Lanes { lanes, .. }) => periods(lanes),
             _ => 0,
@@ -118,20 +126,26 @@ impl<'a> Timeline<'a> {
         if periods(&lanes) <= shown {
             return Vec::new();
         }
-        let count =
-            |is: fn(&OpinionPeriod) -> bool| lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count();
-        let (dead, wrong) = (count(|opinion| opinion.dead), count(|opinion| opinion.dead && opinion.wrong));
-        let title = format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
+        let count = |is: fn(&OpinionPeriod) -> bool| {
+            lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count()
+        };
+        let (dead, wrong) =
+            (count(|opinion| opinion.dead), count(|opinion| opinion.dead && opinion.wrong));
+        let title =
+            format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
         let note = format!(
-            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, and hbsim trace lists all events."
+            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, \
+             and hbsim trace lists all events."
         );
-        let charts = self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);
+        let charts =
+            self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);
         charts.map(Block::Chart).chain([Block::Note(note)]).collect()
     }
 
     /// Who declares whom dead during the first partition.
     pub(super) fn first_partition(&self) -> Chart {
-        let partition = self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
+        let partition =
+            self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
             let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
@@ -154,19 +168,24 @@ impl<'a> Timeline<'a> {
         let title = match subjects.len() {
             0 => "None of these nodes is declared dead".to_owned(),
             1 | 2 => subjects.into_iter().map(clause).collect::<Vec<_>>().join("; "),
-            _ => format!("{} of these nodes are declared dead", subjects.values().flatten().count()),
+            _ => {
+                format!("{} of these nodes are declared dead", subjects.values().flatten().count())
+            }
         };
         let window = self.around(partition);
         let mut lanes = self.lanes(window);
         for lane in &mut lanes {
-            let is_cut_off = lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
-            lane.group = if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
+            let is_cut_off =
+                lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
+            lane.group =
+                if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
         lanes.sort_by(|one, other| one.group.cmp(&other.group));
         self.chart(title, lanes, window, partition.from)
     }
 
-    /// Who leads around the first fault if that brings a new leader, and otherwise in the whole run.
+    /// Who leads around the first fault if that brings a new leader, and otherwise in the whole
+    /// run.
     pub(super) fn leaders(&self) -> Chart {
         let terms = &self.histories.leadership;
         let takeover = self.first_fault().and_then(|fault| {
@@ -174,22 +193,28 @@ impl<'a> Timeline<'a> {
                 .iter()
                 .rfind(|term| term.from <= fault.from)
                 .filter(|term| term.value == fault.value.node)?;
-            let new = terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
+            let new =
+                terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
             Some((fault, old, new))
         });
         let (title, window) = match takeover {
             Some((fault, old, new)) => {
-                let [start, old_end, new_start] = [fault.from, old.until, new.from].map(Time::seconds);
+                let [start, old_end, new_start] =
+                    [fault.from, old.until, new.from].map(Time::seconds);
                 let [old, new] = [old, new].map(|term| self.scenario.node_name(term.value));
                 let happens = match fault.value.condition {
                     NodeCondition::Crashed => "crashes".to_owned(),
                     other => format!("is {}", other.name()),
                 };
-                let mut title =
-                    format!("{new} takes over {} after {old} {happens}", short_duration(new_start - start));
+                let mut title = format!(
+                    "{new} takes over {} after {old} {happens}",
+                    short_duration(new_start - start)
+                );
                 if old_end > new_start {
-                    title +=
-                        &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
+                    title += &format!(
+                        ", but {old} leads for another {}",
+                        short_duration(old_end - new_start)
+                    );
                 }
                 (title, self.around(TimeRange { from: start, until: old_end.max(new_start) }))
             }
@@ -198,14 +223,23 @@ impl<'a> Timeline<'a> {
                 TimeRange { from: 0.0, until: self.end },
             ),
         };
-        let lanes = self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
-        self.chart(title, lanes.collect(), window, takeover.map_or(0.0, |(fault, ..)| fault.from.seconds()))
+        let lanes =
+            self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
+        self.chart(
+            title,
+            lanes.collect(),
+            window,
+            takeover.map_or(0.0, |(fault, ..)| fault.from.seconds()),
+        )
     }
 
     /// The first crash or partition, or else the first other fault.
     fn first_fault(&self) -> Option<&Lasting<NodeProblem>> {
-        let faults =
-            self.histories.problems.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
+        let faults = self
+            .histories
+            .problems
+            .iter()
+            .filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
         faults.min_by_key(|fault| {
             !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
         })
@@ -217,18 +251,25 @@ impl<'a> Timeline<'a> {
         TimeRange { from: (from - margin).max(0.0), until: (until + margin).min(self.end) }
     }
 
-    /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too crowded.
+    /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too
+    /// crowded.
     fn chart(&self, title: String, mut lanes: Vec<Lane>, window: TimeRange, origin: f64) -> Chart {
         let (from, mut until) = (window.from - origin, window.until - origin);
         for lane in &mut lanes {
-            let states = lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
-            let opinions =
-                lane.opinions.iter_mut().flat_map(|opinion| [&mut opinion.from, &mut opinion.until]);
+            let states =
+                lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
+            let opinions = lane
+                .opinions
+                .iter_mut()
+                .flat_map(|opinion| [&mut opinion.from, &mut opinion.until]);
             states.chain(opinions).for_each(|time| *time -= origin);
 
-            let states = lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
-            let opinions =
-                lane.opinions.drain(MAX_PER_LANE.min(lane.opinions.len())..).map(|opinion| opinion.from);
+            let states =
+                lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
+            let opinions = lane
+                .opinions
+                .drain(MAX_PER_LANE.min(lane.opinions.len())..)
+                .map(|opinion| opinion.from);
             until = states.chain(opinions).fold(until, f64::min);
         }
         let since = if origin > 0.0 { " since the fault" } else { "" };
@@ -237,9 +278,16 @@ impl<'a> Timeline<'a> {
         if lanes.len() < all as usize {
             label += &format!(" ({} of {} nodes)", lanes.len(), format_number(all.into()));
         }
-        let summary =
-            format!("Each lane shows a node from {} to {}.", short_duration(from), short_duration(until));
-        Chart { title, summary, drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until } }
+        let summary = format!(
+            "Each lane shows a node from {} to {}.",
+            short_duration(from),
+            short_duration(until)
+        );
+        Chart {
+            title,
+            summary,
+            drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until },
+        }
     }
 
     fn lanes(&self, window: TimeRange) -> Vec<Lane> {
@@ -266,8 +314,12 @@ impl<'a> Timeline<'a> {
         };
         let faults = self.histories.problems.iter().filter(|fault| fault.value.node == node);
         let faults = faults.map(|fault| period(fault.seconds(), &fault.value));
-        let leads =
-            NodeProblem { node, condition: NodeCondition::Leader, note: String::new(), by_action: false };
+        let leads = NodeProblem {
+            node,
+            condition: NodeCondition::Leader,
+            note: String::new(),
+            by_action: false,
+        };
         let terms = self.histories.leadership.iter().filter(|term| term.value == node);
         let terms = terms.map(|term| period(term.seconds(), &leads));
         let mut states: Vec<_> = faults
@@ -278,7 +330,8 @@ impl<'a> Timeline<'a> {
         states
     }
 
-    /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
+    /// What observers think of a node. Where a protocol decides, the opinion of one observer is
+    /// only a suspicion.
     fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
         let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
         let each_decides = self.scenario.topology_properties().authority.counts_opinions();
@@ -286,23 +339,38 @@ impl<'a> Timeline<'a> {
             fault.value.node == node
                 && matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Away)
         });
-        let crashes: Vec<_> = crashes.map(|crash| (crash.seconds(), crash.value.by_action)).collect();
-        let verdicts =
-            verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));
+        let crashes: Vec<_> =
+            crashes.map(|crash| (crash.seconds(), crash.value.by_action)).collect();
+        let verdicts = verdicts
+            .iter()
+            .filter(move |_| !each_decides)
+            .map(|range| (range.value, range.seconds(), true));
         let opinions = opinions.iter().map(move |range| {
-            (range.value.pair, range.seconds(), each_decides && range.value.opinion == Opinion::Dead)
+            (
+                range.value.pair,
+                range.seconds(),
+                each_decides && range.value.opinion == Opinion::Dead,
+            )
         });
         let shown = verdicts.chain(opinions).filter(move |(pair, TimeRange { from, until }, _)| {
             pair.subject == node && *from < window.until && *until > window.from
         });
         shown.map(move |(pair, TimeRange { from, until }, dead)| {
-            let wrong = !crashes.iter().any(|(crash, by_action)| justifies(*crash, *by_action, from));
-            OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
+            let wrong =
+                !crashes.iter().any(|(crash, by_action)| justifies(*crash, *by_action, from));
+            OpinionPeriod {
+                observer: self.scenario.node_name(pair.observer),
+                from,
+                until,
+                dead,
+                wrong,
+            }
         })
     }
 }
 
-/// Whether a time in which a node is gone makes a verdict right. A restart that the verdict itself has caused does not.
+/// Whether a time in which a node is gone makes a verdict right. A restart that the verdict itself
+/// has caused does not.
 fn justifies(gone: TimeRange, by_action: bool, verdict: f64) -> bool {
     (gone.from..gone.until).contains(&verdict) && !(by_action && gone.from == verdict)
 }

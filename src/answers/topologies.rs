@@ -18,10 +18,12 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{Authority, Properties};
 use crate::model::metrics::{Metric, RunRecord};
 
-/// False positives that differ by more than this factor at the same detection time need an explanation.
+/// False positives that differ by more than this factor at the same detection time need an
+/// explanation.
 const LARGE_FACTOR: f64 = 4.0;
 
-/// The headline says so if the detection time at the target may be less than this share of the one that is shown.
+/// The headline says so if the detection time at the target may be less than this share of the one
+/// that is shown.
 const UNCERTAIN_SHARE: f64 = 2.0 / 3.0;
 
 /// Writes the `hbsim run` that repeats a point.
@@ -56,7 +58,8 @@ impl Row<'_> {
         self.point.scenario.cluster().non_members()
     }
 
-    /// The share of the crashes that are only detected while the busiest node is up; `None` if none is detected at all.
+    /// The share of the crashes that are only detected while the busiest node is up; `None` if none
+    /// is detected at all.
     fn undetected_without_busiest(&self) -> Option<Bounds> {
         let detected = |run: &RunRecord| -> Vec<_> {
             let detected = run.outcome.crashes.iter().filter(|crash| crash.declared.is_some());
@@ -95,8 +98,14 @@ impl<'a> TopologiesReport<'a> {
     ) -> TopologiesReport<'a> {
         let row = |topology: &'a ComparedTopology| {
             let curve = &topology.curve;
-            let commands = curve.points.iter().map(|point| command_for(&curve.variant, point)).collect();
-            Row { topology, kind: curve.variant.kind, point: curve.shown_point(comparison.target), commands }
+            let commands =
+                curve.points.iter().map(|point| command_for(&curve.variant, point)).collect();
+            Row {
+                topology,
+                kind: curve.variant.kind,
+                point: curve.shown_point(comparison.target),
+                commands,
+            }
         };
         TopologiesReport { comparison, rows: comparison.topologies.iter().map(row).collect() }
     }
@@ -107,7 +116,10 @@ impl<'a> TopologiesReport<'a> {
         overview.extend(few_runs_note(reference.replications));
         overview.extend(self.equal_detection_text().map(Block::Paragraph));
         overview.extend([Block::Chart(self.chart()), Block::Facts(self.settings_facts())]);
-        overview.extend([Block::Paragraph("These commands repeat the rows:".to_owned()), self.commands()]);
+        overview.extend([
+            Block::Paragraph("These commands repeat the rows:".to_owned()),
+            self.commands(),
+        ]);
         let mut digest = Digest::default();
         let points = self.rows.iter().flat_map(|row| &row.topology.curve.points);
         points.flat_map(|point| &point.runs).for_each(|run| digest.add_digest(run.digest));
@@ -135,27 +147,35 @@ impl<'a> TopologiesReport<'a> {
         let TopologyComparison { reference, target, .. } = self.comparison;
         let limit = match target.value {
             0.0 => "no false positives".to_owned(),
-            value => format!("at most {} false positives {}", short_number(value), unit_of(*target)),
+            value => {
+                format!("at most {} false positives {}", short_number(value), unit_of(*target))
+            }
         };
         let Properties { authority, elects_leader, .. } = reference.topology_properties();
-        let has_majority =
-            authority != Authority::FirstObserver && !elects_leader && reference.cluster().non_members() == 0;
+        let has_majority = authority != Authority::FirstObserver
+            && !elects_leader
+            && reference.cluster().non_members() == 0;
         let terms = format!(
             "Each topology has its shortest timeout with {limit}, like the scenario{}.",
             if has_majority { " if most nodes must agree" } else { "" }
         );
         let names = |applies: &dyn Fn(&Row<'_>) -> bool| {
-            let names: Vec<&str> = self.rows.iter().filter(|row| applies(row)).map(|row| row.kind).collect();
+            let names: Vec<&str> =
+                self.rows.iter().filter(|row| applies(row)).map(|row| row.kind).collect();
             (!names.is_empty()).then(|| list_text(&names))
         };
         let never = names(&|row| !row.point.meets(*target)).map(|names| {
-            format!("With {names}, even the longest timeout has more, or leaves living nodes marked down.")
+            format!(
+                "With {names}, even the longest timeout has more, or leaves living nodes \
+                marked down."
+            )
         });
         let undetected = self.rows.iter().filter_map(|Row { kind, point, .. }| {
             let [undetected, all] =
                 [Metric::Undetected, Metric::Crashes].map(|metric| point.bounds(metric).value);
-            (undetected > 0.0)
-                .then(|| format!("With {kind}, {undetected} of {} are not detected.", counted(all, "crash")))
+            (undetected > 0.0).then(|| {
+                format!("With {kind}, {undetected} of {} are not detected.", counted(all, "crash"))
+            })
         });
         let may_be_faster = |row: &Row<'_>| {
             let Bounds { low, value, .. } = self.detection_at_target(row);
@@ -164,16 +184,20 @@ impl<'a> TopologiesReport<'a> {
         let uncertain = names(&may_be_faster)
             .map(|names| format!("A clearly shorter timeout is not ruled out for {names}."));
         let estimated = reference.has_estimated_faults().then(|| ESTIMATED.to_owned());
-        let sentences = [terms].into_iter().chain(never).chain(undetected).chain(uncertain).chain(estimated);
+        let sentences =
+            [terms].into_iter().chain(never).chain(undetected).chain(uncertain).chain(estimated);
         [vec![sentences.collect::<Vec<_>>().join(" ")], self.ranking()].concat().join("\n")
     }
 
-    /// Says why the false positives differ much where all topologies are about equally fast, if they do.
+    /// Says why the false positives differ much where all topologies are about equally fast, if
+    /// they do.
     fn equal_detection_text(&self) -> Option<String> {
         let target = self.comparison.target;
         let mean = |point: &Point| Bounds::from(detection(point)).value;
-        let fastest =
-            self.rows.iter().filter_map(|row| row.points().map(|(point, _)| mean(point)).reduce(f64::min));
+        let fastest = self
+            .rows
+            .iter()
+            .filter_map(|row| row.points().map(|(point, _)| mean(point)).reduce(f64::min));
         let time = fastest.reduce(f64::max).filter(|time| time.is_finite())?;
         let nearest = self.rows.iter().filter_map(|row| {
             let distance = |point: &Point| libm::log(mean(point) / time).abs();
@@ -181,13 +205,18 @@ impl<'a> TopologiesReport<'a> {
             Some((row.kind, points.min_by(|one, other| distance(one).total_cmp(&distance(other)))?))
         });
         let wrong = |(_, point): &(&str, &Point)| point.bounds(target.metric);
-        let by_value =
-            |one: &(&str, &Point), other: &(&str, &Point)| wrong(one).value.total_cmp(&wrong(other).value);
+        let by_value = |one: &(&str, &Point), other: &(&str, &Point)| {
+            wrong(one).value.total_cmp(&wrong(other).value)
+        };
         let (best, worst) = (nearest.clone().min_by(by_value)?, nearest.max_by(by_value)?);
-        let differs =
-            wrong(&worst).value > LARGE_FACTOR * wrong(&best).value && wrong(&worst).low > wrong(&best).high;
+        let differs = wrong(&worst).value > LARGE_FACTOR * wrong(&best).value
+            && wrong(&worst).low > wrong(&best).high;
         let text = |one @ (kind, point): &(&str, &Point)| {
-            format!("{kind} has {} at {}", short_number(wrong(one).value), short_duration(mean(point)))
+            format!(
+                "{kind} has {} at {}",
+                short_number(wrong(one).value),
+                short_duration(mean(point))
+            )
         };
         differs.then(|| {
             format!(
@@ -216,28 +245,40 @@ impl<'a> TopologiesReport<'a> {
     }
 
     fn commands(&self) -> Block {
-        let shown = self.rows.iter().flat_map(|row| row.points().filter(|(point, _)| row.is_shown(point)));
-        Block::Code(shown.map(|(_, command)| command.replace(" --set ", " \\\n  --set ") + "\n").collect())
+        let shown =
+            self.rows.iter().flat_map(|row| row.points().filter(|(point, _)| row.is_shown(point)));
+        Block::Code(
+            shown.map(|(_, command)| command.replace(" --set ", " \\\n  --set ") + "\n").collect(),
+        )
     }
 
     /// False positives against detection time, with a curve for each topology.
     fn chart(&self) -> Chart {
         let target = self.comparison.target;
-        let point = |point: &Point| Some((detection(point)?.value, point.estimates.get(target.metric)?));
+        let point =
+            |point: &Point| Some((detection(point)?.value, point.estimates.get(target.metric)?));
         let curve = |row: &Row<'_>| {
             let points = &row.topology.curve.points;
-            // After the first timeout without false positives, further ones would only stretch the axis.
-            let with_some = points.iter().rposition(|point| point.bounds(target.metric).value > 0.0);
+            // After the first timeout without false positives, further ones would only stretch the
+            // axis.
+            let with_some =
+                points.iter().rposition(|point| point.bounds(target.metric).value > 0.0);
             let shown = points.iter().take(with_some.map_or(1, |last| last + 2));
             curve_through(row.kind.to_owned(), shown.filter_map(point))
         };
         let curves: Vec<Curve> = self.rows.iter().map(curve).collect();
-        let heights =
-            curves.iter().flat_map(|curve| curve.points.iter().chain(&curve.upper_limits)).map(|[_, y]| *y);
+        let heights = curves
+            .iter()
+            .flat_map(|curve| curve.points.iter().chain(&curve.upper_limits))
+            .map(|[_, y]| *y);
         let y = number_axis(format!("false positives {}", unit_of(target))).fitted_to(heights);
         Chart {
-            title: "The lower a curve, the fewer false positives at the same detection time".to_owned(),
-            summary: format!("Each of the {} curves shows one topology with several timeouts.", curves.len()),
+            title: "The lower a curve, the fewer false positives at the same detection time"
+                .to_owned(),
+            summary: format!(
+                "Each of the {} curves shows one topology with several timeouts.",
+                curves.len()
+            ),
             drawing: Drawing::Curves {
                 x: time_axis("mean detection time"),
                 y,
@@ -252,7 +293,8 @@ impl<'a> TopologiesReport<'a> {
 fn reason_for_false_positives(kind: &str, point: &Point) -> String {
     let opinions = |metric: &Metric| point.estimates.get(*metric).map_or(0.0, |count| count.value);
     // Reports of others only pass a cause on.
-    let causes = WRONG_OPINION_CAUSES.iter().filter(|(_, metric)| *metric != Metric::WrongOpinionsRelay);
+    let causes =
+        WRONG_OPINION_CAUSES.iter().filter(|(_, metric)| *metric != Metric::WrongOpinionsRelay);
     let main = causes.max_by(|one, other| opinions(&one.1).total_cmp(&opinions(&other.1)));
     let properties = point.scenario.topology_properties();
     let spread = match (properties.authority, properties.relays_opinions) {
@@ -266,6 +308,8 @@ fn reason_for_false_positives(kind: &str, point: &Point) -> String {
     };
     match main.filter(|(_, metric)| opinions(metric) > 0.0) {
         Some((cause, _)) => format!("Most wrong opinions in {kind} come from {cause}.{spread}"),
-        None => format!("The runs are too short to show why: hbsim run lists the rare faults of {kind}."),
+        None => format!(
+            "The runs are too short to show why: hbsim run lists the rare faults of {kind}."
+        ),
     }
 }

@@ -86,14 +86,16 @@ impl Trace<'_> {
     fn names_in(&self, event: &Event) -> BTreeMap<&'static str, Value> {
         let mut names: BTreeMap<&'static str, Value> =
             event.nodes().map(|(role, node)| (role, self.name(node).into())).collect();
-        let list =
-            |ranges: &Vec<Range<u32>>| -> Value { ranges.iter().map(|range| self.names(range)).collect() };
+        let list = |ranges: &Vec<Range<u32>>| -> Value {
+            ranges.iter().map(|range| self.names(range)).collect()
+        };
         match event {
             Event::Message { message, .. } => {
                 names.extend(self.channel(message).map(|channel| ("channel", channel.into())));
             }
             Event::OpinionChanged(change) => {
-                names.extend(change.reported_by.map(|node| ("reported_by", self.name(node).into())));
+                names
+                    .extend(change.reported_by.map(|node| ("reported_by", self.name(node).into())));
             }
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => match &fault.effect {
                 FaultEffect::Partition(partition) if !partition.sides.is_empty() => {
@@ -139,7 +141,8 @@ impl Trace<'_> {
 
     /// Consecutive nodes: `n3`, or `n0..n9`.
     fn names(&self, range: &Range<u32>) -> String {
-        let [first, last] = [range.start, range.end.saturating_sub(1)].map(|node| self.name(NodeId(node)));
+        let [first, last] =
+            [range.start, range.end.saturating_sub(1)].map(|node| self.name(NodeId(node)));
         if first == last { first } else { format!("{first}..{last}") }
     }
 

@@ -7,7 +7,9 @@ mod trade_off;
 pub(crate) use data::write_tuning;
 
 use super::charts::{error_bar, number_axis};
-use super::long_term::{ESTIMATED, RateBasis, at_once_sentence, causes_sentence, caveats, rate_sentence};
+use super::long_term::{
+    ESTIMATED, RateBasis, at_once_sentence, causes_sentence, caveats, rate_sentence,
+};
 use super::setup::{evidence_text, list_text};
 use crate::analysis::tuning::{Advice, Candidate, CascadeRisk, GoalKind, Tuning};
 use crate::answers::formats::chart::{Chart, Drawing};
@@ -19,8 +21,10 @@ use crate::model::metrics::{Disturbance, LongTermRate, Statistic};
 use crate::model::scenario::Scenario;
 use table::{comparison, rate_text, times_of};
 
-const HOW_TO_ADD_GOALS: &str = "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
-const RESTART_LOOP: &str = "Warning: a node that is restarted is killed again before it is back. Give it more time to start, as with a longer initial delay.";
+const HOW_TO_ADD_GOALS: &str =
+    "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
+const RESTART_LOOP: &str = "Warning: a node that is restarted is killed again before it is back. \
+    Give it more time to start, as with a longer initial delay.";
 /// A rate in other conditions needs a reason if it differs by this factor.
 const LARGE_DIFFERENCE: f64 = 10.0;
 
@@ -35,7 +39,12 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
     let paragraphs = if tuning.meets_goals() { vec![remarks(tuning)] } else { options(tuning) };
     overview.extend(paragraphs.into_iter().filter(|text| !text.is_empty()).map(Block::Paragraph));
     overview.extend(
-        scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Note),
+        scenario
+            .conditions
+            .iter()
+            .flat_map(|conditions| &conditions.notes)
+            .cloned()
+            .map(Block::Note),
     );
     let nodes = counted(scenario.cluster().members.into(), "node");
     // The headline has named the evidence if it is the reason for a margin.
@@ -89,11 +98,19 @@ fn answer(tuning: &Tuning) -> String {
         }
         Advice::Keep => format!("Your settings meet {all_goals} {conditions}."),
         Advice::Change => {
-            let start =
-                if for_stall(tuning).is_some() { "If the process is paused or cut off, use" } else { "Use" };
-            format!("{start} {}. That meets {all_goals} {conditions}.", changes_text(tuning, chosen))
+            let start = if for_stall(tuning).is_some() {
+                "If the process is paused or cut off, use"
+            } else {
+                "Use"
+            };
+            format!(
+                "{start} {}. That meets {all_goals} {conditions}.",
+                changes_text(tuning, chosen)
+            )
         }
-        Advice::CheckFailed if goals.count() == 0 => format!("Your settings do not work {conditions}."),
+        Advice::CheckFailed if goals.count() == 0 => {
+            format!("Your settings do not work {conditions}.")
+        }
         Advice::CheckFailed => {
             format!("Your settings are not shown to {} {conditions}.", goals_text(tuning, &missed))
         }
@@ -110,7 +127,9 @@ fn answer(tuning: &Tuning) -> String {
     sentences.extend(tuning.cascade.map(cascade_warning));
     sentences.extend(chosen.detection.has_restart_loop.then(|| RESTART_LOOP.to_owned()));
     if tuning.is_cut_short {
-        sentences.push("The search ended early to save time; with fewer nodes, it tries more.".to_owned());
+        sentences.push(
+            "The search ended early to save time; with fewer nodes, it tries more.".to_owned(),
+        );
     }
     sentences.extend(not_working_sentence(tuning));
     if tuning.advice == Advice::Change && goals.detection.is_none() {
@@ -122,8 +141,9 @@ fn answer(tuning: &Tuning) -> String {
     }
     sentences.extend(margin_sentence(tuning));
     if tuning.advice != Advice::NoSetting {
-        sentences
-            .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
+        sentences.extend(
+            chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")),
+        );
     }
     sentences.extend(ignored_sentence(scenario));
     if tuning.advice != Advice::Keep && goals.count() > 0 && lacks_settings(scenario) {
@@ -140,7 +160,9 @@ fn answer(tuning: &Tuning) -> String {
 fn cascade_warning(risk: CascadeRisk) -> String {
     let CascadeRisk { pause_s, runs, cascades, lasting_collapses, assumes_backlog } = risk;
     let (danger, count, effect, cures) = match (cascades, lasting_collapses) {
-        (0, count) => ("a collapse", count, "kept most requests failing", "fewer retries, a shorter backlog"),
+        (0, count) => {
+            ("a collapse", count, "kept most requests failing", "fewer retries, a shorter backlog")
+        }
         (count, _) => (
             "a cascade",
             count,
@@ -150,8 +172,8 @@ fn cascade_warning(risk: CascadeRisk) -> String {
     };
     let condition = if assumes_backlog { "if requests can wait at a node, " } else { "" };
     format!(
-        "Warning: {condition}one false positive can start {danger}. In {count} of {runs} runs, a pause of {} at one node {effect}. \
-         Try {cures} or spare capacity.",
+        "Warning: {condition}one false positive can start {danger}. In {count} of {runs} runs, a \
+         pause of {} at one node {effect}. Try {cures} or spare capacity.",
         short_duration(pause_s)
     )
 }
@@ -187,37 +209,47 @@ fn margin_sentence(tuning: &Tuning) -> Option<String> {
     };
     match (chosen.has_margin(goals), scenario.is_measured()) {
         (true, true) => None,
-        (false, true) => {
-            is_changed.then(|| format!("It leaves less than {margin} of the detection goal as a margin."))
+        (false, true) => is_changed
+            .then(|| format!("It leaves less than {margin} of the detection goal as a margin.")),
+        (true, false) => {
+            is_changed.then(|| format!("It has a margin of {margin}, because {reason}."))
         }
-        (true, false) => is_changed.then(|| format!("It has a margin of {margin}, because {reason}.")),
-        (false, false) => Some(format!("The margin is below {margin}. Test that, because {reason}.")),
+        (false, false) => {
+            Some(format!("The margin is below {margin}. Test that, because {reason}."))
+        }
     }
 }
 
 /// The setting for a stall, if it is not the chosen one.
 fn for_stall(Tuning { for_stall, chosen, .. }: &Tuning) -> Option<&Candidate> {
-    for_stall.as_ref().filter(|for_stall| for_stall.setting.assignments != chosen.setting.assignments)
+    for_stall
+        .as_ref()
+        .filter(|for_stall| for_stall.setting.assignments != chosen.setting.assignments)
 }
 
 fn stall_sentence(tuning: &Tuning, candidate: &Candidate) -> String {
     match candidate.setting.assignments.is_empty() {
         true => "If only the application stalls, keep your settings.".to_owned(),
-        false => format!("If only the application stalls, use {}.", changes_text(tuning, candidate)),
+        false => {
+            format!("If only the application stalls, use {}.", changes_text(tuning, candidate))
+        }
     }
 }
 
-/// Whether heartbeats wait for the application is an assumption of the scenario. Users must check it, and can change it.
+/// Whether heartbeats wait for the application is an assumption of the scenario. Users must check
+/// it, and can change it.
 fn assumption_about_stalls(tuning: &Tuning) -> Option<String> {
     let text = match tuning.goals.survival?.disturbance {
         Some(Disturbance::Stall)
-            if tuning.advice != Advice::Keep && tuning.scenario.topology_properties().application_sends =>
+            if tuning.advice != Advice::Keep
+                && tuning.scenario.topology_properties().application_sends =>
         {
             "If another thread did the work, any stall would be survived."
         }
         _ if tuning.scenario.stall_noticed_after().is_some() => return None,
         Some(Disturbance::Stall) => {
-            "This assumes that heartbeats go on during a stall. If it stops them, too, ask for a pause instead."
+            "This assumes that heartbeats go on during a stall. If it stops them, too, ask for a \
+             pause instead."
         }
         _ if tuning.depends_on_kind_of_fault() => {
             "A stall of the application needs no change if its heartbeats go on."
@@ -227,7 +259,8 @@ fn assumption_about_stalls(tuning: &Tuning) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// Says so if the cluster does not even work without faults, with the user's setting or else with the nearest one.
+/// Says so if the cluster does not even work without faults, with the user's setting or else with
+/// the nearest one.
 fn not_working_sentence(Tuning { current, chosen, .. }: &Tuning) -> Option<String> {
     let candidates = [("your settings", current), ("the nearest setting", chosen)];
     let (whose, Candidate { baseline, .. }) =
@@ -251,9 +284,11 @@ fn review(tuning: &Tuning) -> String {
             _ => format!("{with_article} of {}", format_seconds(seconds)),
         }
     };
-    let is_known =
-        |kind: &Disturbance| *kind != Disturbance::Stall || tuning.scenario.stall_noticed_after().is_some();
-    let survived: Vec<String> = Disturbance::ALL.into_iter().filter(is_known).map(survived).collect();
+    let is_known = |kind: &Disturbance| {
+        *kind != Disturbance::Stall || tuning.scenario.stall_noticed_after().is_some()
+    };
+    let survived: Vec<String> =
+        Disturbance::ALL.into_iter().filter(is_known).map(survived).collect();
     format!(
         "{} A node survives {}. {}",
         detection_sentence(tuning),
@@ -271,7 +306,10 @@ fn detection_sentence(tuning: &Tuning) -> String {
         }
         // The observer would die with the machine.
         time if tuning.scenario.members.one_host => {
-            format!("A process that does not reply is detected within {} (p99).", short_duration(time))
+            format!(
+                "A process that does not reply is detected within {} (p99).",
+                short_duration(time)
+            )
         }
         time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
     }
@@ -287,7 +325,11 @@ fn never_detected(tuning: &Tuning) -> String {
 fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
     let text = |kind: &GoalKind| match kind {
         GoalKind::Detection => goals.detection.map(|goal| {
-            format!("detect a crash within {} ({})", format_seconds(goal.limit.seconds()), goal.label())
+            format!(
+                "detect a crash within {} ({})",
+                format_seconds(goal.limit.seconds()),
+                goal.label()
+            )
         }),
         GoalKind::FalsePositives => goals.false_positives.map(|goal| {
             format!("have less than {} per {}", counted(goal.limit, "false positive"), goal.unit())
@@ -296,19 +338,21 @@ fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
             let what = goal.disturbance.map_or("faults", Disturbance::with_article);
             format!("survive {what} of {}", format_seconds(goal.length.seconds()))
         }),
-        GoalKind::Messages => {
-            goals.messages.map(|goal| format!("send less than {} a second", counted(goal.per_s, "message")))
-        }
+        GoalKind::Messages => goals
+            .messages
+            .map(|goal| format!("send less than {} a second", counted(goal.per_s, "message"))),
     };
     let texts: Vec<String> = kinds.iter().filter_map(text).collect();
     list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
-/// The values in which a setting differs from the current one: `session.timeout.ms=38000`, `a timeout of 9 s`.
+/// The values in which a setting differs from the current one: `session.timeout.ms=38000`,
+/// `a timeout of 9 s`.
 fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
     let (before, after) = (&tuning.current.setting, &candidate.setting);
     let changed = after.scenario.parameters_unlike(&before.scenario);
-    let mut texts: Vec<String> = changed.filter_map(|(parameter, _)| parameter.assignment()).collect();
+    let mut texts: Vec<String> =
+        changed.filter_map(|(parameter, _)| parameter.assignment()).collect();
     if texts.is_empty() {
         // The change is not in a parameter of the system.
         let in_words = |setting| {
@@ -330,7 +374,8 @@ fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
 /// The lines of the recommendation. If a stall needs only some of them, these come first.
 fn lines_of_advice(tuning: &Tuning) -> Vec<String> {
     let mut all = lines_to_paste(tuning, &tuning.chosen);
-    let Some(for_stall) = for_stall(tuning).filter(|one| !one.setting.assignments.is_empty()) else {
+    let Some(for_stall) = for_stall(tuning).filter(|one| !one.setting.assignments.is_empty())
+    else {
         return all;
     };
     let first = lines_to_paste(tuning, for_stall);
@@ -338,12 +383,13 @@ fn lines_of_advice(tuning: &Tuning) -> Vec<String> {
     [first, vec!["# only for a pause or an outage".to_owned()], all].concat()
 }
 
-/// The lines that change in the configuration of the real system, or else the options for hbsim. The current setting has
-/// its whole configuration.
+/// The lines that change in the configuration of the real system, or else the options for hbsim.
+/// The current setting has its whole configuration.
 fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
     let setting = &candidate.setting;
-    let option =
-        |set: &String| if set.contains('"') { format!("--set '{set}'") } else { format!("--set {set}") };
+    let option = |set: &String| {
+        if set.contains('"') { format!("--set '{set}'") } else { format!("--set {set}") }
+    };
     let is_parameter =
         |set: &&String| setting.scenario.parameters.iter().any(|one| set.starts_with(&one.name));
     let others = setting.assignments.iter().filter(|set| !is_parameter(set));
@@ -355,20 +401,30 @@ fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
     lines.into_iter().chain(others.map(option)).collect()
 }
 
-/// Where the false positives of the chosen setting come from, and how they depend on the conditions.
+/// Where the false positives of the chosen setting come from, and how they depend on the
+/// conditions.
 fn rate_paragraph(tuning: &Tuning) -> String {
     let (scenario, rate) = (&tuning.scenario, &tuning.chosen.risks.false_positives);
     // A review has named the causes in its answer.
-    let causes = causes_sentence(scenario, rate, "").filter(|_| tuning.goals.false_positives.is_some());
+    let causes =
+        causes_sentence(scenario, rate, "").filter(|_| tuning.goals.false_positives.is_some());
     let at_once = at_once_sentence(scenario, rate).filter(|_| is_about_rates(tuning));
-    elsewhere_sentence(tuning).into_iter().chain(causes).chain(at_once).collect::<Vec<_>>().join(" ")
+    elsewhere_sentence(tuning)
+        .into_iter()
+        .chain(causes)
+        .chain(at_once)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// What to know about a setting that meets the goals.
 fn remarks(tuning: &Tuning) -> String {
     let properties = tuning.scenario.topology_properties();
     let shows_survival = tuning.goals.count() == 0 || tuning.goals.survival.is_some();
-    let by_chance = match properties.relays_heartbeats && !properties.elects_leader && shows_survival {
+    let by_chance = match properties.relays_heartbeats
+        && !properties.elects_leader
+        && shows_survival
+    {
         true => " Nodes choose partners at random, so a few of 100 shorter faults do harm, too.",
         false => "",
     };
@@ -379,31 +435,43 @@ fn remarks(tuning: &Tuning) -> String {
 fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
     let Tuning { chosen, goals, scenario, elsewhere, .. } = tuning;
     let own = &chosen.risks.false_positives;
-    let (factor, lowest) =
-        (goals.rate_or_default().unit_factor(own.members), RateBasis::of(scenario).lowest_per_day());
+    let (factor, lowest) = (
+        goals.rate_or_default().unit_factor(own.members),
+        RateBasis::of(scenario).lowest_per_day(),
+    );
     let per_day = |rate: &LongTermRate| rate.in_days(1.0).value.max(lowest);
     let main_cause =
         |rate: &LongTermRate| rate.causes.first().map_or(String::new(), |cause| cause.name.clone());
     let text = |rate: &LongTermRate| {
         let reason = match per_day(rate) / per_day(own) {
             ratio if ratio >= LARGE_DIFFERENCE => format!(" ({})", main_cause(rate)),
-            ratio if ratio <= 1.0 / LARGE_DIFFERENCE => format!(" (no harm from {})", main_cause(own)),
+            ratio if ratio <= 1.0 / LARGE_DIFFERENCE => {
+                format!(" (no harm from {})", main_cause(own))
+            }
             _ => String::new(),
         };
         rate_text(tuning, rate.per_s.value * factor) + &reason
     };
-    let mut texts: Vec<(&str, String)> = elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
+    let mut texts: Vec<(&str, String)> =
+        elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
     let in_order = texts.clone();
     texts.sort_by_key(|(_, text)| in_order.iter().position(|(_, first)| first == text));
     let of_equal = |equal: &[(&str, String)]| {
-        format!("{} {}", list_text(&Vec::from_iter(equal.iter().map(|(name, _)| *name))), equal[0].1)
+        format!(
+            "{} {}",
+            list_text(&Vec::from_iter(equal.iter().map(|(name, _)| *name))),
+            equal[0].1
+        )
     };
     let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
-    let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
+    let without =
+        if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
     match rates.is_empty() {
         true => (scenario.has_estimated_faults() && is_about_rates(tuning))
             .then(|| "Other conditions can give very different rates.".to_owned()),
-        false => Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", "))),
+        false => {
+            Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", ")))
+        }
     }
 }
 
@@ -423,12 +491,16 @@ fn options(tuning: &Tuning) -> Vec<String> {
         } else if let Some(cause) =
             cause.filter(|cause| chosen.baseline.works() && rate.high * (1.0 - cause.share) < limit)
         {
-            options.push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
+            options.push(format!(
+                "Option: avoid {}. The other false positives meet the goal.",
+                cause.name
+            ));
         }
     }
     let is_only_about_rates = goals.count() == 1 && goals.false_positives.is_some();
     if tuning.advice == Advice::NoSetting && is_only_about_rates {
-        options.push("A longer interval was not tried. You can enter one as your setting.".to_owned());
+        options
+            .push("A longer interval was not tried. You can enter one as your setting.".to_owned());
     }
     if let Some(slower) = &tuning.slower {
         let time = short_duration(slower.detection.time.high);
@@ -438,8 +510,12 @@ fn options(tuning: &Tuning) -> Vec<String> {
         ));
     }
     if let Some(other) = &tuning.excluded {
-        let warnings: String =
-            other.setting.warnings().iter().map(|warning| format!(" Warning: {warning}.")).collect();
+        let warnings: String = other
+            .setting
+            .warnings()
+            .iter()
+            .map(|warning| format!(" Warning: {warning}."))
+            .collect();
         let (changes, missed) = (changes_text(tuning, other), other.misses(goals));
         options.push(match missed[..] {
             [] => format!("Option: {changes} would meet the goals.{warnings}"),

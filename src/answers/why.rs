@@ -1,5 +1,5 @@
-//! Explains a single wrong opinion or a single crash: what happened, and what would have prevented the wrong opinion or
-//! shortened the detection.
+//! Explains a single wrong opinion or a single crash: what happened, and what would have prevented
+//! the wrong opinion or shortened the detection.
 
 mod alarm;
 mod crash;
@@ -19,7 +19,8 @@ use crate::answers::formats::{Block, Report, ReportTable};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{
-    ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence, TimedEvent,
+    ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
+    TimedEvent,
 };
 use crate::engine::network::partitions::Partitions;
 use crate::engine::outcome::run_outcome::{
@@ -56,7 +57,8 @@ pub(crate) enum IncidentKind<'a> {
     Crash(&'a CrashRecord),
 }
 
-/// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a test.
+/// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a
+/// test.
 type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
 
 /// The explanation.
@@ -97,7 +99,8 @@ pub(crate) struct IncidentEvent {
 const HEARTBEATS_BEFORE: u64 = 2;
 /// How many intervals before a crash the events begin. This shows how regular the heartbeats were.
 const HEARTBEATS_BEFORE_CRASH: u64 = 10;
-/// How many intervals before a relayed wrong opinion the events begin. A suspicion needs this time to spread.
+/// How many intervals before a relayed wrong opinion the events begin. A suspicion needs this time
+/// to spread.
 const HEARTBEATS_BEFORE_RELAYED: u64 = 40;
 /// How many intervals after an undetected crash the events end.
 const HEARTBEATS_AFTER_CRASH: u64 = 10;
@@ -105,22 +108,25 @@ const HEARTBEATS_AFTER_CRASH: u64 = 10;
 const MAX_EVENT_LINES: usize = 60;
 
 impl<'a> Incident<'a> {
-    /// Selects the events that the explanation needs: all faults, the opinions about the subject, and the messages between
-    /// it and its observer.
+    /// Selects the events that the explanation needs: all faults, the opinions about the subject,
+    /// and the messages between it and its observer.
     pub(crate) fn event_filter(&self) -> EventFilter {
         let relays_heartbeats = self.scenario.topology_properties().relays_heartbeats;
         let (observer, subject, any_loss_matters) = match self.kind {
-            IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
-                (Some(pair.observer), pair.subject, relays_heartbeats && *cause != Cause::ReportedByOther)
-            }
+            IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => (
+                Some(pair.observer),
+                pair.subject,
+                relays_heartbeats && *cause != Cause::ReportedByOther,
+            ),
             IncidentKind::Crash(crash) => (None, crash.node, false),
         };
         let selects = move |event: &Event| match event {
             Event::Message { message, step } => {
                 let involves = |node| message.from == node || message.to == node;
                 // The subject may send its heartbeats to another monitor after such a message.
-                let is_role =
-                    message.kind == ROLE_MESSAGE && message.to == subject && *step == MessageStep::Received;
+                let is_role = message.kind == ROLE_MESSAGE
+                    && message.to == subject
+                    && *step == MessageStep::Received;
                 // The lost message may have contained a heartbeat of the subject.
                 let is_loss = any_loss_matters
                     && step.is_failure()
@@ -143,28 +149,37 @@ impl<'a> Incident<'a> {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let origin = self.original_opinion().map_or(wrong_opinion, |(_, origin)| origin);
                 let from = match origin.last_heartbeat.or(wrong_opinion.last_heartbeat) {
-                    Some(heartbeat) => earlier(heartbeat.min(wrong_opinion.start), HEARTBEATS_BEFORE),
+                    Some(heartbeat) => {
+                        earlier(heartbeat.min(wrong_opinion.start), HEARTBEATS_BEFORE)
+                    }
                     None if wrong_opinion.cause == Cause::ReportedByOther => {
                         earlier(origin.start, HEARTBEATS_BEFORE_RELAYED)
                     }
                     None => Time::ZERO,
                 };
                 let is_corrected = wrong_opinion.ending == WrongOpinionEnd::Corrected;
-                let after = if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };
+                let after =
+                    if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };
                 TimeRange { from, until: wrong_opinion.end.saturating_add(after) }
             }
             IncidentKind::Crash(crash) => {
-                let detected =
-                    [crash.first_detected, crash.declared, crash.majority_detected, crash.all_detected];
+                let detected = [
+                    crash.first_detected,
+                    crash.declared,
+                    crash.majority_detected,
+                    crash.all_detected,
+                ];
                 let last_detected = detected.into_iter().flatten().max();
                 let later = crash.at.saturating_add(interval.times(HEARTBEATS_AFTER_CRASH));
-                let until = last_detected.unwrap_or(crash.restarted.map_or(later, |back| back.min(later)));
+                let until =
+                    last_detected.unwrap_or(crash.restarted.map_or(later, |back| back.min(later)));
                 TimeRange { from: earlier(crash.at, HEARTBEATS_BEFORE_CRASH), until }
             }
         }
     }
 
-    /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that was not relayed itself.
+    /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that
+    /// was not relayed itself.
     fn original_opinion(&self) -> Option<(usize, &'a WrongOpinion)> {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return None };
         if wrong_opinion.cause != Cause::ReportedByOther {
@@ -192,20 +207,30 @@ impl<'a> Incident<'a> {
         known && !outcome.wrong_opinions.iter().any(is_wrong)
     }
 
-    /// Explains the incident with the recorded events. A setting is suggested only if `helps` confirms it.
-    pub(crate) fn explain(&self, event_log: &RecordedEvents, helps: SettingTest<'_>) -> IncidentReport {
+    /// Explains the incident with the recorded events. A setting is suggested only if `helps`
+    /// confirms it.
+    pub(crate) fn explain(
+        &self,
+        event_log: &RecordedEvents,
+        helps: SettingTest<'_>,
+    ) -> IncidentReport {
         match self.kind {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let Pair { observer, subject } = wrong_opinion.pair;
-                let context =
-                    IncidentContext::new(self, (Some(observer), subject), event_log, wrong_opinion.start);
+                let context = IncidentContext::new(
+                    self,
+                    (Some(observer), subject),
+                    event_log,
+                    wrong_opinion.start,
+                );
                 wrong_opinion::explain_wrong_opinion(self, wrong_opinion, &context, helps)
             }
             IncidentKind::Crash(crash) => {
                 let observer = crash::first_observer(crash, event_log)
                     .or_else(|| crash::crashed_observer(self.scenario, event_log));
                 let detected = crash.first_detected.unwrap_or(Time::NEVER);
-                let context = IncidentContext::new(self, (observer, crash.node), event_log, detected);
+                let context =
+                    IncidentContext::new(self, (observer, crash.node), event_log, detected);
                 crash::explain_crash(self, crash, &context)
             }
         }
@@ -229,7 +254,8 @@ struct IncidentContext<'a> {
     subject: NodeId,
     /// The events that concern the observer, the subject, or the link between them.
     events: Vec<&'a TimedEvent>,
-    /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not recorded.
+    /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not
+    /// recorded.
     periods: Vec<Period>,
     /// When the observer suspected the subject before it declared it dead.
     suspected: Option<Time>,
@@ -259,7 +285,8 @@ impl<'a> IncidentContext<'a> {
             }
             _ => true,
         };
-        let mut events: Vec<&TimedEvent> = event_log.all().filter(|logged| concerns(&logged.event)).collect();
+        let mut events: Vec<&TimedEvent> =
+            event_log.all().filter(|logged| concerns(&logged.event)).collect();
         let mut periods = event_log.periods(Time::NEVER);
         periods.retain(|period| concerns(&period.event));
         let suspicion = events.iter().rev().find_map(|logged| match logged.event {
@@ -282,7 +309,8 @@ impl<'a> IncidentContext<'a> {
         let mut position = 0;
         events.retain(|logged| {
             position += 1;
-            position > first || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
+            position > first
+                || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
         });
         let suspected = suspicion.map(|(suspected, _)| suspected);
         IncidentContext {
@@ -311,16 +339,19 @@ impl<'a> IncidentContext<'a> {
 
     /// Whether the subject hangs at this time.
     fn subject_hangs(&self, time: Time) -> bool {
-        let hang = self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Hang));
+        let hang =
+            self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Hang));
         hang.is_some_and(|hang| time <= hang.until)
     }
 
     /// Whether an action kills the subject at this time.
     fn subject_is_killed(&self, time: Time) -> bool {
-        let crash =
-            self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Crash { .. }));
+        let crash = self.last_fault(Some(self.subject), time, |effect| {
+            matches!(effect, FaultEffect::Crash { .. })
+        });
         crash.is_some_and(|crash| {
-            crash.from == time && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
+            crash.from == time
+                && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
         })
     }
 
@@ -333,7 +364,9 @@ impl<'a> IncidentContext<'a> {
     ) -> Option<&Period> {
         self.periods.iter().rfind(|period| {
             let Event::FaultStarted(fault) = &period.event else { return false };
-            period.from <= time && has_effect(&fault.effect) && (node.is_none() || fault.node == node)
+            period.from <= time
+                && has_effect(&fault.effect)
+                && (node.is_none() || fault.node == node)
         })
     }
 }
@@ -353,7 +386,9 @@ fn concerns_pair(
         FaultEffect::Partition(partition) => {
             let mut partitions = Partitions::default();
             partitions.start(fault.id, partition, scenario.cluster(), fault.node);
-            observer.is_some_and(|node| partitions.blocks(node, subject) || partitions.blocks(subject, node))
+            observer.is_some_and(|node| {
+                partitions.blocks(node, subject) || partitions.blocks(subject, node)
+            })
         }
         FaultEffect::Degradation(degradation) => match &degradation.links {
             DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => pair.contains(&fault.node),
@@ -370,9 +405,11 @@ fn concerns_pair(
 impl IncidentReport {
     /// The report.
     pub(crate) fn to_report(&self) -> Report {
-        let mut blocks: Vec<Block> = self.explanation.iter().cloned().map(Block::Paragraph).collect();
+        let mut blocks: Vec<Block> =
+            self.explanation.iter().cloned().map(Block::Paragraph).collect();
         if !self.settings.is_empty() {
-            blocks.push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
+            blocks
+                .push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
         }
         if !self.lines_to_paste.is_empty() {
             blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
@@ -380,7 +417,8 @@ impl IncidentReport {
         blocks.push(Block::Paragraph(self.title.clone()));
         blocks.extend((!self.events.is_empty()).then(|| Block::Table(self.events_table())));
         let question = "What happened, and why?".to_owned();
-        Report { question, answer: self.answer.clone(), ..Report::of_blocks(blocks) }.with_object(self)
+        Report { question, answer: self.answer.clone(), ..Report::of_blocks(blocks) }
+            .with_object(self)
     }
 
     fn events_table(&self) -> ReportTable {
@@ -388,9 +426,13 @@ impl IncidentReport {
             Some(_) => vec![time, relative, text.to_owned()],
             None => vec![time, text.to_owned()],
         };
-        let headings = ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
+        let headings =
+            ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
         let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
-        ReportTable { ends_in_sentences: true, ..ReportTable::new(&row(headings, ""), rows.collect()) }
+        ReportTable {
+            ends_in_sentences: true,
+            ..ReportTable::new(&row(headings, ""), rows.collect())
+        }
     }
 
     /// The time of an event, and the time relative to the reference.

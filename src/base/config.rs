@@ -1,7 +1,9 @@
-//! Reads TOML files and reports all errors at once, each with its line, its reason and what to write instead.
+//! Reads TOML files and reports all errors at once, each with its line, its reason and what to
+//! write instead.
 //!
-//! Serde stops at the first error and loses line numbers inside `kind = …` tables. Instead, a [`Document`] remembers the
-//! location of every value, and each table declares its keys with [`table!`](crate::table).
+//! Serde stops at the first error and loses line numbers inside `kind = …` tables. Instead, a
+//! [`Document`] remembers the location of every value, and each table declares its keys with
+//! [`table!`](crate::table).
 
 mod assignment;
 mod declaration;

@@ -11,7 +11,8 @@ pub(crate) use diagnostic::{Diagnostics, SourceFile, SourceLocation, printable};
 
 /// Why a request has no answer.
 ///
-/// It displays as the command line prints it after `error: `. An editor can underline each of its diagnostics:
+/// It displays as the command line prints it after `error: `. An editor can underline each of its
+/// diagnostics:
 ///
 /// ```
 /// use hbsim::{ErrorKind, Request, ScenarioInput, Session};
@@ -61,7 +62,8 @@ impl Error {
     }
 
     pub(crate) fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {
-        let diagnostic = Diagnostic { location: SourceLocation::Document, reason: reason.into(), help: None };
+        let diagnostic =
+            Diagnostic { location: SourceLocation::Document, reason: reason.into(), help: None };
         Error { kind, diagnostics: vec![diagnostic], document: None, context: None }
     }
 
@@ -79,7 +81,12 @@ impl Error {
 
     /// All errors of the document `name`.
     pub(crate) fn in_document(name: &str, diagnostics: Vec<Diagnostic>) -> Error {
-        Error { kind: ErrorKind::InvalidInput, diagnostics, document: Some(name.to_owned()), context: None }
+        Error {
+            kind: ErrorKind::InvalidInput,
+            diagnostics,
+            document: Some(name.to_owned()),
+            context: None,
+        }
     }
 
     /// An error in an option such as `--set a=1`.

@@ -1,8 +1,9 @@
 //! The only module that creates, replaces and deletes files.
 //!
-//! A result appears complete or not at all: it is written under a temporary name beside its target and renamed at the end.
-//! The temporary file is created before the simulation starts, so that a target that cannot be written is noticed early.
-//! hbsim replaces only files that it wrote itself. Errors name the file.
+//! A result appears complete or not at all: it is written under a temporary name beside its target
+//! and renamed at the end. The temporary file is created before the simulation starts, so that a
+//! target that cannot be written is noticed early. hbsim replaces only files that it wrote itself.
+//! Errors name the file.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -17,7 +18,8 @@ pub(crate) type Manifest = toml::Table;
 
 /// The file that identifies a folder of results. It lists all other files with their checksums.
 const MANIFEST: &str = "manifest.toml";
-const MANIFEST_COMMENT: &str = "# Facts about this execution. Only this file differs between executions.\n";
+const MANIFEST_COMMENT: &str =
+    "# Facts about this execution. Only this file differs between executions.\n";
 
 /// The suffix of temporary files and folders, and that of results while they are being replaced.
 const PARTIAL: &str = "partial";
@@ -44,7 +46,8 @@ pub(crate) fn create_new(path: &Path, text: &str) -> io::Result<()> {
     written.map_err(|error| file_error("write", path, &error))
 }
 
-/// Opens a file that grows during the simulation, and locks it. `None` if another process is writing it.
+/// Opens a file that grows during the simulation, and locks it. `None` if another process is
+/// writing it.
 pub(crate) fn open_growing(path: &Path) -> io::Result<Option<File>> {
     let folder = parent_folder(path);
     fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
@@ -81,8 +84,8 @@ pub(crate) struct OutputFile {
 }
 
 impl OutputFile {
-    /// Prepares to write `path`. An existing file is replaced only if it contains `signature` near its beginning, because
-    /// then hbsim wrote it. `help` says what to use instead.
+    /// Prepares to write `path`. An existing file is replaced only if it contains `signature` near
+    /// its beginning, because then hbsim wrote it. `help` says what to use instead.
     pub(crate) fn create(path: &Path, signature: &str, help: &str) -> io::Result<OutputFile> {
         let refuse = |reason: &str, help: &str| Err(refusal("", path, reason, help));
         if path.file_name().is_none() {
@@ -90,9 +93,14 @@ impl OutputFile {
         }
         // Follows symbolic links.
         match fs::metadata(path) {
-            Ok(metadata) if !metadata.is_file() => return refuse("it exists and is not a file", help),
+            Ok(metadata) if !metadata.is_file() => {
+                return refuse("it exists and is not a file", help);
+            }
             Ok(_) if !starts_with(path, signature)? => {
-                return refuse("this file exists and was not written by hbsim as such a file", help);
+                return refuse(
+                    "this file exists and was not written by hbsim as such a file",
+                    help,
+                );
             }
             Err(_) if path.is_symlink() => return refuse("it is a link to a missing file", help),
             _ => {}
@@ -109,7 +117,12 @@ impl OutputFile {
     pub(crate) fn write(self, text: &str) -> io::Result<()> {
         let Partial { path, target, shown, handle } = &self.partial;
         if target.exists() && !starts_with(target, &self.signature)? {
-            return Err(refusal("", shown, "another program has written it meanwhile", "use another name"));
+            return Err(refusal(
+                "",
+                shown,
+                "another program has written it meanwhile",
+                "use another name",
+            ));
         }
         let mut file = handle.as_ref().expect("only folders have no handle");
         let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
@@ -138,19 +151,25 @@ impl ResultsFolder {
         path.join(MANIFEST).is_file()
     }
 
-    /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results. `inputs` are the files
-    /// and folders that are being read; the target must not contain them.
+    /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results.
+    /// `inputs` are the files and folders that are being read; the target must not contain them.
     pub(crate) fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
         let failed = |error: io::Error| file_error("write results to", target, &error);
         if target.file_name().is_none() {
-            return Err(refusal("results to ", target, "it has no name", "use the name of a new folder"));
+            return Err(refusal(
+                "results to ",
+                target,
+                "it has no name",
+                "use the name of a new folder",
+            ));
         }
         let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
         let partial = Partial::create(target, create).map_err(failed)?;
         if partial.target.exists() {
             let folder = partial.target.canonicalize().map_err(failed)?;
-            let is_read =
-                |input: &&PathBuf| input.canonicalize().is_ok_and(|input| input.starts_with(&folder));
+            let is_read = |input: &&PathBuf| {
+                input.canonicalize().is_ok_and(|input| input.starts_with(&folder))
+            };
             let foreign = match inputs.iter().find(is_read) {
                 Some(input) => Some(format!("{}, which is being read", shown(input))),
                 None => foreign_file(&partial.target).map_err(failed)?,
@@ -177,8 +196,8 @@ impl ResultsFolder {
         file.write_all(text.as_bytes()).and_then(|()| file.flush())
     }
 
-    /// Adds the manifest and moves the folder to its place, where it replaces earlier results. Everything is on the disk
-    /// afterwards, so the data from which it was made may be deleted.
+    /// Adds the manifest and moves the folder to its place, where it replaces earlier results.
+    /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
     pub(crate) fn finish(self, mut manifest: Manifest) -> io::Result<()> {
         let Partial { path, target, shown, .. } = &self.partial;
         let failed = |error: &io::Error| file_error("write results to", shown, error);
@@ -193,7 +212,8 @@ impl ResultsFolder {
             .collect();
         manifest.insert("files".to_owned(), files.map_err(|error| failed(&error))?.into());
         // Texts and numbers can always be written as TOML.
-        let manifest = format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
+        let manifest =
+            format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
         let manifest_path = path.join(MANIFEST);
         let written = fs::write(&manifest_path, manifest).and_then(|()| sync(&manifest_path));
         written.map_err(|error| file_error("write", &shown.join(MANIFEST), &error))?;
@@ -249,7 +269,9 @@ fn files_in(folder: &Path) -> io::Result<Vec<String>> {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         match entry.file_type()?.is_dir() {
-            true => names.extend(files_in(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}"))),
+            true => names.extend(
+                files_in(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}")),
+            ),
             false => names.push(name),
         }
     }
@@ -278,16 +300,25 @@ fn checksum(path: &Path) -> io::Result<String> {
 /// Finds a file in a folder of results that hbsim did not write, or that was changed since.
 fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
     let names = files_in(folder)?;
-    let manifest = fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default().parse::<Manifest>();
-    let written: BTreeMap<String, toml::Value> =
-        manifest.ok().and_then(|mut manifest| manifest.remove("files")?.try_into().ok()).unwrap_or_default();
+    let manifest =
+        fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default().parse::<Manifest>();
+    let written: BTreeMap<String, toml::Value> = manifest
+        .ok()
+        .and_then(|mut manifest| manifest.remove("files")?.try_into().ok())
+        .unwrap_or_default();
     for name in names.into_iter().filter(|name| name != MANIFEST || written.is_empty()) {
         match written.get(&name).and_then(toml::Value::as_str) {
             None => {
-                return Ok(Some(format!("{}, which does not belong to earlier results", printable(&name))));
+                return Ok(Some(format!(
+                    "{}, which does not belong to earlier results",
+                    printable(&name)
+                )));
             }
             Some(written) if written != checksum(&folder.join(&name))? => {
-                return Ok(Some(format!("{}, which was changed after hbsim wrote it", printable(&name))));
+                return Ok(Some(format!(
+                    "{}, which was changed after hbsim wrote it",
+                    printable(&name)
+                )));
             }
             Some(_) => {}
         }
@@ -295,24 +326,30 @@ fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
     Ok(None)
 }
 
-/// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved to its target.
+/// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved
+/// to its target.
 struct Partial {
     path: PathBuf,
     /// The target behind symbolic links.
     target: PathBuf,
     /// The target as the user wrote it.
     shown: PathBuf,
-    /// Its lock shows other processes that this one is still running. Windows lets no other handle write to a locked file,
-    /// and has no handle for a folder.
+    /// Its lock shows other processes that this one is still running. Windows lets no other handle
+    /// write to a locked file, and has no handle for a folder.
     handle: Option<File>,
 }
 
-/// Processes in different containers may have the same id and write to the same target. At most this many can.
+/// Processes in different containers may have the same id and write to the same target. At most
+/// this many can.
 const MAX_SAME_PROCESS_ID: u32 = 1_000;
 
 impl Partial {
-    /// Creates and opens a file or folder with `create` in the nearest existing folder above the target.
-    fn create(shown: &Path, create: impl Fn(&Path) -> io::Result<Option<File>>) -> io::Result<Partial> {
+    /// Creates and opens a file or folder with `create` in the nearest existing folder above the
+    /// target.
+    fn create(
+        shown: &Path,
+        create: impl Fn(&Path) -> io::Result<Option<File>>,
+    ) -> io::Result<Partial> {
         let behind_link = shown.is_symlink().then(|| shown.canonicalize().ok()).flatten();
         let target = behind_link.unwrap_or_else(|| shown.to_path_buf());
         let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -322,11 +359,13 @@ impl Partial {
         let mut attempt = 0;
         loop {
             let process = std::process::id();
-            let number = if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
+            let number =
+                if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
             let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
             let handle = match create(&path) {
                 Err(error)
-                    if error.kind() == io::ErrorKind::AlreadyExists && attempt < MAX_SAME_PROCESS_ID =>
+                    if error.kind() == io::ErrorKind::AlreadyExists
+                        && attempt < MAX_SAME_PROCESS_ID =>
                 {
                     attempt += 1;
                     continue;
@@ -349,12 +388,14 @@ impl Drop for Partial {
     }
 }
 
-/// Deletes a temporary file or folder. If that fails, the next command with the same target tries again.
+/// Deletes a temporary file or folder. If that fails, the next command with the same target tries
+/// again.
 fn remove(path: &Path) {
     let _ = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
 }
 
-/// Deletes the temporary files of processes that have ended, and restores earlier results that they had moved away.
+/// Deletes the temporary files of processes that have ended, and restores earlier results that they
+/// had moved away.
 fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
     let Ok(entries) = fs::read_dir(folder) else { return };
     for path in entries.filter_map(|entry| Some(entry.ok()?.path())) {
@@ -364,7 +405,9 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
             // It is handled with the partial folder.
             continue;
         }
-        let Some(_lock) = File::open(&path).ok().filter(|file| file.try_lock().is_ok()) else { continue };
+        let Some(_lock) = File::open(&path).ok().filter(|file| file.try_lock().is_ok()) else {
+            continue;
+        };
         if earlier.exists() && !target.exists() {
             let _ = fs::rename(&earlier, target);
         }
@@ -375,7 +418,8 @@ fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
 
 /// The suffix of a temporary file for the target `name`; `None` for any other path.
 fn suffix_of(path: &Path, name: &str) -> Option<&'static str> {
-    let rest = path.file_name()?.to_str()?.strip_prefix('.')?.strip_prefix(name)?.strip_prefix('.')?;
+    let rest =
+        path.file_name()?.to_str()?.strip_prefix('.')?.strip_prefix(name)?.strip_prefix('.')?;
     let (number, suffix) = rest.split_once('.')?;
     let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
     [PARTIAL, EARLIER].into_iter().find(|known| is_number && !number.is_empty() && *known == suffix)

@@ -1,7 +1,7 @@
 //! Estimates and confidence intervals from independent runs.
 //!
-//! Every number that the simulator reports is an [`Estimate`]: a value with its 95 % interval. The interval
-//! is missing if the runs do not support one.
+//! Every number that the simulator reports is an [`Estimate`]: a value with its 95 % interval. The
+//! interval is missing if the runs do not support one.
 //!
 //! | question                                   | answer                       |
 //! |--------------------------------------------|------------------------------|
@@ -16,10 +16,11 @@
 //!
 //! Only runs are independent: events within one run are correlated, so a thousand events of one run
 //! count for less than a thousand events of a thousand runs. [`ratio`] therefore compares runs.
-//! [`rate()`] and [`PooledSamples`] estimate the correlation, and widen their exact intervals accordingly.
+//! [`rate()`] and [`PooledSamples`] estimate the correlation, and widen their exact intervals
+//! accordingly.
 //!
-//! Results are identical on every platform: functions such as `exp` come from `libm`, and sums are computed
-//! from left to right.
+//! Results are identical on every platform: functions such as `exp` come from `libm`, and sums are
+//! computed from left to right.
 
 // Counts are converted to floats, and ranks to indices, always within range.
 #![allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
@@ -53,8 +54,8 @@ pub(crate) use weighted_sum::{WeightedSamples, weighted_sum};
 pub struct Estimate {
     /// The point estimate.
     pub value: f64,
-    /// The 95 % interval. `None` if it is unknown, for example after a single run. That is different
-    /// from an interval of zero width, which means certainty.
+    /// The 95 % interval. `None` if it is unknown, for example after a single run. That is
+    /// different from an interval of zero width, which means certainty.
     pub interval: Option<Interval>,
 }
 

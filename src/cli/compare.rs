@@ -15,10 +15,13 @@ use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct CompareArguments {
-    /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups: same-heartbeats (eight detectors), systems (real systems). All are compared with the first one
+    /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups:
+    /// same-heartbeats (eight detectors), systems (real systems). All are compared with the first
+    /// one
     #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// Compare topologies in one scenario, at the same false positives; write it after the scenario [default: centralized,pull,gossip,hierarchical,swim]
+    /// Compare topologies in one scenario, at the same false positives; write it after the scenario
+    /// [default: centralized,pull,gossip,hierarchical,swim]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,
     #[command(flatten)]
@@ -37,7 +40,8 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
     let changes = overrides.read()?;
     if let Some(topologies) = arguments.topologies.clone() {
         let [source] = &sources[..] else {
-            let help = "name one scenario first, and separate topologies by commas: my.toml --topologies gossip,swim";
+            let help = "name one scenario first, and separate topologies by commas: my.toml \
+                --topologies gossip,swim";
             return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
         };
         let job = Job::prepare(Request::CompareTopologies {
@@ -61,9 +65,12 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
         }
     }
     let job = Job::prepare(Request::Compare { scenarios, sources: sources.clone() })?;
-    let folders = sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
+    let folders =
+        sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
     arguments.options.execute_with(&job, folders.collect(), &mut |workspace| {
-        stored.iter_mut().try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))
+        stored
+            .iter_mut()
+            .try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))
     })
 }
 
@@ -72,8 +79,10 @@ fn reject_changes_of_results(overrides: &Overrides, results: &str) -> Result<(),
         return Ok(());
     }
     let results = printable(results);
-    Err(Error::invalid(format!("options such as --set and --in cannot change the results in {results}"))
-        .with_help(format!("to simulate the scenario again, use {results}/scenario.toml")))
+    Err(Error::invalid(format!(
+        "options such as --set and --in cannot change the results in {results}"
+    ))
+    .with_help(format!("to simulate the scenario again, use {results}/scenario.toml")))
 }
 
 /// The scenarios in a folder or in a built-in group; `None` for a single scenario.

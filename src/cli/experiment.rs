@@ -1,4 +1,5 @@
-//! The options that `run`, `sweep`, `merge`, `compare` and `tune` share: where results go, and how long to wait for them.
+//! The options that `run`, `sweep`, `merge`, `compare` and `tune` share: where results go, and how
+//! long to wait for them.
 
 #![allow(clippy::disallowed_types, reason = "--budget is a time by the wall clock")]
 
@@ -84,7 +85,8 @@ impl ExperimentOptions {
     ) -> Result<Status, Error> {
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
-        // Ctrl-C is handled before any file is created, so that an interruption leaves nothing behind.
+        // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
+        // behind.
         let (report, page, mut workspace) =
             with_progress(self.resources.session(), self.output.quiet, |session| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session));
@@ -173,7 +175,12 @@ impl OutputOptions {
         Ok(Some(OutputFile::create(path, REPORT_SIGNATURE, REPORT_HELP)?))
     }
 
-    fn print(&self, job: &Job, report: &Report, workspace: &mut Workspace) -> Result<Status, Error> {
+    fn print(
+        &self,
+        job: &Job,
+        report: &Report,
+        workspace: &mut Workspace,
+    ) -> Result<Status, Error> {
         match self.format {
             OutputFormat::Table if self.all => _ = print(report.to_text(true))?,
             OutputFormat::Table => _ = print(report)?,

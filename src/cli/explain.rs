@@ -26,8 +26,10 @@ pub(super) struct ExplainArguments {
 }
 
 pub(super) fn explain(arguments: &ExplainArguments) -> Result<Status, Error> {
-    let request = Request::Explain { scenario: arguments.scenario.read()?, simulate: arguments.run };
-    let report =
-        with_progress(arguments.resources.session(), arguments.quiet, |session| session.answer(&request))?;
+    let request =
+        Request::Explain { scenario: arguments.scenario.read()?, simulate: arguments.run };
+    let report = with_progress(arguments.resources.session(), arguments.quiet, |session| {
+        session.answer(&request)
+    })?;
     arguments.format.print(&report, arguments.quiet)
 }

@@ -23,14 +23,16 @@ pub(super) fn with_grouped_commands(program: Command) -> Command {
     for (title, names) in GROUPS {
         let _ = writeln!(groups, "{header}{title}:{header:#}");
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            let (name, about) = (command.get_name(), command.get_about().cloned().unwrap_or_default());
+            let (name, about) =
+                (command.get_name(), command.get_about().cloned().unwrap_or_default());
             let _ = writeln!(groups, "  {literal}{name:11}{literal:#}  {about}");
         }
         groups.push('\n');
     }
     let template = format!(
-        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{header}Examples:{header:#}\n{EXAMPLES}\n\n{groups}\
-         {header}Options:{header:#}\n{{options}}\n\nhbsim COMMAND --help shows the options of a command.{{after-help}}"
+        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{header}Examples:{header:#}\n{EXAMPLES}\n\n\
+         {groups}{header}Options:{header:#}\n{{options}}\n\n\
+         hbsim COMMAND --help shows the options of a command.{{after-help}}"
     );
     program.help_template(template)
 }

@@ -14,7 +14,8 @@ use crate::commands::{Request, Session};
 pub(super) struct IncidentArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// The time of the alarm: 03:02, or '2024-05-17 03:02:10 +02:00' [default time zone: that of the logs]
+    /// The time of the alarm: 03:02, or '2024-05-17 03:02:10 +02:00' [default time zone: that of
+    /// the logs]
     #[arg(long, value_name = "TIME")]
     at: String,
     /// The date and time of the first ping, if its log has none
@@ -38,5 +39,7 @@ pub(super) fn incident(arguments: &IncidentArguments) -> Result<Status, Error> {
         ping_start: arguments.ping_start.clone(),
         gc_start: arguments.gc_start.clone(),
     };
-    arguments.format.print(&with_progress(Session::new(), false, |session| session.answer(&request))?, false)
+    arguments
+        .format
+        .print(&with_progress(Session::new(), false, |session| session.answer(&request))?, false)
 }

@@ -1,4 +1,5 @@
-//! The arguments that name a scenario, its changes and logs. They are read into memory for a request.
+//! The arguments that name a scenario, its changes and logs. They are read into memory for a
+//! request.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
@@ -30,12 +31,14 @@ pub(super) struct ScenarioArguments {
 /// Changes to a scenario.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct Overrides {
-    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure. Logs are added to them [default with logs: zone]
+    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure.
+    /// Logs are added to them [default with logs: zone]
     #[arg(long = "in", value_name = "CONDITIONS")]
     conditions: Option<String>,
     #[command(flatten)]
     pub(super) logs: LogFiles,
-    /// Change a value, such as topology.interval=2s, or a setting of a real system, such as session.timeout.ms=20000; can be repeated
+    /// Change a value, such as topology.interval=2s, or a setting of a real system, such as
+    /// session.timeout.ms=20000; can be repeated
     #[arg(long = "set", value_name = "PATH=VALUE")]
     sets: Vec<String>,
     /// The total number of nodes; regions keep their proportions
@@ -52,10 +55,12 @@ pub(super) struct Overrides {
 /// Logs. Several files of one kind follow each other.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct LogFiles {
-    /// A measured network: the output of ping or fping, or probe durations from Prometheus; files can be gzipped
+    /// A measured network: the output of ping or fping, or probe durations from Prometheus; files
+    /// can be gzipped
     #[arg(long, value_name = "FILE", num_args = 1..)]
     ping: Vec<String>,
-    /// Measured pauses: garbage collection logs of Java or Go, or pauses and histograms from Prometheus; files can be gzipped
+    /// Measured pauses: garbage collection logs of Java or Go, or pauses and histograms from
+    /// Prometheus; files can be gzipped
     #[arg(long, value_name = "FILE", num_args = 1..)]
     gc: Vec<String>,
 }
@@ -84,7 +89,11 @@ impl Overrides {
 
     fn with_conditions(&self, conditions: Option<ConditionsInput>) -> Result<ScenarioInput, Error> {
         let Overrides { nodes, seed, replications, .. } = *self;
-        let set = self.sets.iter().map(|set| Assignment::parse("--set", set)).collect::<Result<_, _>>()?;
+        let set = self
+            .sets
+            .iter()
+            .map(|set| Assignment::parse("--set", set))
+            .collect::<Result<_, _>>()?;
         Ok(ScenarioInput { conditions, set, nodes, seed, replications, ..ScenarioInput::default() })
     }
 
@@ -142,7 +151,9 @@ pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<Scenar
     let (found, folder) = match ScenarioInput::built_in(name) {
         // `--set` can name files in the current folder.
         Ok(built_in) if !is_readable(name) => (built_in, None),
-        Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => return Err(unknown),
+        Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => {
+            return Err(unknown);
+        }
         // Operators often have a folder with the name of their product.
         Err(product) if path.is_dir() && presets_of(name).next().is_some() => return Err(product),
         _ => (ScenarioInput::new(file_name(name), &read_text(name)?), path.parent()),
@@ -151,7 +162,8 @@ pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<Scenar
     Ok(ScenarioInput { name: found.name, text: found.text, files: found.files, folder, ..changes })
 }
 
-/// Whether a name stands for a text of the user. A folder with the name of a built-in scenario may contain its results.
+/// Whether a name stands for a text of the user. A folder with the name of a built-in scenario may
+/// contain its results.
 fn is_readable(name: &str) -> bool {
     name == "-" || Path::new(name).metadata().is_ok_and(|metadata| !metadata.is_dir())
 }

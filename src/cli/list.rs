@@ -25,7 +25,8 @@ fn groups_and_products() -> PossibleValuesParser {
         PossibleValue::new("systems")
             .help("Real systems with their default settings, and what theory predicts for them"),
     ];
-    let products = SYSTEMS.iter().flat_map(BuiltIn::products).map(|name| PossibleValue::new(name).hide(true));
+    let products =
+        SYSTEMS.iter().flat_map(BuiltIn::products).map(|name| PossibleValue::new(name).hide(true));
     PossibleValuesParser::new(groups.into_iter().chain(products))
 }
 

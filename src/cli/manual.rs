@@ -15,8 +15,9 @@ pub(super) fn man(mut all: Command) -> Result<Status, Error> {
     let mut text = Vec::new();
     all.build();
     // One page for the program, then one for each command.
-    let commands =
-        all.get_subcommands().filter(|command| command.get_name() != "help" && !command.is_hide_set());
+    let commands = all
+        .get_subcommands()
+        .filter(|command| command.get_name() != "help" && !command.is_hide_set());
     for page in std::iter::once(&all).chain(commands) {
         clap_mangen::Man::new(page.clone())
             .source(concat!("hbsim ", env!("CARGO_PKG_VERSION")))

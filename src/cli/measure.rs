@@ -15,7 +15,8 @@ use crate::commands::{Request, Session};
 pub(super) struct MeasureArguments {
     #[command(flatten)]
     logs: LogFiles,
-    /// The conditions whose rare faults are added: rack, zone, busy, wan, a file, or quiet for none [default: zone]
+    /// The conditions whose rare faults are added: rack, zone, busy, wan, a file, or quiet for none
+    /// [default: zone]
     #[arg(long = "in", value_name = "CONDITIONS")]
     base: Option<String>,
     /// The file to write; it must not exist yet [default: standard output]

@@ -61,27 +61,31 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
 
 /// The page that `HBSIM_PLAYGROUND` names, or else the embedded one.
 fn read_page() -> Result<Option<String>, Error> {
-    let page = match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
-        Some(path) => fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?,
-        None => EMBEDDED_PAGE.to_owned(),
-    };
+    let page =
+        match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
+            Some(path) => {
+                fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?
+            }
+            None => EMBEDDED_PAGE.to_owned(),
+        };
     Ok(Some(page).filter(|page| page.contains(SIGNATURE)))
 }
 
 fn no_page() -> Error {
     Error::system(
-        "this hbsim has no playground: run packages/web/build in its source folder, and set HBSIM_PLAYGROUND to the \
-         page that this writes",
+        "this hbsim has no playground: run packages/web/build in its source folder, and set \
+         HBSIM_PLAYGROUND to the page that this writes",
     )
 }
 
-/// The address of a link on the published page. Files can come from logs, so they never enter an address.
+/// The address of a link on the published page. Files can come from logs, so they never enter an
+/// address.
 fn published_address(page: &str, link: &str) -> Option<String> {
     (!page.is_empty() && !link.contains("&file=")).then(|| format!("{page}{link}"))
 }
 
-/// The link that opens a scenario in Explore. It contains no character that HTML would have to escape in an attribute,
-/// except for `&`.
+/// The link that opens a scenario in Explore. It contains no character that HTML would have to
+/// escape in an attribute, except for `&`.
 fn link_to(input: &ScenarioInput) -> Result<String, Error> {
     let mut files = input.read_first_cell()?.files;
     if input.seed.is_some_and(|seed| seed > MAX_SEED) {
@@ -116,12 +120,15 @@ fn link_to(input: &ScenarioInput) -> Result<String, Error> {
 }
 
 fn cache_folder() -> Result<PathBuf, Error> {
-    let named =
-        ["XDG_CACHE_HOME", "LOCALAPPDATA"].into_iter().filter_map(env::var_os).find(|path| !path.is_empty());
+    let named = ["XDG_CACHE_HOME", "LOCALAPPDATA"]
+        .into_iter()
+        .filter_map(env::var_os)
+        .find(|path| !path.is_empty());
     let caches = named.map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cache")));
     let folder = caches
         .ok_or_else(|| {
-            Error::system("there is no home folder for the page").with_help("use --out playground.html")
+            Error::system("there is no home folder for the page")
+                .with_help("use --out playground.html")
         })?
         .join("hbsim");
     fs::create_dir_all(&folder).map_err(|error| file_error("create", &folder, &error))?;
@@ -136,7 +143,11 @@ mod tests {
     fn a_published_page_opens_any_link_without_files() {
         const PAGE: &str = "https://example.org/";
         for (page, link, address) in [
-            (PAGE, "#/explore?scenario=first", Some("https://example.org/#/explore?scenario=first")),
+            (
+                PAGE,
+                "#/explore?scenario=first",
+                Some("https://example.org/#/explore?scenario=first"),
+            ),
             (PAGE, "#/explore?scenario=first&file=ping.log&content=64", None),
             ("", "#/explore?scenario=first", None),
         ] {

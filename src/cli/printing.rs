@@ -99,8 +99,8 @@ pub(super) fn stdout() -> Stdout {
     Stdout(io::stdout().lock())
 }
 
-/// Standard output. If its reader has closed it, as `head` does, the rest is dropped without an error, and all files are
-/// still completed.
+/// Standard output. If its reader has closed it, as `head` does, the rest is dropped without an
+/// error, and all files are still completed.
 pub(super) struct Stdout(io::StdoutLock<'static>);
 
 impl Write for Stdout {

@@ -19,7 +19,8 @@ const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
 const LONG_S: f64 = 60.0;
 const STEPS: u64 = 1_000;
 
-/// With this variable, another program draws the bar. It reads lines such as `progress: 0.250` from standard error.
+/// With this variable, another program draws the bar. It reads lines such as `progress: 0.250` from
+/// standard error.
 const LINES_VARIABLE: &str = "HBSIM_PROGRESS_LINES";
 const LINES_PER_S: f64 = 5.0;
 
@@ -33,9 +34,14 @@ pub(super) struct ProgressDisplay {
 
 impl ProgressDisplay {
     pub(super) fn new() -> ProgressDisplay {
-        let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}").expect("it is valid");
+        let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}")
+            .expect("it is valid");
         let last_line = env::var_os(LINES_VARIABLE).map(|_| AtomicU64::new(0));
-        ProgressDisplay { bar: ProgressBar::new(STEPS).with_style(style), estimate: Once::new(), last_line }
+        ProgressDisplay {
+            bar: ProgressBar::new(STEPS).with_style(style),
+            estimate: Once::new(),
+            last_line,
+        }
     }
 
     /// Fails if the program that reads the lines has ended.
@@ -80,7 +86,8 @@ fn seconds_left(Progress { share_done, .. }: Progress, elapsed: Duration) -> Opt
 /// The event rate and the remaining time.
 fn message(progress: Progress, elapsed: Duration) -> String {
     let rate = progress.events as f64 / elapsed.as_secs_f64() / 1e6;
-    let left = seconds_left(progress, elapsed).map(|left| format!(", {} left", rough_duration(left)));
+    let left =
+        seconds_left(progress, elapsed).map(|left| format!(", {} left", rough_duration(left)));
     format!("{rate:.1} million events/s{}", left.unwrap_or_default())
 }
 

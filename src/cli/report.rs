@@ -13,7 +13,8 @@ use crate::commands::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArguments {
-    /// Folders that run, sweep, merge, compare or tune wrote with --out; several folders of run are compared
+    /// Folders that run, sweep, merge, compare or tune wrote with --out; several folders of run are
+    /// compared
     #[arg(value_name = "RESULTS", required = true)]
     results: Vec<PathBuf>,
     /// The file to write, or - for standard output; an earlier report is replaced

@@ -20,7 +20,9 @@ pub(super) struct RunArguments {
 }
 
 pub(super) fn run(arguments: &RunArguments) -> Result<Status, Error> {
-    let job =
-        Job::prepare(Request::Run { scenario: arguments.scenario.read()?, traffic: arguments.traffic })?;
+    let job = Job::prepare(Request::Run {
+        scenario: arguments.scenario.read()?,
+        traffic: arguments.traffic,
+    })?;
     arguments.options.execute(&job)
 }

@@ -13,7 +13,8 @@ use crate::commands::Session;
 /// The threads and the memory for simulations.
 #[derive(Debug, Default, Args)]
 pub(super) struct Resources {
-    /// The number of threads; does not affect the results [default: as many as cores and memory allow]
+    /// The number of threads; does not affect the results [default: as many as cores and memory
+    /// allow]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
     /// The maximum memory for all runs, such as 8GB [default: all free memory]
@@ -22,8 +23,11 @@ pub(super) struct Resources {
 }
 
 fn parse_memory_size(text: &str) -> Result<f64, String> {
-    let error =
-        || format!("`{text}` is not an amount of memory; write a number and a unit, such as 500MB or 8GB");
+    let error = || {
+        format!(
+            "`{text}` is not an amount of memory; write a number and a unit, such as 500MB or 8GB"
+        )
+    };
     let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (number, unit) = text.split_at(digits);
     let factor = match unit.trim().to_ascii_uppercase().as_str() {
@@ -50,8 +54,13 @@ impl Resources {
     }
 }
 
-/// Does some work with a session that shows its progress and stops after Ctrl-C. Afterwards, the bar is gone.
-pub(super) fn with_progress<T>(session: Session, quiet: bool, work: impl FnOnce(&Session) -> T) -> T {
+/// Does some work with a session that shows its progress and stops after Ctrl-C. Afterwards, the
+/// bar is gone.
+pub(super) fn with_progress<T>(
+    session: Session,
+    quiet: bool,
+    work: impl FnOnce(&Session) -> T,
+) -> T {
     let is_interrupted = Arc::new(AtomicBool::new(false));
     set_on_interrupt(&is_interrupted);
     let display = Arc::new(ProgressDisplay::new());

@@ -1,4 +1,5 @@
-//! `hbsim shard`: simulates a part of a sweep on a machine that has none of its files. The Python package uses it.
+//! `hbsim shard`: simulates a part of a sweep on a machine that has none of its files. The Python
+//! package uses it.
 
 use std::io;
 
@@ -21,8 +22,9 @@ pub(super) struct ShardArguments {
 
 pub(super) fn shard(arguments: &ShardArguments) -> Result<Status, Error> {
     let request = serde_json::from_reader(io::stdin().lock()).map_err(|error| {
-        Error::invalid(format!("standard input is not a sweep: {error}"))
-            .with_help("use the output of hbsim sweep --print-request, with the same version of hbsim")
+        Error::invalid(format!("standard input is not a sweep: {error}")).with_help(
+            "use the output of hbsim sweep --print-request, with the same version of hbsim",
+        )
     })?;
     arguments.options.simulate_shard(&Job::prepare(request)?, arguments.shard)
 }

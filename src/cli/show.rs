@@ -21,12 +21,14 @@ pub(super) struct ShowArguments {
 pub(super) fn show(arguments: &ShowArguments) -> Result<Status, Error> {
     let ScenarioArguments { scenario: name, overrides } = &arguments.scenario;
     if !Path::new(name).exists() {
-        // The files of built-in scenarios can be printed, too, so that users can copy them together with the scenario.
+        // The files of built-in scenarios can be printed, too, so that users can copy them together
+        // with the scenario.
         if let Some(text) = built_in::find_file(name).filter(|_| !arguments.resolved) {
             return print(text);
         }
         if let Some(conditions) = built_in::find_conditions(name) {
-            let reason = "conditions are not a scenario, so they can only be printed without options";
+            let reason =
+                "conditions are not a scenario, so they can only be printed without options";
             let has_options = arguments.resolved || !overrides.is_empty();
             return if has_options { Err(Error::invalid(reason)) } else { print(conditions.text) };
         }

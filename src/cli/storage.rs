@@ -1,4 +1,5 @@
-//! Keeps experiments on the disk: the folder of `--out`, the journal for `--resume`, and the parts of a sweep.
+//! Keeps experiments on the disk: the folder of `--out`, the journal for `--resume`, and the parts
+//! of a sweep.
 
 mod parts;
 mod results;

@@ -14,13 +14,16 @@ use crate::commands::{Job, Request};
 pub(super) struct SweepArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// Values of a key: topology.interval=1s,2s,5s, or 'detector.timeout=1s..10s log 5'; can be repeated
+    /// Values of a key: topology.interval=1s,2s,5s, or 'detector.timeout=1s..10s log 5'; can be
+    /// repeated
     #[arg(long = "sweep", value_name = "PATH=VALUES")]
     sweeps: Vec<String>,
-    /// Only simulate cells that match this condition: 'detector.timeout >= 2 * topology.interval'; can be repeated
+    /// Only simulate cells that match this condition: 'detector.timeout >= 2 * topology.interval';
+    /// can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
     filters: Vec<String>,
-    /// Add runs to each cell until its 95 % interval is this narrow: 5%, '5% of wrong_opinions_per_pair_day, at most 200 runs'
+    /// Add runs to each cell until its 95 % interval is this narrow: 5%, '5% of
+    /// wrong_opinions_per_pair_day, at most 200 runs'
     #[arg(long, value_name = "SHARE")]
     precision: Option<PrecisionGoal>,
     /// List the cells and their estimated cost, without simulating them
@@ -47,10 +50,14 @@ pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
     let options = &arguments.options;
     if arguments.print_request {
         options.check_folder(&job)?;
-        return print(serde_json::to_string(&job.experiment.request).expect("a request is valid JSON"));
+        return print(
+            serde_json::to_string(&job.experiment.request).expect("a request is valid JSON"),
+        );
     }
     if arguments.dry_run {
-        return print_cost(job.as_sweep()?.cost(&options.resources.session(), options.output.out.is_none()));
+        return print_cost(
+            job.as_sweep()?.cost(&options.resources.session(), options.output.out.is_none()),
+        );
     }
     match arguments.shard {
         Some(shard) => options.simulate_shard(&job, shard),

@@ -24,7 +24,8 @@ pub(super) struct TraceArguments {
     /// The end of the trace [default: the end of the run]
     #[arg(long, value_name = "T", value_parser = parse_time)]
     until: Option<Span>,
-    /// Only events that involve these nodes: n3, m0,n0..n9 or region:eu; includes messages from and to other nodes
+    /// Only events that involve these nodes: n3, m0,n0..n9 or region:eu; includes messages from and
+    /// to other nodes
     #[arg(long, value_name = "NODES", conflicts_with = "among")]
     of: Option<String>,
     /// Only events between these nodes
@@ -48,11 +49,17 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<Status, Error> {
         run,
         from,
         until,
-        nodes: arguments.of.clone().map(TracedNodes::Of).or(arguments.among.clone().map(TracedNodes::Among)),
+        nodes: arguments
+            .of
+            .clone()
+            .map(TracedNodes::Of)
+            .or(arguments.among.clone().map(TracedNodes::Among)),
         max_events: arguments.max_events as usize,
     };
-    let write = output_target(&arguments.out, TRACE_SIGNATURE, "use another name, such as trace.json")?;
-    let (text, note) = with_progress(Session::new(), quiet, |session| commands::trace(&request, session))?;
+    let write =
+        output_target(&arguments.out, TRACE_SIGNATURE, "use another name, such as trace.json")?;
+    let (text, note) =
+        with_progress(Session::new(), quiet, |session| commands::trace(&request, session))?;
     write(&text)?;
     if let Some(note) = note.filter(|_| !quiet) {
         print_to_stderr(note);

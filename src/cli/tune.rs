@@ -14,21 +14,24 @@ use crate::model::sweep::split_axes;
 // The answer of `tune` always has all details and columns.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Without goals, the current settings are reviewed. Without --in, they are judged in a cloud zone.",
+    after_help = "Without goals, the current settings are reviewed. Without --in, they are judged \
+        in a cloud zone.",
     mut_arg("all", |all| all.hide(true)),
     mut_arg("all_columns", |all_columns| all_columns.hide(true))
 )]
 pub(super) struct TuneArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'never later than 1m'
+    /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'never later
+    /// than 1m'
     #[arg(long, value_name = "GOAL")]
     detect: Option<DetectionGoal>,
-    /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '< 0.1/node-year'
+    /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '<
+    /// 0.1/node-year'
     #[arg(long, value_name = "GOAL")]
     false_positives: Option<FalsePositivesGoal>,
-    /// A fault of one node that must cause no false positive: 60s, or only 'stall 7m' (the application), 'pause 30s' (the
-    /// whole process) or 'outage 10s' (the network)
+    /// A fault of one node that must cause no false positive: 60s, or only 'stall 7m' (the
+    /// application), 'pause 30s' (the whole process) or 'outage 10s' (the network)
     #[arg(long, value_name = "GOAL")]
     survive: Option<SurvivalGoal>,
     /// How many messages the cluster may send: '< 100/s'. Only this goal makes the interval longer
@@ -37,7 +40,8 @@ pub(super) struct TuneArguments {
     /// Do not change this setting; --set only says what you have. Can be repeated
     #[arg(long, value_name = "KEY", value_delimiter = ',')]
     keep: Vec<String>,
-    /// Only try these intervals or timeouts: topology.interval=1s..5s, detector.misses=2,3,5; can be repeated
+    /// Only try these intervals or timeouts: topology.interval=1s..5s, detector.misses=2,3,5; can
+    /// be repeated
     #[arg(long, value_name = "KEY=VALUES")]
     over: Vec<String>,
     #[command(flatten)]

@@ -15,10 +15,12 @@ pub(super) struct WhyArguments {
     /// The run: its number in the column `run` of the tables
     #[arg(long, value_name = "R", default_value_t = 0)]
     run: u32,
-    /// The wrong opinion: the number of its row for that run in wrong_opinions.csv, from 1 [default: the first]
+    /// The wrong opinion: the number of its row for that run in wrong_opinions.csv, from 1
+    /// [default: the first]
     #[arg(long, value_name = "K", value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "crash")]
     wrong_opinion: Option<u32>,
-    /// The crash: its number in that run, from 1 [default: the first, if there are no wrong opinions]
+    /// The crash: its number in that run, from 1 [default: the first, if there are no wrong
+    /// opinions]
     #[arg(long, value_name = "K", value_parser = clap::value_parser!(u32).range(1..))]
     crash: Option<u32>,
     /// The output format

@@ -31,7 +31,10 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     let mut lines = vec![
         ("scenario", scenario.name.clone()),
         ("nodes", nodes_text(cluster)),
-        ("runs", format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration)),
+        (
+            "runs",
+            format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration),
+        ),
         ("conditions", scenario.conditions_text()),
         ("latency", scenario.network.describe_latency()),
         ("faults", faults_text(&scenario.faults)),
@@ -40,11 +43,16 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         ("memory per run", format_bytes(cost.memory_bytes)),
         (
             "memory per pair",
-            format!("{} for each of {} pairs", format_bytes(cost.pair_bytes), format_number(cost.pairs)),
+            format!(
+                "{} for each of {} pairs",
+                format_bytes(cost.pair_bytes),
+                format_number(cost.pairs)
+            ),
         ),
         (
             "estimated time",
-            rough_duration(seconds) + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
+            rough_duration(seconds)
+                + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
         ),
     ];
     if scenario.topology_properties().follows_sample {
@@ -54,11 +62,15 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         lines.push(("predicted detection", text));
     }
     for (index, parameter) in scenario.parameters.iter().enumerate() {
-        let setting = parameter.value.map(|value| format!("{}={}", parameter.name, parameter.format(value)));
-        lines.extend(setting.map(|setting| (if index == 0 { "settings for --set" } else { "" }, setting)));
+        let setting =
+            parameter.value.map(|value| format!("{}={}", parameter.name, parameter.format(value)));
+        lines.extend(
+            setting.map(|setting| (if index == 0 { "settings for --set" } else { "" }, setting)),
+        );
     }
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
-    let numbers = [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number).to_vec();
+    let numbers =
+        [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number).to_vec();
     let report = Report {
         data: DataTable::new(
             &["messages_per_run", "events_per_run", "memory_bytes_per_run", "time_s"],
@@ -101,10 +113,12 @@ fn faults_text(faults: &[FaultConfig]) -> String {
     if text.is_empty() { "none".to_owned() } else { text }
 }
 
-/// The cells of a sweep and their cost. `possible` is the number of threads, or why the sweep cannot be simulated.
+/// The cells of a sweep and their cost. `possible` is the number of threads, or why the sweep
+/// cannot be simulated.
 pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> CostEstimate {
     let threads = *possible.as_ref().unwrap_or(&1);
-    let costs = ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
+    let costs =
+        ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
     let names = ["cell".to_owned()].into_iter().chain(plan.columns()).chain(costs);
     let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
     let mut lines = Vec::new();
@@ -120,7 +134,11 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
             let time = plan.seconds(group, 1);
             (events, seconds) = (events + cost.events * f64::from(runs), seconds + time);
             memory = memory.max(cost.memory_bytes);
-            line.extend([format_number(cost.events), rough_duration(time), format_bytes(cost.memory_bytes)]);
+            line.extend([
+                format_number(cost.events),
+                rough_duration(time),
+                format_bytes(cost.memory_bytes),
+            ]);
         } else {
             // All cells of a group share the simulations of its first cell.
             line.extend(["shared", "shared", "shared"].map(str::to_owned));
@@ -130,7 +148,8 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
     }
     let table = Block::Table(ReportTable::new(&columns, lines));
     let totals = Block::Lines(format!(
-        "{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, up to {} of memory",
+        "{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, \
+         up to {} of memory",
         format_number(f64::from(plan.cells())),
         format_number(f64::from(plan.groups())),
         format_number(events),

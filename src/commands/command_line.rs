@@ -1,4 +1,5 @@
-//! Writes a request as a command line, so that a reader can repeat it. Nothing reads this text again.
+//! Writes a request as a command line, so that a reader can repeat it. Nothing reads this text
+//! again.
 
 use super::{ConditionsInput, Request, ScenarioInput};
 
@@ -12,10 +13,16 @@ fn option(name: &'static str, values: impl IntoIterator<Item = impl ToString>) -
 /// The command of an experiment, and its own options.
 pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Vec<CommandOption>)> {
     Some(match request {
-        Request::Run { scenario: _, traffic } => ("run", vec![option("--traffic", traffic.then_some(""))]),
+        Request::Run { scenario: _, traffic } => {
+            ("run", vec![option("--traffic", traffic.then_some(""))])
+        }
         Request::Sweep { scenario: _, axes, filters, precision } => (
             "sweep",
-            vec![option("--sweep", axes), option("--where", filters), option("--precision", precision)],
+            vec![
+                option("--sweep", axes),
+                option("--where", filters),
+                option("--precision", precision),
+            ],
         ),
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
         Request::CompareTopologies { scenario: _, topologies } => {
@@ -38,10 +45,21 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
 
 /// The changes to a scenario.
 pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
-    let ScenarioInput { conditions, set, nodes, seed, replications, name: _, text: _, files: _, folder: _ } =
-        scenario;
+    let ScenarioInput {
+        conditions,
+        set,
+        nodes,
+        seed,
+        replications,
+        name: _,
+        text: _,
+        files: _,
+        folder: _,
+    } = scenario;
     let (named, ping, gc) = match conditions {
-        Some(ConditionsInput::Measured { ping, gc, base, .. }) => (base.as_deref(), &ping[..], &gc[..]),
+        Some(ConditionsInput::Measured { ping, gc, base, .. }) => {
+            (base.as_deref(), &ping[..], &gc[..])
+        }
         other => (other.as_ref().map(ConditionsInput::name), &[][..], &[][..]),
     };
     vec![
@@ -68,12 +86,13 @@ pub(super) fn command_line(request: &Request) -> Option<String> {
         Request::Compare { sources, .. } if !sources.is_empty() => {
             words.extend(sources.iter().map(String::as_str))
         }
-        _ => {
-            words.extend(scenarios.iter().map(|one| if one.name == STANDARD_INPUT { "-" } else { &one.name }))
-        }
+        _ => words.extend(
+            scenarios.iter().map(|one| if one.name == STANDARD_INPUT { "-" } else { &one.name }),
+        ),
     }
     for (name, values) in changes.iter().chain(&options) {
-        words.extend(values.iter().flat_map(|value| [*name, value]).filter(|word| !word.is_empty()));
+        words
+            .extend(values.iter().flat_map(|value| [*name, value]).filter(|word| !word.is_empty()));
     }
     Some(words.into_iter().map(quote_for_shell).collect::<Vec<_>>().join(" "))
 }

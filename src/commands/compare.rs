@@ -14,17 +14,21 @@ pub(super) struct CompareCommand {
 impl CompareCommand {
     pub(super) fn prepare(inputs: &mut [ScenarioInput]) -> Result<CompareCommand, Error> {
         if inputs.is_empty() {
-            return Err(Error::invalid("there is nothing to compare").with_help("give two or more scenarios"));
+            return Err(Error::invalid("there is nothing to compare")
+                .with_help("give two or more scenarios"));
         }
-        let read =
-            |input: &mut ScenarioInput| input.read().inspect(|read| input.files.clone_from(&read.files));
+        let read = |input: &mut ScenarioInput| {
+            input.read().inspect(|read| input.files.clone_from(&read.files))
+        };
         Ok(CompareCommand { scenarios: inputs.iter_mut().map(read).collect::<Result<_, _>>()? })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let scenarios = self.scenarios.iter();
         scenarios
-            .flat_map(|one| one.warnings().into_iter().map(|warning| format!("{}: {warning}", one.name)))
+            .flat_map(|one| {
+                one.warnings().into_iter().map(|warning| format!("{}: {warning}", one.name))
+            })
             .collect()
     }
 
@@ -37,7 +41,8 @@ impl CompareCommand {
         let common = results.iter().map(|result| result.records.len()).min().unwrap_or(0);
         let is_partial = results.iter().any(|result| result.needs_more_runs);
         let planned = results.iter().map(|result| result.scenario.replications).min().unwrap_or(0);
-        let remark = workspace.count_finished(common as u64, planned.into(), "runs of each scenario")?;
+        let remark =
+            workspace.count_finished(common as u64, planned.into(), "runs of each scenario")?;
         let compared = |CellResult { scenario, records, .. }: &CellResult| {
             ComparedScenario::of(scenario, if is_partial { &records[..common] } else { records })
         };

@@ -77,7 +77,8 @@ pub(super) fn describe(
         numbers: numbers(resolved)?,
         parameters: parameters(scenario),
     };
-    let report = Report { title: scenario.name.clone(), warnings: scenario.warnings(), ..Report::default() };
+    let report =
+        Report { title: scenario.name.clone(), warnings: scenario.warnings(), ..Report::default() };
     Ok(report.with_object(&description))
 }
 

@@ -1,4 +1,5 @@
-//! Describes an experiment, so that its runs can be continued, combined and shown without the original files.
+//! Describes an experiment, so that its runs can be continued, combined and shown without the
+//! original files.
 
 use serde::{Deserialize, Serialize};
 
@@ -53,18 +54,22 @@ impl Experiment {
 impl JournalHeader for Experiment {
     fn difference(&self, there: &Experiment) -> Option<String> {
         let mut facts = there.facts().into_iter().zip(self.facts());
-        facts.find_map(|((what, there), (_, here))| difference_in(what, &there, &here)).or_else(|| {
-            let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
-            scenarios.find_map(|(here, there)| difference_in_texts(here, there))
-        })
+        facts.find_map(|((what, there), (_, here))| difference_in(what, &there, &here)).or_else(
+            || {
+                let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
+                scenarios.find_map(|(here, there)| difference_in_texts(here, there))
+            },
+        )
     }
 }
 
 /// Describes the first difference in the texts.
 fn difference_in_texts(here: &ScenarioInput, there: &ScenarioInput) -> Option<String> {
-    let names =
-        |scenario: &ScenarioInput| scenario.files.iter().map(|file| file.name.clone()).collect::<Vec<_>>();
-    let [conditions_there, conditions_here] = [there, here].map(|one| one.conditions.as_ref()?.text().ok());
+    let names = |scenario: &ScenarioInput| {
+        scenario.files.iter().map(|file| file.name.clone()).collect::<Vec<_>>()
+    };
+    let [conditions_there, conditions_here] =
+        [there, here].map(|one| one.conditions.as_ref()?.text().ok());
     let mut files = there.files.iter().zip(&here.files);
     difference_in_lines("the scenario", &there.text, &here.text)
         .or_else(|| difference_in_lines("the conditions", conditions_there?, conditions_here?))
@@ -158,11 +163,20 @@ mod tests {
             (|there| there.set.push(Assignment::new("b", 3)), "--set b=3 there, not given here"),
             (|there| there.seed = Some(4), "--seed 4 there, not given here"),
             (|there| there.name = "large".into(), "scenario large there, small here"),
-            (|there| there.text = "seed = 2".into(), "line 1 of the scenario: seed = 2 there, seed = 1 here"),
+            (
+                |there| there.text = "seed = 2".into(),
+                "line 1 of the scenario: seed = 2 there, seed = 1 here",
+            ),
             (|there| there.text += "\n", "line 3 of the scenario: empty there, nothing here"),
-            (|there| there.conditions = conditions("x"), "line 1 of the conditions: x there, loss = 0 here"),
+            (
+                |there| there.conditions = conditions("x"),
+                "line 1 of the conditions: x there, loss = 0 here",
+            ),
             (|there| there.files[0].name = "b.log".into(), "input file b.log there, a.log here"),
-            (|there| there.files[0].text = "1\r\n2\n".into(), "line 1 of a.log: 1\\r there, 1 here"),
+            (
+                |there| there.files[0].text = "1\r\n2\n".into(),
+                "line 1 of a.log: 1\\r there, 1 here",
+            ),
         ];
         for (change, expected) in cases {
             let mut there = scenario();

@@ -6,7 +6,11 @@ use crate::answers::formats::Report;
 use crate::answers::{Explanation, Summary};
 use crate::base::error::Error;
 
-pub(super) fn explain(input: &ScenarioInput, simulate: bool, session: &Session) -> Result<Report, Error> {
+pub(super) fn explain(
+    input: &ScenarioInput,
+    simulate: bool,
+    session: &Session,
+) -> Result<Report, Error> {
     let scenario = input.read()?;
     let explanation = if simulate {
         let records = simulate_all(&scenario, None, session)?;

@@ -24,7 +24,8 @@ pub struct ScenarioInput {
     /// The files that it names.
     #[serde(default)]
     pub files: Vec<InputFile>,
-    /// Where to find all other files. Without a folder, none is read from the disk. It is never serialised.
+    /// Where to find all other files. Without a folder, none is read from the disk. It is never
+    /// serialised.
     #[serde(skip)]
     pub folder: Option<PathBuf>,
     /// Replaces its conditions, its latency and its packet loss, like `--in`.
@@ -88,17 +89,24 @@ impl ScenarioInput {
         }
         for set in &self.set {
             let source = format!("--set {set}");
-            let path =
-                full_path(&document, &set.key).map_err(|reason| Error::in_argument(&source, reason))?;
+            let path = full_path(&document, &set.key)
+                .map_err(|reason| Error::in_argument(&source, reason))?;
             set_from_argument(&mut document, &source, &path, &set.value)?;
         }
-        for (key, number) in [("seed", self.seed), ("replications", self.replications.map(u64::from))] {
+        for (key, number) in
+            [("seed", self.seed), ("replications", self.replications.map(u64::from))]
+        {
             if let Some(number) = number {
                 document.set_value(&format!("--{key} {number}"), key, &number.to_string())?;
             }
         }
         if let Some(nodes) = self.nodes {
-            set_from_argument(&mut document, &format!("--nodes {nodes}"), NODES_KEY, &nodes.to_string())?;
+            set_from_argument(
+                &mut document,
+                &format!("--nodes {nodes}"),
+                NODES_KEY,
+                &nodes.to_string(),
+            )?;
         }
         remove_empty_tables(&mut document);
         Ok(document)
@@ -132,12 +140,20 @@ impl ScenarioInput {
     pub(super) fn is_changed(&self) -> bool {
         self.conditions.is_some()
             || self.nodes.is_some()
-            || self.set.iter().any(|set| !["name", "seed", "replications"].contains(&set.key.as_str()))
+            || self
+                .set
+                .iter()
+                .any(|set| !["name", "seed", "replications"].contains(&set.key.as_str()))
     }
 }
 
 /// Sets the value at `path`, as the argument `source` asks.
-fn set_from_argument(document: &mut Document, source: &str, path: &str, text: &str) -> Result<(), Error> {
+fn set_from_argument(
+    document: &mut Document,
+    source: &str,
+    path: &str,
+    text: &str,
+) -> Result<(), Error> {
     if path != NODES_KEY {
         return document.set_value(source, path, text);
     }
@@ -160,7 +176,8 @@ fn no_such_scenario(name: &str) -> Error {
     }
     // The name may be a path to a file that has moved, or one word of longer names.
     let stem = name.rsplit('/').next().unwrap_or(name).trim_end_matches(".toml");
-    let has_word = |known: &&str| *known == stem || known.split(['-', '/']).any(|word| word == stem);
+    let has_word =
+        |known: &&str| *known == stem || known.split(['-', '/']).any(|word| word == stem);
     let similar: Vec<&str> = built_in::all_names().filter(has_word).collect();
     let help = match closest_match(name, built_in::all_names()) {
         _ if built_in::scenarios_in(name).next().is_some() => {

@@ -1,6 +1,7 @@
 //! The commands whose runs can be stored and resumed: `run`, `sweep`, `compare` and `tune`.
 //!
-//! They have two steps, so that a caller can open its files after the request was checked, and before the first run.
+//! They have two steps, so that a caller can open its files after the request was checked, and
+//! before the first run.
 
 use std::io::Write;
 
@@ -34,11 +35,15 @@ impl Job {
     /// Reads all scenarios, and reports their errors.
     pub(crate) fn prepare(mut request: Request) -> Result<Job, Error> {
         let command = match &mut request {
-            Request::Run { scenario, traffic } => Command::Run(RunCommand::prepare(scenario, *traffic)?),
+            Request::Run { scenario, traffic } => {
+                Command::Run(RunCommand::prepare(scenario, *traffic)?)
+            }
             Request::Sweep { scenario, axes, filters, precision } => {
                 Command::Sweep(SweepCommand::prepare(scenario, axes, filters, *precision)?)
             }
-            Request::Compare { scenarios, .. } => Command::Compare(CompareCommand::prepare(scenarios)?),
+            Request::Compare { scenarios, .. } => {
+                Command::Compare(CompareCommand::prepare(scenarios)?)
+            }
             Request::CompareTopologies { scenario, topologies } => {
                 Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
             }
@@ -52,7 +57,11 @@ impl Job {
                 };
                 Command::Tune(TuneCommand::prepare(scenario, goals, keep, over)?)
             }
-            _ => return Err(Error::invalid("only run, sweep, compare and tune have stored results")),
+            _ => {
+                return Err(Error::invalid(
+                    "only run, sweep, compare and tune have stored results",
+                ));
+            }
         };
         Ok(Job { experiment: Experiment::new(request), command })
     }
@@ -68,7 +77,8 @@ impl Job {
         }
     }
 
-    /// Simulates the missing runs and makes the report. If the workspace has a folder, it receives the tables.
+    /// Simulates the missing runs and makes the report. If the workspace has a folder, it receives
+    /// the tables.
     pub(crate) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let command_line = self.experiment.command();
         let report = match &self.command {
@@ -99,10 +109,8 @@ impl Job {
     pub(crate) fn as_sweep(&self) -> Result<&SweepCommand, Error> {
         match &self.command {
             Command::Sweep(sweep) => Ok(sweep),
-            _ => {
-                Err(Error::invalid("these are not the runs of a sweep")
-                    .with_help("use hbsim report to see them"))
-            }
+            _ => Err(Error::invalid("these are not the runs of a sweep")
+                .with_help("use hbsim report to see them")),
         }
     }
 }

@@ -17,7 +17,9 @@ pub(crate) fn list_all() -> Result<Report, Error> {
     let mut page = examples_with_headings()?;
     page.push_str("\nSweeps over many settings (hbsim sweep NAME):\n");
     page.push_str(&two_columns(&names_with_descriptions(SWEEPS)?, INDENT));
-    page.push_str("\nReal systems with their default settings (hbsim list systems shows predictions):\n");
+    page.push_str(
+        "\nReal systems with their default settings (hbsim list systems shows predictions):\n",
+    );
     let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::name).collect();
     push_wrapped(&mut page, INDENT, &names.join(" "));
     let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::name).collect();
@@ -44,9 +46,12 @@ pub(crate) fn list_presets(product: &str) -> Result<Report, Error> {
 
 /// A table of the scenarios, sweeps and real systems.
 pub(super) fn list_built_in() -> Result<Report, Error> {
-    let examples = examples_by_heading().into_iter().map(|(heading, list)| ("scenario", heading, list));
-    let others =
-        [("sweep", "Sweeps", SWEEPS.iter().collect()), ("system", "Real systems", SYSTEMS.iter().collect())];
+    let examples =
+        examples_by_heading().into_iter().map(|(heading, list)| ("scenario", heading, list));
+    let others = [
+        ("sweep", "Sweeps", SWEEPS.iter().collect()),
+        ("system", "Real systems", SYSTEMS.iter().collect()),
+    ];
     let mut rows = Vec::new();
     for (kind, heading, list) in examples.chain(others) {
         for [name, about] in names_with_descriptions(list)? {
@@ -77,7 +82,10 @@ fn examples_with_headings() -> Result<String, Error> {
 }
 
 fn names_report(list: &[[String; 2]]) -> Report {
-    Report { data: names_table(list), ..Report::of_blocks(vec![Block::Lines(two_columns(list, ""))]) }
+    Report {
+        data: names_table(list),
+        ..Report::of_blocks(vec![Block::Lines(two_columns(list, ""))])
+    }
 }
 
 fn names_table(list: &[[String; 2]]) -> DataTable {
@@ -88,7 +96,9 @@ fn names_table(list: &[[String; 2]]) -> DataTable {
 fn names_with_descriptions(
     list: impl IntoIterator<Item = &'static BuiltIn>,
 ) -> Result<Vec<[String; 2]>, Error> {
-    list.into_iter().map(|built_in| Ok([built_in.name().to_owned(), read(built_in)?.about])).collect()
+    list.into_iter()
+        .map(|built_in| Ok([built_in.name().to_owned(), read(built_in)?.about]))
+        .collect()
 }
 
 /// One line for each name and description.

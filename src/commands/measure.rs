@@ -17,19 +17,24 @@ pub(super) fn measure(
     base: Option<&ConditionsInput>,
 ) -> Result<Report, Error> {
     let (base, logs) = (read_base(base)?, read_logs(ping, gc)?);
-    let remarks =
-        logs.notes(&base).iter().map(|note| Remark::new(wrap_text(note, WIDTH).join("\n"))).collect();
+    let remarks = logs
+        .notes(&base)
+        .iter()
+        .map(|note| Remark::new(wrap_text(note, WIDTH).join("\n")))
+        .collect();
     Ok(Report { remarks, ..Report::of_blocks(vec![Block::Lines(logs.to_conditions(&base))]) })
 }
 
 impl ConditionsInput {
     /// The conditions that logs show, like `--ping` and `--gc`. At least one file is needed.
     ///
-    /// Pings replace the latency and the packet loss of `base`, which defaults to `zone`. Its faults remain.
+    /// Pings replace the latency and the packet loss of `base`, which defaults to `zone`. Its
+    /// faults remain.
     ///
     /// ```
     /// # use hbsim::*;
-    /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
+    /// let ping =
+    ///     InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
     /// let mut scenario = ScenarioInput::built_in("haproxy")?;
     /// scenario.conditions = Some(ConditionsInput::from_logs(&[ping], &[], None)?);
     /// let report = Session::new().answer(&Request::Check { scenario })?;
@@ -42,7 +47,8 @@ impl ConditionsInput {
         base: Option<&ConditionsInput>,
     ) -> Result<ConditionsInput, Error> {
         let text = read_logs(ping, gc)?.to_conditions(&read_base(base)?);
-        let [ping, gc] = [ping, gc].map(|files| files.iter().map(|file| file.name.clone()).collect());
+        let [ping, gc] =
+            [ping, gc].map(|files| files.iter().map(|file| file.name.clone()).collect());
         let base = base.map(|base| base.name().to_owned());
         Ok(ConditionsInput::Measured { ping, gc, base, text })
     }
@@ -73,6 +79,9 @@ fn read_log<T: LogEntry>(
     files: &[InputFile],
     read: fn(&str, &str) -> Result<Log<T>, FileError>,
 ) -> Result<Option<Log<T>>, Error> {
-    let parts = files.iter().map(|file| read(file_name(&file.name), &file.text)).collect::<Result<_, _>>();
-    Ok(Log::join(parts.map_err(|FileError { reason, help }| Error::invalid(reason).with_help(help))?))
+    let parts =
+        files.iter().map(|file| read(file_name(&file.name), &file.text)).collect::<Result<_, _>>();
+    Ok(Log::join(
+        parts.map_err(|FileError { reason, help }| Error::invalid(reason).with_help(help))?,
+    ))
 }

@@ -12,7 +12,8 @@ use crate::base::config::{Assignment, InputFile};
 /// It can be read from JSON. Then fields that are empty, zero or false can be left out:
 ///
 /// ```
-/// let json = r#"{ "explain": { "scenario": { "name": "mine", "text": "cluster.nodes = 9\ntopology.kind = 'swim'" } } }"#;
+/// let json =
+///     r#"{ "explain": { "scenario": { "name": "mine", "text": "cluster.nodes = 9\ntopology.kind = 'swim'" } } }"#;
 /// let report = hbsim::Session::new().answer(&serde_json::from_str(json)?)?;
 /// assert!(serde_json::to_string(&report)?.contains(r#""answer":"The detection time in theory"#));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
@@ -33,7 +34,8 @@ pub enum Request {
     Run {
         /// The scenario.
         scenario: ScenarioInput,
-        /// Whether to count the messages of each simulated second, for a chart and for `traffic.csv`.
+        /// Whether to count the messages of each simulated second, for a chart and for
+        /// `traffic.csv`.
         #[serde(default)]
         traffic: bool,
     },
@@ -66,7 +68,8 @@ pub enum Request {
     ///
     /// ```
     /// # use hbsim::*;
-    /// let scenarios = vec![ScenarioInput::built_in("haproxy")?, ScenarioInput::built_in("aws-target")?];
+    /// let scenarios =
+    ///     vec![ScenarioInput::built_in("haproxy")?, ScenarioInput::built_in("aws-target")?];
     /// let report = Session::new().answer(&Request::Compare { scenarios, sources: Vec::new() })?;
     /// assert!(report.answer.contains("(haproxy)"));
     /// # Ok::<(), Error>(())
@@ -74,11 +77,13 @@ pub enum Request {
     Compare {
         /// The scenarios.
         scenarios: Vec<ScenarioInput>,
-        /// The folders or groups that they come from, if the report should name these instead of each scenario.
+        /// The folders or groups that they come from, if the report should name these instead of
+        /// each scenario.
         #[serde(default)]
         sources: Vec<String>,
     },
-    /// Which topology suits a scenario? Each is judged at its fastest timeout that has no more false positives.
+    /// Which topology suits a scenario? Each is judged at its fastest timeout that has no more
+    /// false positives.
     ///
     /// ```
     /// # use hbsim::*;
@@ -91,11 +96,13 @@ pub enum Request {
     CompareTopologies {
         /// The scenario. Its size, network and faults are the same for all.
         scenario: ScenarioInput,
-        /// Values of `topology.kind`. Without any, they are centralized, pull, gossip, hierarchical and swim.
+        /// Values of `topology.kind`. Without any, they are centralized, pull, gossip, hierarchical
+        /// and swim.
         #[serde(default)]
         topologies: Vec<String>,
     },
-    /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all goals?
+    /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all
+    /// goals?
     ///
     /// ```
     /// # use hbsim::*;
@@ -129,13 +136,14 @@ pub enum Request {
         #[serde(default)]
         over: Vec<Assignment>,
     },
-    /// How did one wrong opinion come about, or how was one crash detected? By default, this is about the first wrong
-    /// opinion, or else the first crash.
+    /// How did one wrong opinion come about, or how was one crash detected? By default, this is
+    /// about the first wrong opinion, or else the first crash.
     ///
     /// ```
     /// # use hbsim::*;
     /// let scenario = ScenarioInput::built_in("gc-pauses")?;
-    /// let report = Session::new().answer(&Request::Why { scenario, run: 0, wrong_opinion: Some(1), crash: None })?;
+    /// let request = Request::Why { scenario, run: 0, wrong_opinion: Some(1), crash: None };
+    /// let report = Session::new().answer(&request)?;
     /// assert!(report.answer.contains("paused"));
     /// # Ok::<(), Error>(())
     /// ```
@@ -154,7 +162,8 @@ pub enum Request {
     ///
     /// ```
     /// # use hbsim::*;
-    /// let log = "[2024-05-17T03:02:50.000+0000][info][gc] GC(7) Pause Full 24M->4M(256M) 50000.0ms";
+    /// let log =
+    ///     "[2024-05-17T03:02:50.000+0000][info][gc] GC(7) Pause Full 24M->4M(256M) 50000.0ms";
     /// let report = Session::new().answer(&Request::Incident {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     at: "03:02".to_owned(),
@@ -169,7 +178,8 @@ pub enum Request {
     Incident {
         /// The system with its settings.
         scenario: ScenarioInput,
-        /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone default to those of the logs.
+        /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone
+        /// default to those of the logs.
         at: String,
         /// The output of `ping` or `fping`, or probe durations from Prometheus.
         #[serde(default)]
@@ -198,11 +208,13 @@ pub enum Request {
         #[serde(default)]
         simulate: bool,
     },
-    /// Is a scenario valid, and what would it cost to simulate? It is an error if it needs too much time or memory.
+    /// Is a scenario valid, and what would it cost to simulate? It is an error if it needs too much
+    /// time or memory.
     ///
     /// ```
     /// # use hbsim::*;
-    /// let report = Session::new().answer(&Request::Check { scenario: ScenarioInput::built_in("first")? })?;
+    /// let request = Request::Check { scenario: ScenarioInput::built_in("first")? };
+    /// let report = Session::new().answer(&request)?;
     /// assert!(report.warnings.is_empty());
     /// # Ok::<(), Error>(())
     /// ```
@@ -214,8 +226,10 @@ pub enum Request {
     ///
     /// ```
     /// # use hbsim::*;
-    /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
-    /// let report = Session::new().answer(&Request::Measure { ping: vec![ping], gc: Vec::new(), base: None })?;
+    /// let ping =
+    ///     InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
+    /// let request = Request::Measure { ping: vec![ping], gc: Vec::new(), base: None };
+    /// let report = Session::new().answer(&request)?;
     /// assert!(report.to_text(false).contains("6.2ms"));
     /// # Ok::<(), Error>(())
     /// ```
@@ -229,11 +243,13 @@ pub enum Request {
         /// The conditions that the logs are added to, like `--in`. The default is `zone`.
         base: Option<ConditionsInput>,
     },
-    /// What happens in a part of the first run? The JSON of the report has all that is needed to draw each moment.
+    /// What happens in a part of the first run? The JSON of the report has all that is needed to
+    /// draw each moment.
     ///
     /// ```
     /// # use hbsim::*;
-    /// let report = Session::new().answer(&Request::Replay { scenario: ScenarioInput::built_in("game")?, window: None })?;
+    /// let request = Request::Replay { scenario: ScenarioInput::built_in("game")?, window: None };
+    /// let report = Session::new().answer(&request)?;
     /// assert_eq!(report.answer, "Detection after 1.81 s on average, 3 false positives.");
     /// assert_eq!(report.command, "hbsim run game --replications 1");
     /// # Ok::<(), Error>(())
@@ -241,15 +257,18 @@ pub enum Request {
     Replay {
         /// The scenario.
         scenario: ScenarioInput,
-        /// The start and the end in seconds. The default is a short run as a whole, or else the time around its first fault.
+        /// The start and the end in seconds. The default is a short run as a whole, or else the
+        /// time around its first fault.
         window: Option<[f64; 2]>,
     },
-    /// What does a form need to know about a scenario or a sweep? The JSON of the report has its values, the settings of
-    /// a real system, and the estimated time. It is an error if it needs too much time or memory.
+    /// What does a form need to know about a scenario or a sweep? The JSON of the report has its
+    /// values, the settings of a real system, and the estimated time. It is an error if it needs
+    /// too much time or memory.
     ///
     /// ```
     /// # use hbsim::*;
-    /// let request = Request::Describe { scenario: ScenarioInput::built_in("game")?, axes: Vec::new() };
+    /// let request =
+    ///     Request::Describe { scenario: ScenarioInput::built_in("game")?, axes: Vec::new() };
     /// assert!(Session::new().answer(&request)?.to_json().contains(r#""detector.timeout": 2.5"#));
     /// # Ok::<(), Error>(())
     /// ```

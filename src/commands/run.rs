@@ -16,7 +16,8 @@ use crate::engine::control::RunControl;
 use crate::model::metrics::{LongTermRate, RunRecord};
 use crate::model::scenario::{NODES_KEY, Scenario};
 
-/// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
+/// A run is only simulated again for its timeline if it has fewer events and needs less memory than
+/// this.
 const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
 const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
@@ -28,7 +29,10 @@ pub(super) struct RunCommand {
 }
 
 impl RunCommand {
-    pub(super) fn prepare(input: &mut ScenarioInput, counts_by_second: bool) -> Result<RunCommand, Error> {
+    pub(super) fn prepare(
+        input: &mut ScenarioInput,
+        counts_by_second: bool,
+    ) -> Result<RunCommand, Error> {
         let scenario = input.read()?;
         input.files.clone_from(&scenario.files);
         let mut assignments = input.set.clone();
@@ -56,13 +60,15 @@ impl RunCommand {
         };
         write_tables(&run, workspace)?;
         remarks.extend(few_runs_remark(summary.replications));
-        let mut report = Report { data: Summary::table([summary]), remarks, ..describe(&run, workspace)? };
+        let mut report =
+            Report { data: Summary::table([summary]), remarks, ..describe(&run, workspace)? };
         for expectation in &scenario.expectations {
             let result = check_expectation(expectation, summary);
             report.missed_goal |= !result.met;
-            report
-                .remarks
-                .push(Remark { is_important: !result.met, ..Remark::new(format!("expect {}", result.text)) });
+            report.remarks.push(Remark {
+                is_important: !result.met,
+                ..Remark::new(format!("expect {}", result.text))
+            });
         }
         Ok(report)
     }
@@ -83,14 +89,16 @@ impl RunCommand {
 
         let records = workspace.result(&plan, 0, None)?.records;
         let planned = self.scenario.replications.into();
-        let mut remarks = Vec::from_iter(workspace.count_finished(records.len() as u64, planned, "runs")?);
+        let mut remarks =
+            Vec::from_iter(workspace.count_finished(records.len() as u64, planned, "runs")?);
         if left_out > 0 {
             let why = match self.scenario.topology_properties().follows_sample {
                 true => "; it only lists those about followed nodes",
                 false => "",
             };
             remarks.push(Remark::new(format!(
-                "note: {left_out} wrong opinions were counted but are not listed in wrong_opinions.csv{why}"
+                "note: {left_out} wrong opinions were counted but are not listed in \
+                 wrong_opinions.csv{why}"
             )));
         }
         Ok((records, remarks))
@@ -103,10 +111,14 @@ fn rate_changes(
     records: &[RunRecord],
     workspace: &Workspace,
 ) -> Result<Vec<RateChange>, Error> {
-    if workspace.detail == Detail::Data || workspace.is_partial || scenario.changed_parameters().is_empty() {
+    if workspace.detail == Detail::Data
+        || workspace.is_partial
+        || scenario.changed_parameters().is_empty()
+    {
         return Ok(Vec::new());
     }
-    let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions) else {
+    let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions)
+    else {
         return Ok(Vec::new());
     };
     let sample = |scenario: &Scenario| {
@@ -148,13 +160,15 @@ fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error>
     }
     let with_details = workspace.detail >= Detail::Sections;
     let is_shown = with_details || run.needs_timeline();
-    let timeline = is_shown.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
+    let timeline =
+        is_shown.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
     workspace.check_interrupted()?;
     Ok(run.report(timeline.as_ref(), with_details))
 }
 
-/// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose nodes, and to record their
-/// events. Returns `None` if that would take too long, or if it was stopped.
+/// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose
+/// nodes, and to record their events. Returns `None` if that would take too long, or if it was
+/// stopped.
 pub(crate) fn timeline<'a>(
     scenario: &'a Scenario,
     records: &[RunRecord],
@@ -164,10 +178,19 @@ pub(crate) fn timeline<'a>(
     if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
         return None;
     }
-    let dullness =
-        |run: &&RunRecord| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty());
+    let dullness = |run: &&RunRecord| {
+        (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty())
+    };
     let run = records.iter().min_by_key(dullness).map_or(0, |run| run.number);
-    let (nodes, filter) =
-        Timeline::choose_nodes(scenario, run, &run_in_detail(scenario, run, None, control)?.outcome);
-    Some(Timeline::new(scenario, run, nodes, &run_in_detail(scenario, run, Some(filter), control)?.event_log))
+    let (nodes, filter) = Timeline::choose_nodes(
+        scenario,
+        run,
+        &run_in_detail(scenario, run, None, control)?.outcome,
+    );
+    Some(Timeline::new(
+        scenario,
+        run,
+        nodes,
+        &run_in_detail(scenario, run, Some(filter), control)?.event_log,
+    ))
 }

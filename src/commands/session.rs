@@ -34,15 +34,17 @@ impl Session {
         Session { memory: Some(bytes), ..self }
     }
 
-    /// Calls a function before each run and every few milliseconds during it, from the threads that simulate. If it returns
-    /// `Break`, the request ends with [`ErrorKind::Interrupted`].
+    /// Calls a function before each run and every few milliseconds during it, from the threads that
+    /// simulate. If it returns `Break`, the request ends with [`ErrorKind::Interrupted`].
     ///
     /// ```
     /// # use hbsim::*;
     /// use std::ops::ControlFlow::{Break, Continue};
     ///
-    /// let session = Session::new().on_progress(|progress| if progress.share_done < 0.1 { Continue(()) } else { Break(()) });
-    /// let answer = session.answer(&Request::Run { scenario: ScenarioInput::built_in("first")?, traffic: false });
+    /// let session =
+    ///     Session::new().on_progress(|progress| if progress.share_done < 0.1 { Continue(()) } else { Break(()) });
+    /// let answer =
+    ///     session.answer(&Request::Run { scenario: ScenarioInput::built_in("first")?, traffic: false });
     /// assert_eq!(answer.unwrap_err().kind(), ErrorKind::Interrupted);
     /// # Ok::<(), Error>(())
     /// ```
@@ -58,9 +60,13 @@ impl Session {
         RunControl::new(self.on_progress.clone())
     }
 
-    /// The control for a command that simulates this many single runs itself. Returns an error if one needs too much time
-    /// or memory.
-    pub(super) fn control_single_runs(&self, scenario: &Scenario, runs: u32) -> Result<RunControl, Error> {
+    /// The control for a command that simulates this many single runs itself. Returns an error if
+    /// one needs too much time or memory.
+    pub(super) fn control_single_runs(
+        &self,
+        scenario: &Scenario,
+        runs: u32,
+    ) -> Result<RunControl, Error> {
         const WORK_OF_A_RUN: u64 = 1_000;
         self.threads_for(
             &Plan::of_scenarios(vec![Scenario { replications: 1, ..scenario.clone() }], false),
@@ -71,24 +77,28 @@ impl Session {
         Ok(control)
     }
 
-    /// The number of threads for a plan. Returns an error if its runs need too much time or memory. `keeps_runs` says
-    /// whether all finished runs stay in memory.
+    /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
+    /// `keeps_runs` says whether all finished runs stay in memory.
     pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
         let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
-        let units = (0..plan.groups()).map(|group| plan.replications(group)).fold(0, u32::saturating_add);
+        let units =
+            (0..plan.groups()).map(|group| plan.replications(group)).fold(0, u32::saturating_add);
         let kept = if keeps_runs { units } else { 0 };
         let fitting = |group: u32| plan.cost(group).max_parallel_runs(kept, memory);
         let fitting = (0..plan.groups()).map(fitting).min().unwrap_or(1);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = self.threads.unwrap_or(cores.min(fitting)).clamp(1, units.max(1) as usize);
         for group in 0..plan.groups() {
-            let name = || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
+            let name =
+                || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
             if let Some(reason) = plan.cost(group).too_many_events() {
                 return Err(Error::invalid(format!("{}: {reason}", name()?)));
             }
             if let Some(reason) = plan.cost(group).too_much_memory(kept, threads, memory) {
-                // Unless the user has set the limit, it is one of the system and not a mistake in the input.
-                let kind = if self.memory.is_some() { ErrorKind::InvalidInput } else { ErrorKind::System };
+                // Unless the user has set the limit, it is one of the system and not a mistake in
+                // the input.
+                let kind =
+                    if self.memory.is_some() { ErrorKind::InvalidInput } else { ErrorKind::System };
                 return Err(Error::new(kind, format!("{}: {reason}", name()?)));
             }
         }

@@ -34,7 +34,8 @@ impl<'a> Simulation<'a> {
         Ok(Simulation { scenario: scenario.read()?, detector: None })
     }
 
-    /// Uses another detector. All other settings of the scenario still apply. `examples/own_detector.rs` shows how.
+    /// Uses another detector. All other settings of the scenario still apply.
+    /// `examples/own_detector.rs` shows how.
     pub fn with_detector(self, detector: &'a impl Detector) -> Simulation<'a> {
         Simulation { detector: Some(detector.as_any_detector()), ..self }
     }
@@ -42,8 +43,10 @@ impl<'a> Simulation<'a> {
     /// Simulates all runs. The summary is the same as that of `hbsim run`.
     pub fn run(&self, session: &Session) -> Result<Summary, Error> {
         if self.detector.is_some() && self.scenario.detector.is_disabled() {
-            let reason =
-                format!("topology kind \"{}\" has its own failure detector", self.scenario.topology.kind());
+            let reason = format!(
+                "topology kind \"{}\" has its own failure detector",
+                self.scenario.topology.kind()
+            );
             return Err(Error::invalid(reason).with_help("try your detector with another topology"));
         }
         Ok(Summary::of(&self.scenario, &simulate_all(&self.scenario, self.detector, session)?))
@@ -56,8 +59,11 @@ pub(super) fn simulate_all(
     detector: Option<AnyDetector<'_>>,
     session: &Session,
 ) -> Result<Vec<RunRecord>, Error> {
-    let (plan, mut workspace) = (Plan::of_scenarios(vec![scenario.clone()], false), Workspace::new(session));
-    workspace
-        .simulate(Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) }, &mut [])?;
+    let (plan, mut workspace) =
+        (Plan::of_scenarios(vec![scenario.clone()], false), Workspace::new(session));
+    workspace.simulate(
+        Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) },
+        &mut [],
+    )?;
     Ok(workspace.result(&plan, 0, None)?.records)
 }

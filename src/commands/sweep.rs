@@ -1,4 +1,5 @@
-//! `sweep`: simulates all combinations of some settings. The results are made from the finished runs, cell by cell.
+//! `sweep`: simulates all combinations of some settings. The results are made from the finished
+//! runs, cell by cell.
 
 use std::collections::BTreeSet;
 
@@ -65,13 +66,15 @@ impl SweepCommand {
     /// One warning for all cells whose timeout is too short for their interval.
     pub(super) fn warnings(&self) -> Vec<String> {
         let plan = &self.plan;
-        let cells: Vec<u32> = (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
+        let cells: Vec<u32> =
+            (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
         let Some(first) = cells.first() else { return Vec::new() };
         let settings = plan.columns().into_iter().zip(plan.labels(*first));
         let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
         vec![format!(
-            "the timeout is too short for the interval in {} of {} (first in cell {first}{settings}): living nodes \
-             will be declared dead between two heartbeats; --where can leave such cells out",
+            "the timeout is too short for the interval in {} of {} (first in cell \
+             {first}{settings}): living nodes will be declared dead between two heartbeats; \
+             --where can leave such cells out",
             cells.len(),
             counted(plan.cells().into(), "cell"),
         )]
@@ -91,12 +94,18 @@ impl SweepCommand {
         let mut shards = BTreeSet::new();
         for group in 0..self.plan.groups() {
             let units = self.runner(Shard::ALL).missing_units(group, journal)?.into_iter();
-            shards.extend(units.map(|unit| self.plan.shard_of(unit, count, self.precision.is_some())));
+            shards.extend(
+                units.map(|unit| self.plan.shard_of(unit, count, self.precision.is_some())),
+            );
         }
         Ok(shards)
     }
 
-    pub(super) fn execute(&self, workspace: &mut Workspace, command: &str) -> Result<Report, Error> {
+    pub(super) fn execute(
+        &self,
+        workspace: &mut Workspace,
+        command: &str,
+    ) -> Result<Report, Error> {
         self.simulate(Shard::ALL, workspace)?;
         let (report, totals) = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
@@ -114,7 +123,8 @@ impl SweepCommand {
 
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let (plan, columns) = (&self.plan, self.columns());
-        let (mut report, mut csv) = (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
+        let (mut report, mut csv) =
+            (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
         plan.columns().iter().for_each(|key| csv.include(key));
         if plan.axes().iter().any(|axis| axis.path == NODES_KEY) {
             LOAD_METRICS.iter().for_each(|metric| csv.include(metric.name()));
@@ -142,7 +152,8 @@ impl SweepCommand {
         Ok((report, totals))
     }
 
-    /// Writes a row for each cell. The cells are summarised again, because all rows may not fit into memory.
+    /// Writes a row for each cell. The cells are summarised again, because all rows may not fit
+    /// into memory.
     pub(super) fn write_rows(
         &self,
         workspace: &mut Workspace,
@@ -154,7 +165,10 @@ impl SweepCommand {
     }
 
     fn columns(&self) -> CellColumns {
-        CellColumns::new(&self.plan.columns(), (0..self.plan.cells()).map(|cell| self.plan.labels(cell)))
+        CellColumns::new(
+            &self.plan.columns(),
+            (0..self.plan.cells()).map(|cell| self.plan.labels(cell)),
+        )
     }
 
     /// Summarises the runs of each cell, in order.

@@ -25,7 +25,10 @@ pub(super) struct TopologiesCommand {
 }
 
 impl TopologiesCommand {
-    pub(super) fn prepare(input: &mut ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
+    pub(super) fn prepare(
+        input: &mut ScenarioInput,
+        kinds: &[String],
+    ) -> Result<TopologiesCommand, Error> {
         let (document, files) = (input.document()?, input.input_files());
         let own = Scenario::read(&document, files.clone())?;
         let mut variants: Vec<Variant> = Vec::new();
@@ -42,7 +45,11 @@ impl TopologiesCommand {
         };
         let mut kept = input.clone();
         kept.set.retain(|set| !is_replaced(set));
-        Ok(TopologiesCommand { input: kept, reference: Variant::reference(&document, &files)?, variants })
+        Ok(TopologiesCommand {
+            input: kept,
+            reference: Variant::reference(&document, &files)?,
+            variants,
+        })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -57,9 +64,13 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let comparison =
-            compare_topologies(&self.reference, &self.variants, &mut Rounds { workspace, scenarios: 0 })?;
-        let answer = TopologiesReport::new(&comparison, &|variant, point| self.command_for(variant, point));
+        let comparison = compare_topologies(
+            &self.reference,
+            &self.variants,
+            &mut Rounds { workspace, scenarios: 0 },
+        )?;
+        let answer =
+            TopologiesReport::new(&comparison, &|variant, point| self.command_for(variant, point));
         let report = answer.report();
         if let Some(folder) = &workspace.folder {
             report.write_data(workspace.csv, folder.file("summary.csv")?)?;
@@ -71,7 +82,8 @@ impl TopologiesCommand {
     /// The `hbsim run` that repeats a point.
     fn command_for(&self, variant: &Variant, point: &Point) -> String {
         let mut scenario = self.input.clone();
-        let timeouts = point.assignments.iter().filter_map(|set| Assignment::parse("--set", set).ok());
+        let timeouts =
+            point.assignments.iter().filter_map(|set| Assignment::parse("--set", set).ok());
         for change in variant.changes.iter().cloned().chain(timeouts) {
             // What it overwrites would only confuse.
             scenario.set.retain(|earlier| {
@@ -90,14 +102,22 @@ struct Rounds<'a> {
 }
 
 impl Simulator for Rounds<'_> {
-    fn runs(&mut self, scenarios: Vec<Scenario>, samples_faults: bool) -> Result<Vec<Vec<RunRecord>>, Error> {
+    fn runs(
+        &mut self,
+        scenarios: Vec<Scenario>,
+        samples_faults: bool,
+    ) -> Result<Vec<Vec<RunRecord>>, Error> {
         let plan = Plan::of_step(self.scenarios, scenarios);
         self.scenarios += plan.cells();
         self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
         self.workspace.check_complete()?;
         let runs = |cell| {
             let result = self.workspace.result(&plan, cell, None)?;
-            if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }
+            if result.needs_more_runs {
+                Err(self.workspace.no_results())
+            } else {
+                Ok(result.records)
+            }
         };
         (0..plan.cells()).map(runs).collect()
     }

@@ -1,4 +1,5 @@
-//! `trace`: all events of one run, or of a part of it. Its result is a file for other programs, not a report.
+//! `trace`: all events of one run, or of a part of it. Its result is a file for other programs, not
+//! a report.
 
 use std::io;
 use std::sync::Arc;
@@ -15,7 +16,8 @@ use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::scenario::Scenario;
 
-/// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must not replace.
+/// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must
+/// not replace.
 pub(crate) const TRACE_SIGNATURE: &str = "{\"event\":\"trace\",\"scenario\":";
 
 /// Which events to write.
@@ -28,7 +30,8 @@ pub(crate) struct TraceRequest {
     pub max_events: usize,
 }
 
-/// Selects events by the nodes that take part, such as `m0,n0..n9`. Faults of the network are always included.
+/// Selects events by the nodes that take part, such as `m0,n0..n9`. Faults of the network are
+/// always included.
 pub(crate) enum TracedNodes {
     /// At least one of them.
     Of(String),
@@ -37,7 +40,10 @@ pub(crate) enum TracedNodes {
 }
 
 /// The text of the trace, and a note if events are missing in it.
-pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<(String, Option<String>), Error> {
+pub(crate) fn trace(
+    request: &TraceRequest,
+    session: &Session,
+) -> Result<(String, Option<String>), Error> {
     let TraceRequest { run, max_events, .. } = *request;
     let scenario = &request.scenario.read()?;
     check_run(run, scenario)?;
@@ -51,34 +57,38 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<(String
     Ok((trace.to_json_lines().map_err(io::Error::other)?, omitted_events_note(&trace)))
 }
 
-/// The note about events that are missing in the trace, if any. A later start helps against missing events in the time
-/// window, but not against a missing state at its start.
+/// The note about events that are missing in the trace, if any. A later start helps against missing
+/// events in the time window, but not against a missing state at its start.
 fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
     let RecordedEvents { active_before, events, omitted, omitted_before } = trace.event_log;
     let (written, all) = (events.len(), events.len() as u64 + omitted);
     let until = exact_seconds(trace.complete_until().since_start());
-    let in_window = format!("note: the trace contains the first {written} of {all} events, up to {until} s");
+    let in_window =
+        format!("note: the trace contains the first {written} of {all} events, up to {until} s");
     let (written, all) = (active_before.len(), active_before.len() as u64 + omitted_before);
     let before_window = format!(
-        "note: the trace contains {written} of {all} earlier events that describe the state at its start"
+        "note: the trace contains {written} of {all} earlier events that describe the state at its \
+         start"
     );
     match (omitted, omitted_before) {
         (0, 0) => None,
         (_, 0) => Some(format!(
-            "{in_window}\n  = select a shorter time with --from and --until, or nodes with --of or --among, or increase --max-events"
+            "{in_window}\n  = select a shorter time with --from and --until, or nodes with --of or \
+             --among, or increase --max-events"
         )),
-        (0, _) => {
-            Some(format!("{before_window}\n  = select nodes with --of or --among, or increase --max-events"))
-        }
+        (0, _) => Some(format!(
+            "{before_window}\n  = select nodes with --of or --among, or increase --max-events"
+        )),
         _ => Some(format!(
-            "{in_window}\n{before_window}\n  = select nodes with --of or --among, or increase --max-events; --from and --until \
-             only reduce the former"
+            "{in_window}\n{before_window}\n  = select nodes with --of or --among, or increase \
+             --max-events; --from and --until only reduce the former"
         )),
     }
 }
 
 fn time_window(request: &TraceRequest, duration: Span) -> Result<TimeRange<Time>, Error> {
-    let (from, until) = (request.from.unwrap_or(Span::ZERO), request.until.unwrap_or(duration).min(duration));
+    let (from, until) =
+        (request.from.unwrap_or(Span::ZERO), request.until.unwrap_or(duration).min(duration));
     if from > duration {
         let reason = format!("--from {from} is after the end of the run at {duration}");
         return Err(Error::invalid(reason).with_help("use an earlier time"));
@@ -101,7 +111,8 @@ fn selector(
         TracedNodes::Among(selectors) => ("among", selectors),
     };
     let ranges = scenario.select_nodes(&format!("--{option}"), selectors)?;
-    let is_selected = move |(_, node): (&str, NodeId)| ranges.iter().any(|range| range.contains(&node.0));
+    let is_selected =
+        move |(_, node): (&str, NodeId)| ranges.iter().any(|range| range.contains(&node.0));
     let selects: EventSelector = match nodes {
         TracedNodes::Of(_) => {
             Arc::new(move |event| event.nodes().next().is_none() || event.nodes().any(&is_selected))

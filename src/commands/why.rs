@@ -32,7 +32,8 @@ pub(super) fn why(
     check_run(run, scenario)?;
     // The first simulation finds the incident, the second records the events around it.
     let control = session.control_single_runs(scenario, 2)?;
-    let simulate = |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
+    let simulate =
+        |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
     let outcome = &simulate(None)?.outcome;
     let (number, kind) = subject.find(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, clock: Clock(None) };
@@ -43,10 +44,12 @@ pub(super) fn why(
         // Settings that are invalid for this scenario are not suggested.
         let Ok(scenario) = &read_with(input, changes) else { return false };
         is_expensive
-            || run_in_detail(scenario, run, None, &control).is_some_and(|other| is_better(&other.outcome))
+            || run_in_detail(scenario, run, None, &control)
+                .is_some_and(|other| is_better(&other.outcome))
     };
     // Users of a real system can only change its parameters.
-    let has_parameters = scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
+    let has_parameters =
+        scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     let uses_parameters = has_parameters && !is_expensive;
     let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
         !uses_parameters && is_better_with(&[setting.to_owned()], is_better)
@@ -100,17 +103,20 @@ impl Subject {
         let wrong_opinion = |number: usize| {
             Some((number, IncidentKind::WrongOpinion(wrong_opinions.get(number.checked_sub(1)?)?)))
         };
-        let crash = |number: usize| Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)));
+        let crash = |number: usize| {
+            Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)))
+        };
         match self {
             Subject::WrongOpinion(number) => {
                 wrong_opinion(number).ok_or_else(|| no_such_wrong_opinion(outcome, number, run))
             }
-            Subject::Crash(number) => {
-                crash(number).ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run))
-            }
+            Subject::Crash(number) => crash(number)
+                .ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run)),
             Subject::First => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
-                let help = "the columns `wrong_opinions` and `crashes` of runs.csv show which runs have any";
-                Error::invalid(format!("run {run} has no wrong opinions and no crashes")).with_help(help)
+                let help = "the columns `wrong_opinions` and `crashes` of runs.csv show which runs \
+                    have any";
+                Error::invalid(format!("run {run} has no wrong opinions and no crashes"))
+                    .with_help(help)
             }),
         }
     }
@@ -121,8 +127,9 @@ fn no_such_wrong_opinion(outcome: &Outcome, requested: usize, run: u32) -> Error
     if total == listed as u64 {
         return no_such_incident(total, "wrong opinion", requested, run);
     }
-    let reason =
-        format!("run {run} has {total} wrong opinions, but only the first {listed} can be explained");
+    let reason = format!(
+        "run {run} has {total} wrong opinions, but only the first {listed} can be explained"
+    );
     Error::invalid(reason).with_help("use one of those; the others usually have the same causes")
 }
 

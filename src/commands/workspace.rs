@@ -1,5 +1,5 @@
-//! Where the runs of an experiment are kept, and where its tables go. All commands that need many runs ask it for them, and
-//! it has the missing ones simulated.
+//! Where the runs of an experiment are kept, and where its tables go. All commands that need many
+//! runs ask it for them, and it has the missing ones simulated.
 
 use std::sync::Arc;
 
@@ -44,7 +44,8 @@ pub(crate) struct Budget {
     pub is_over: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
-/// How much of a report is needed. Each level includes those before it, and takes more time or memory.
+/// How much of a report is needed. Each level includes those before it, and takes more time or
+/// memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Detail {
     /// What CSV and JSON need.
@@ -74,7 +75,8 @@ impl Workspace {
         }
     }
 
-    /// Simulates all runs that are not finished yet. If the budget ends before, the finished runs are the result.
+    /// Simulates all runs that are not finished yet. If the budget ends before, the finished runs
+    /// are the result.
     pub(super) fn simulate(
         &mut self,
         mut runner: Runner<'_>,
@@ -133,7 +135,8 @@ impl Workspace {
         CellResult::read(plan, cell, precision, &mut self.journal)
     }
 
-    /// If the budget ended before all runs were finished, says how many are. Without any, there is no result.
+    /// If the budget ended before all runs were finished, says how many are. Without any, there is
+    /// no result.
     pub(super) fn count_finished(
         &self,
         finished: u64,
@@ -143,12 +146,16 @@ impl Workspace {
         if finished == 0 {
             return Err(self.no_results());
         }
-        let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else { return Ok(None) };
+        let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else {
+            return Ok(None);
+        };
         let resume = if self.journal.is_on_disk() { "; --resume adds the others" } else { "" };
         // With a precision goal, there can be more runs than were planned.
         let of_planned = if finished < planned { format!(" of {planned}") } else { String::new() };
-        let text =
-            format!("note: stopped after {} with {finished}{of_planned} {what}{resume}", budget.length);
+        let text = format!(
+            "note: stopped after {} with {finished}{of_planned} {what}{resume}",
+            budget.length
+        );
         Ok(Some(Remark { is_important: true, ..Remark::new(text) }))
     }
 
@@ -156,17 +163,19 @@ impl Workspace {
     pub(crate) fn check_complete(&self) -> Result<(), Error> {
         let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else { return Ok(()) };
         let reason = format!("not all runs are finished after {}", budget.length);
-        Err(Error::new(ErrorKind::Incomplete, reason).with_help("run the command again with --resume"))
+        Err(Error::new(ErrorKind::Incomplete, reason)
+            .with_help("run the command again with --resume"))
     }
 
     /// The error if too few runs are finished.
     pub(super) fn no_results(&self) -> Error {
         match &self.budget {
-            Some(budget) => Error::new(ErrorKind::Incomplete, format!("no results after {}", budget.length))
-                .with_help("use a longer --budget, fewer nodes or a shorter duration"),
-            None => {
-                Error::invalid("runs are missing in the stored results").with_help("run the simulation again")
+            Some(budget) => {
+                Error::new(ErrorKind::Incomplete, format!("no results after {}", budget.length))
+                    .with_help("use a longer --budget, fewer nodes or a shorter duration")
             }
+            None => Error::invalid("runs are missing in the stored results")
+                .with_help("run the simulation again"),
         }
     }
 
@@ -178,7 +187,9 @@ impl Workspace {
         let runs = self.journal.runs().len();
         let saved = self.journal.path().filter(|_| runs > 0 && !self.is_read_only);
         let path = printable(&saved.ok_or_else(Error::interrupted)?.to_string_lossy());
-        let reason = format!("interrupted; {runs} finished runs are saved in {path}: continue with --resume");
+        let reason = format!(
+            "interrupted; {runs} finished runs are saved in {path}: continue with --resume"
+        );
         Err(Error::new(ErrorKind::Interrupted, reason))
     }
 

@@ -1,7 +1,7 @@
 //! Reports the progress of runs, and stops them.
 //!
-//! The engine calls back after a number of events, not after some time. It must not read a clock, and a browser has no
-//! second thread that could watch it.
+//! The engine calls back after a number of events, not after some time. It must not read a clock,
+//! and a browser has no second thread that could watch it.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
 #[non_exhaustive]
 pub struct Progress {
-    /// The share of the planned work that is done, from 0 to 1. It falls if more runs become necessary.
+    /// The share of the planned work that is done, from 0 to 1. It falls if more runs become
+    /// necessary.
     pub share_done: f64,
     /// How many events have been simulated.
     pub events: u64,
@@ -46,7 +47,8 @@ impl RunControl {
         RunControl { callback, ..RunControl::default() }
     }
 
-    /// Without the fast path, every message goes through the event queue. This is slower, and gives the same results.
+    /// Without the fast path, every message goes through the event queue. This is slower, and gives
+    /// the same results.
     pub fn with_fast_path(self, is_used: bool) -> RunControl {
         RunControl { no_fast_path: !is_used, ..self }
     }
@@ -63,7 +65,11 @@ impl RunControl {
             true => ControlFlow::Break(()),
             false => ControlFlow::Continue(()),
         };
-        RunControl { is_stopped: Arc::default(), callback: Some(Arc::new(callback)), ..self.clone() }
+        RunControl {
+            is_stopped: Arc::default(),
+            callback: Some(Arc::new(callback)),
+            ..self.clone()
+        }
     }
 
     /// Adds work that will be done.

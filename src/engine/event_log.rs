@@ -2,8 +2,9 @@
 //!
 //! Most runs record nothing. Recording does not change the results of a run.
 //!
-//! Keeping the events of every run would cost more than simulating it. Runs are deterministic, so a command that needs
-//! events simulates the run again, and records only the nodes and the time that it asks about.
+//! Keeping the events of every run would cost more than simulating it. Runs are deterministic, so a
+//! command that needs events simulates the run again, and records only the nodes and the time that
+//! it asks about.
 
 mod lasting_events;
 
@@ -58,7 +59,8 @@ pub enum Event {
         #[serde(rename = "sent_s")]
         sent: Time,
     },
-    /// The detector of an observer has counted a heartbeat, and has a new deadline. Gossip tables have no such events.
+    /// The detector of an observer has counted a heartbeat, and has a new deadline. Gossip tables
+    /// have no such events.
     DeadlineSet {
         /// The observer and the subject.
         #[serde(skip)]
@@ -90,7 +92,8 @@ pub struct MessageInfo {
     /// The receiver.
     #[serde(skip)]
     pub to: NodeId,
-    /// The kind of message, from [`Topology::message_kinds`](super::traits::Topology::message_kinds).
+    /// The kind of message, from
+    /// [`Topology::message_kinds`](super::traits::Topology::message_kinds).
     pub kind: &'static str,
     /// When it was sent.
     #[serde(rename = "sent_s")]
@@ -148,15 +151,19 @@ impl MessageStep {
     pub(crate) fn is_failure(self) -> bool {
         !matches!(
             self,
-            MessageStep::Sent | MessageStep::Copied | MessageStep::SentAgain | MessageStep::Received
+            MessageStep::Sent
+                | MessageStep::Copied
+                | MessageStep::SentAgain
+                | MessageStep::Received
         )
     }
 }
 
 /// A fault that starts or ends.
 ///
-/// Several crash faults of a node are recorded as one that lasts from the start of the first to the end of the last.
-/// The same applies to pauses. A crash ends the pauses and the opinions of the node.
+/// Several crash faults of a node are recorded as one that lasts from the start of the first to the
+/// end of the last. The same applies to pauses. A crash ends the pauses and the opinions of the
+/// node.
 #[derive(Clone, Debug, Serialize)]
 pub struct ActiveFault {
     /// Identifies the fault.
@@ -217,9 +224,12 @@ pub struct Silence {
 impl Event {
     /// The nodes that take part, each with its role.
     pub(crate) fn nodes(&self) -> impl Iterator<Item = (&'static str, NodeId)> {
-        let of_pair = |pair: Pair| [Some(("observer", pair.observer)), Some(("subject", pair.subject))];
+        let of_pair =
+            |pair: Pair| [Some(("observer", pair.observer)), Some(("subject", pair.subject))];
         let nodes = match self {
-            Event::Message { message, .. } => [Some(("from", message.from)), Some(("to", message.to))],
+            Event::Message { message, .. } => {
+                [Some(("from", message.from)), Some(("to", message.to))]
+            }
             Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
                 [fault.node.map(|node| ("node", node)), None]
             }
@@ -260,7 +270,8 @@ pub struct EventFilter {
     pub from: Time,
     /// When it ends.
     pub until: Time,
-    /// The maximum number of events; the first ones are kept. At most half of them are earlier events that last.
+    /// The maximum number of events; the first ones are kept. At most half of them are earlier
+    /// events that last.
     pub max_events: usize,
     /// Selects events of this time.
     pub selects: EventSelector,

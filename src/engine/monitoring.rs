@@ -1,15 +1,18 @@
-//! Failure detection: what each observer knows of each subject, and when it suspects or declares it dead.
+//! Failure detection: what each observer knows of each subject, and when it suspects or declares it
+//! dead.
 //!
-//! The detector gives every subject a deadline, which each heartbeat may move. A pair has one pending check,
-//! not one timer per heartbeat: if the deadline has moved later when the check runs, the check is scheduled
-//! again. If a deadline moves earlier than the pending check, a second check is scheduled and the first one
-//! does nothing. Cancelling a timer for each heartbeat would double the work of the event queue.
+//! The detector gives every subject a deadline, which each heartbeat may move. A pair has one
+//! pending check, not one timer per heartbeat: if the deadline has moved later when the check runs,
+//! the check is scheduled again. If a deadline moves earlier than the pending check, a second check
+//! is scheduled and the first one does nothing. Cancelling a timer for each heartbeat would double
+//! the work of the event queue.
 //!
-//! This is part of the engine, and not of each topology. So scans, probation and rate limits work with all of them, and
-//! one simulation of the messages can serve several detectors.
+//! This is part of the engine, and not of each topology. So scans, probation and rate limits work
+//! with all of them, and one simulation of the messages can serve several detectors.
 //!
-//! Where all members watch each other, a `WatchedSubject` per pair would need too much memory. There, each
-//! observer has a compact table, and only suspected and dead subjects have a `WatchedSubject`.
+//! Where all members watch each other, a `WatchedSubject` per pair would need too much memory.
+//! There, each observer has a compact table, and only suspected and dead subjects have a
+//! `WatchedSubject`.
 
 mod channels;
 mod clocks;
@@ -43,7 +46,9 @@ use membership::Returns;
 pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
 use pause_guard::PauseGuards;
-pub(crate) use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
+pub(crate) use policy::{
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after,
+};
 pub(crate) use quiet_pairs::QuietPair;
 use rate_limit::VerdictQueues;
 pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
@@ -76,10 +81,11 @@ struct WatchedSubject<M> {
     is_watched: bool,
 }
 
-/// All observers of a run: what they know, and whom they suspect. All follow the same [`MonitoringPolicy`].
+/// All observers of a run: what they know, and whom they suspect. All follow the same
+/// [`MonitoringPolicy`].
 ///
-/// Several failure detectors can share a run if the topology does not react to their opinions. Each comes to the same
-/// conclusions as in a run of its own.
+/// Several failure detectors can share a run if the topology does not react to their opinions. Each
+/// comes to the same conclusions as in a run of its own.
 pub(crate) struct FailureDetector<D: Detector> {
     /// Its number in the run.
     pub id: DetectorId,
@@ -144,7 +150,10 @@ pub(crate) struct IndexPair {
 
 impl IndexPair {
     fn ids(self, node_order: &NodeOrder) -> Pair {
-        Pair { observer: node_order.node_at(self.observer), subject: node_order.node_at(self.subject) }
+        Pair {
+            observer: node_order.node_at(self.observer),
+            subject: node_order.node_at(self.subject),
+        }
     }
 }
 
@@ -172,10 +181,24 @@ impl<D: Detector> FailureDetector<D> {
             id: DetectorId(0),
             policy: policy.clone(),
             cluster,
-            subjects: (0..pair_count).map(|_| WatchedSubject::unwatched(&policy.detector)).collect(),
-            tables: HeartbeatTables::new(if watched_pairs.has_tables() { cluster.members } else { 0 }),
-            recovery_progress: if requires_recovery { vec![NOT_RECOVERING; pair_count] } else { Vec::new() },
-            scan_phases: if uses_scans { vec![Span::ZERO; cluster.nodes() as usize] } else { Vec::new() },
+            subjects: (0..pair_count)
+                .map(|_| WatchedSubject::unwatched(&policy.detector))
+                .collect(),
+            tables: HeartbeatTables::new(if watched_pairs.has_tables() {
+                cluster.members
+            } else {
+                0
+            }),
+            recovery_progress: if requires_recovery {
+                vec![NOT_RECOVERING; pair_count]
+            } else {
+                Vec::new()
+            },
+            scan_phases: if uses_scans {
+                vec![Span::ZERO; cluster.nodes() as usize]
+            } else {
+                Vec::new()
+            },
             missing_messages: MissingMessageLog::new(
                 properties.relays_heartbeats,
                 properties.polls_subjects,
@@ -217,7 +240,11 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The nodes that watch a subject now.
-    pub(crate) fn current_observers_of(&self, node_order: &NodeOrder, subject: NodeIndex) -> Vec<NodeId> {
+    pub(crate) fn current_observers_of(
+        &self,
+        node_order: &NodeOrder,
+        subject: NodeIndex,
+    ) -> Vec<NodeId> {
         let is_watching = |observer: &NodeIndex| {
             self.watched_pairs
                 .slot(node_order, *observer, subject)
@@ -243,7 +270,10 @@ impl<D: Detector> FailureDetector<D> {
         let offset = phase.unwrap_or_else(|| {
             let stream_id = node_order.random_stream_id(observer);
             interval.fraction(
-                self.random_streams.of(RandomPurpose::Scan).at(stream_id, u64::from(generation)).fraction(),
+                self.random_streams
+                    .of(RandomPurpose::Scan)
+                    .at(stream_id, u64::from(generation))
+                    .fraction(),
             )
         });
         let start = if phase.is_some() { Time::ZERO } else { now };
@@ -251,7 +281,12 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer has crashed. It checks nothing any more; its last opinions remain.
-    pub(crate) fn observer_crashed(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+    pub(crate) fn observer_crashed(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        now: Time,
+    ) {
         let FailureDetector { watched_pairs, subjects, scorer, .. } = self;
         for (slot, subject) in watched_pairs.slots_of(node_order, observer) {
             subjects[slot].next_check = Time::NEVER;
@@ -275,8 +310,8 @@ impl<D: Detector> FailureDetector<D> {
         self.notifies_observers || self.verdict_queues.is_some()
     }
 
-    /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are most of the
-    /// cost of an event, and loading the state of many pairs together is much faster.
+    /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are
+    /// most of the cost of an event, and loading the state of many pairs together is much faster.
     #[inline]
     pub(crate) fn prefetch(&self, node_order: &NodeOrder, pair: IndexPair) {
         if let Some(slot) = self.slot(node_order, pair) {
@@ -290,8 +325,14 @@ impl<D: Detector> FailureDetector<D> {
         self.watched_pairs.slot(node_order, pair.observer, pair.subject)
     }
 
-    /// An observer starts to watch a subject and trusts it at first. Returns when to check the deadline.
-    pub(crate) fn watch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) -> Option<Time> {
+    /// An observer starts to watch a subject and trusts it at first. Returns when to check the
+    /// deadline.
+    pub(crate) fn watch(
+        &mut self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        now: Time,
+    ) -> Option<Time> {
         let slot = self.watched_pairs.slot_or_insert(node_order, pair.observer, pair.subject)?;
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
@@ -311,7 +352,9 @@ impl<D: Detector> FailureDetector<D> {
 
     /// An observer stops watching a subject and forgets its opinion.
     pub(crate) fn unwatch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        let Some(slot) = self.watched_pairs.slot(node_order, pair.observer, pair.subject) else { return };
+        let Some(slot) = self.watched_pairs.slot(node_order, pair.observer, pair.subject) else {
+            return;
+        };
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
         self.log(now, Event::WatchingEnded(ids));
@@ -340,8 +383,8 @@ impl<D: Detector> FailureDetector<D> {
         self.schedule_verdicts(observer, now);
     }
 
-    /// An observer has received a heartbeat. Returns the time of the next check if it is earlier than the
-    /// pending one.
+    /// An observer has received a heartbeat. Returns the time of the next check if it is earlier
+    /// than the pending one.
     #[inline(always)]
     pub(crate) fn heartbeat_received(
         &mut self,
@@ -400,7 +443,8 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         let subject = &mut self.subjects[slot];
-        subject.newest_sent = if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
+        subject.newest_sent =
+            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
         subject.has_heartbeat = true;
         let opinion = subject.opinion;
         self.log_deadline(node_order, pair, Some(slot), now);
@@ -434,7 +478,8 @@ impl<D: Detector> FailureDetector<D> {
             }
         } else {
             if subject.newest_sent < last_started && sent >= last_started {
-                subject.history = detector.start(counts_from); // The first heartbeat after a restart.
+                // The first heartbeat after a restart.
+                subject.history = detector.start(counts_from);
             }
             subject.newest_sent = sent;
             subject.has_heartbeat = true;
@@ -466,8 +511,8 @@ impl<D: Detector> FailureDetector<D> {
         self.policy.detector.counts_late_replies()
     }
 
-    /// A subject has not answered a request in time. Returns the time of the next check if it is earlier than
-    /// the pending one.
+    /// A subject has not answered a request in time. Returns the time of the next check if it is
+    /// earlier than the pending one.
     pub(crate) fn reply_missed(
         &mut self,
         node_order: &NodeOrder,
@@ -485,13 +530,17 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Suspected => None,
             Opinion::Dead => {
                 self.reset_recovery(pair, Some(slot));
-                self.returns.is_timed(pair).then(|| self.schedule_check(pair, Some(slot), now)).flatten()
+                self.returns
+                    .is_timed(pair)
+                    .then(|| self.schedule_check(pair, Some(slot), now))
+                    .flatten()
             }
         }
     }
 
-    /// The heartbeat sent at `sent` has announced when the next one will follow. Returns the time of the next
-    /// check if it is earlier than the pending one. Does nothing if that heartbeat was ignored.
+    /// The heartbeat sent at `sent` has announced when the next one will follow. Returns the time
+    /// of the next check if it is earlier than the pending one. Does nothing if that heartbeat was
+    /// ignored.
     pub(crate) fn next_heartbeat_announced(
         &mut self,
         node_order: &NodeOrder,
@@ -501,7 +550,8 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject)?;
         let counts_from = self.counts_from(pair.observer, sent, now);
-        let WatchedSubject { history, newest_sent, opinion, is_watched, .. } = &mut self.subjects[slot];
+        let WatchedSubject { history, newest_sent, opinion, is_watched, .. } =
+            &mut self.subjects[slot];
         let detector = &self.policy.detector;
         if !*is_watched || *newest_sent != sent || detector.silent_since(history) != counts_from {
             return None;
@@ -522,9 +572,15 @@ impl<D: Detector> FailureDetector<D> {
         self.adjusted_deadline(pair.observer, slot, history)
     }
 
-    /// The deadline by the clock of the observer. With several channels, their histories replace `history`.
+    /// The deadline by the clock of the observer. With several channels, their histories replace
+    /// `history`.
     #[cold]
-    fn adjusted_deadline(&self, observer: NodeIndex, slot: Option<usize>, history: &D::History) -> Time {
+    fn adjusted_deadline(
+        &self,
+        observer: NodeIndex,
+        slot: Option<usize>,
+        history: &D::History,
+    ) -> Time {
         let detector = self.clocks.adjusted(&self.policy.detector, observer);
         match self.channels.as_ref().zip(slot) {
             Some((channels, slot)) => channels.deadline(&detector, slot),
@@ -546,7 +602,8 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// The state of a pair: in its slot or, without a slot, among the untrusted subjects of a table.
+    /// The state of a pair: in its slot or, without a slot, among the untrusted subjects of a
+    /// table.
     #[inline]
     fn subject_mut<'w>(
         subjects: &'w mut [WatchedSubject<D::History>],
@@ -581,7 +638,14 @@ impl<M> WatchedSubject<M> {
 
     fn with_history(history: M) -> WatchedSubject<M> {
         let (newest_sent, next_check, opinion) = (Time::ZERO, Time::NEVER, Opinion::Trusted);
-        WatchedSubject { history, newest_sent, next_check, opinion, has_heartbeat: false, is_watched: false }
+        WatchedSubject {
+            history,
+            newest_sent,
+            next_check,
+            opinion,
+            has_heartbeat: false,
+            is_watched: false,
+        }
     }
 }
 

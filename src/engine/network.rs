@@ -1,11 +1,12 @@
 //! The network: latency, packet loss, partitions and TCP.
 //!
-//! The fate of a message is a function of its link and its send time. It is not drawn from one shared sequence of random
-//! numbers, where each additional message would change all later ones. So two designs meet the same lost packets, and
-//! the fast path can calculate a message before it is sent. Bursts and TCP need a state for each link, and limit the fast path.
+//! The fate of a message is a function of its link and its send time. It is not drawn from one
+//! shared sequence of random numbers, where each additional message would change all later ones. So
+//! two designs meet the same lost packets, and the fast path can calculate a message before it is
+//! sent. Bursts and TCP need a state for each link, and limit the fast path.
 //!
-//! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and users can measure
-//! latency and loss, but hardly the queues that cause them.
+//! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and
+//! users can measure latency and loss, but hardly the queues that cause them.
 
 mod burst_loss;
 mod degradation;
@@ -32,18 +33,19 @@ use tcp::ConnectionPolicy;
 pub(crate) struct Network<'a> {
     /// All links without an override.
     pub default_link: LinkModel<'a>,
-    /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the last one
-    /// applies.
+    /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the
+    /// last one applies.
     pub overrides: Vec<LinkOverride<'a>>,
-    /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of them. If
-    /// empty, there is one channel with `default_link`.
+    /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of
+    /// them. If empty, there is one channel with `default_link`.
     pub channels: Vec<LinkModel<'a>>,
     /// How many channels must be trusted for a subject to be trusted.
     pub required_channels: u32,
     /// How nodes use their TCP connections.
     pub connections: ConnectionPolicy,
-    /// The share of the messages that never enter their TCP connection. Unlike lost packets, they are not sent again, and
-    /// hold up no others. Only fault sampling sets it, for gossip, which has no fast path.
+    /// The share of the messages that never enter their TCP connection. Unlike lost packets, they
+    /// are not sent again, and hold up no others. Only fault sampling sets it, for gossip, which
+    /// has no fast path.
     pub omitted_before_tcp: f64,
 }
 
@@ -72,7 +74,8 @@ pub trait Sampler {
         times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
     }
 
-    /// The same, but it may add an upper bound. The result must be in the same second as the exact one.
+    /// The same, but it may add an upper bound. The result must be in the same second as the exact
+    /// one.
     fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
         self.add_latencies(times, random);
     }
@@ -91,7 +94,8 @@ pub(crate) struct LinkOverride<'a> {
 
 // The first state of a link is drawn from the long-run distribution.
 crate::table! {
-    /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after each message.
+    /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after
+    /// each message.
     #[derive(Copy, PartialEq)]
     pub struct BurstLoss {
         /// The probability that a good link is bad for the next message. Usual: 0.001 to 0.05.
@@ -227,8 +231,8 @@ pub(crate) struct MessageKey {
 }
 
 impl MessageKey {
-    /// The index of the message in the link's random streams. Kind and position use the highest bits, which
-    /// no time reaches.
+    /// The index of the message in the link's random streams. Kind and position use the highest
+    /// bits, which no time reaches.
     #[inline]
     fn stream_index(self) -> u64 {
         /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.

@@ -1,11 +1,11 @@
 //! The order in which the engine stores nodes.
 //!
-//! A [`NodeId`] is the identity of a node, and all that protocols, faults and results use. A [`NodeIndex`] is
-//! the position at which the engine stores the data of the node.
+//! A [`NodeId`] is the identity of a node, and all that protocols, faults and results use. A
+//! [`NodeIndex`] is the position at which the engine stores the data of the node.
 //!
-//! The two differ for speed. In a cluster with a million nodes, most of the cost of an event is loading the
-//! data of its node from memory. Members are therefore stored in the order in which they send their
-//! heartbeats, so that the next event finds its data next to that of the last one.
+//! The two differ for speed. In a cluster with a million nodes, most of the cost of an event is
+//! loading the data of its node from memory. Members are therefore stored in the order in which
+//! they send their heartbeats, so that the next event finds its data next to that of the last one.
 
 use super::protocol::cluster::{Cluster, NodeId};
 
@@ -21,8 +21,8 @@ impl NodeIndex {
     }
 }
 
-/// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as in the
-/// numbering.
+/// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as
+/// in the numbering.
 #[derive(Debug)]
 pub(crate) struct NodeOrder {
     cluster: Cluster,
@@ -33,9 +33,11 @@ pub(crate) struct NodeOrder {
 }
 
 impl NodeOrder {
-    /// Sorts members by `rank`, then by number. All other nodes follow in the order of their numbers.
+    /// Sorts members by `rank`, then by number. All other nodes follow in the order of their
+    /// numbers.
     pub(crate) fn new(cluster: Cluster, rank: impl Fn(NodeId) -> u64) -> NodeOrder {
-        let mut ranked: Vec<(u64, NodeId)> = cluster.all_members().map(|node| (rank(node), node)).collect();
+        let mut ranked: Vec<(u64, NodeId)> =
+            cluster.all_members().map(|node| (rank(node), node)).collect();
         ranked.sort_unstable();
         let mut nodes: Vec<NodeId> = ranked.into_iter().map(|(_, node)| node).collect();
         nodes.extend((cluster.members..cluster.nodes()).map(NodeId));
@@ -43,8 +45,9 @@ impl NodeOrder {
         for (node_index, node) in nodes.iter().enumerate() {
             indices[node.index()] = NodeIndex(node_index as u32);
         }
-        let non_member_stream_ids =
-            (cluster.members..cluster.nodes()).map(|node| cluster.random_stream_id(NodeId(node))).collect();
+        let non_member_stream_ids = (cluster.members..cluster.nodes())
+            .map(|node| cluster.random_stream_id(NodeId(node)))
+            .collect();
         NodeOrder { cluster, indices, nodes, non_member_stream_ids }
     }
 
@@ -87,7 +90,8 @@ mod tests {
     fn members_are_sorted_by_rank_and_stored_before_all_other_nodes() {
         let cluster = Cluster::monitored(4, 2);
         let node_order = NodeOrder::new(cluster, |node| [7, 3, 7, 0][node.index()]);
-        let stored: Vec<u32> = (0..6).map(|node_index| node_order.node_at(NodeIndex(node_index)).0).collect();
+        let stored: Vec<u32> =
+            (0..6).map(|node_index| node_order.node_at(NodeIndex(node_index)).0).collect();
         assert_eq!(stored, [3, 1, 0, 2, 4, 5]);
         for node in (0..6).map(NodeId) {
             assert_eq!(node_order.node_at(node_order.index_of(node)), node);

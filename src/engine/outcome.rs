@@ -3,9 +3,9 @@
 //! The [`Scorer`] knows which nodes are up. It receives every opinion and verdict, and computes all
 //! results from the two. Protocols and detectors never count anything.
 //!
-//! If each topology counted its own false positives, two could differ only in how they count. A topology could also
-//! use the truth to decide, which no real node can. The scorer works during the run, and not on a log afterwards, because
-//! a log of thousands of nodes would not fit into memory.
+//! If each topology counted its own false positives, two could differ only in how they count. A
+//! topology could also use the truth to decide, which no real node can. The scorer works during the
+//! run, and not on a log afterwards, because a log of thousands of nodes would not fit into memory.
 
 mod availability;
 mod crashes;
@@ -53,7 +53,11 @@ pub(crate) struct SilenceEvidence {
 impl SilenceEvidence {
     /// The evidence of an observer that took over the opinion of another node.
     pub(crate) fn reported_by_other() -> SilenceEvidence {
-        SilenceEvidence { last_heartbeat: None, missing: MissingCounts::default(), reported_by_other: true }
+        SilenceEvidence {
+            last_heartbeat: None,
+            missing: MissingCounts::default(),
+            reported_by_other: true,
+        }
     }
 }
 
@@ -61,8 +65,8 @@ impl SilenceEvidence {
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
     by_observer: NodeMap<LastOpinion>,
-    /// The observers whose verdicts mark the subject down. Unless the protocol has the [`Authority`], these are
-    /// all that consider it dead.
+    /// The observers whose verdicts mark the subject down. Unless the protocol has the
+    /// [`Authority`], these are all that consider it dead.
     declared_by: NodeMap<()>,
     /// Since when the subject has been marked down without a break.
     marked_down_since: Option<Time>,
@@ -79,14 +83,18 @@ struct SubjectOpinions {
 impl SubjectOpinions {
     /// The observers that have a wrong opinion now.
     fn wrong_observers(&self) -> Vec<NodeId> {
-        let wrong =
-            self.by_observer.iter().filter(|(_, opinion)| matches!(opinion, LastOpinion::Wrong { .. }));
+        let wrong = self
+            .by_observer
+            .iter()
+            .filter(|(_, opinion)| matches!(opinion, LastOpinion::Wrong { .. }));
         wrong.map(|(observer, _)| observer).collect()
     }
 
     /// The verdicts of observers that are down end.
     fn drop_verdicts_of(&mut self, down: &[bool]) {
-        for observer in self.declared_by.nodes().into_iter().filter(|observer| down[observer.index()]) {
+        for observer in
+            self.declared_by.nodes().into_iter().filter(|observer| down[observer.index()])
+        {
             self.declared_by.remove(observer);
         }
     }
@@ -112,7 +120,8 @@ pub(crate) struct Scorer {
     pairs_up: u64,
     /// Whether these are the pairs in which the observer currently watches the subject.
     pairs_are_watched: bool,
-    /// How many observers that are up watch each subject; empty if the topology does not use detectors.
+    /// How many observers that are up watch each subject; empty if the topology does not use
+    /// detectors.
     observer_counts: Vec<u32>,
     /// The number of subjects without an observer.
     unwatched: u64,
@@ -149,17 +158,21 @@ pub(crate) struct Scorer {
 
 impl Scorer {
     /// Memory in bytes per node.
-    pub(crate) const BYTES_PER_NODE: usize = 1 + size_of::<u32>() + size_of::<Option<Box<SubjectOpinions>>>();
+    pub(crate) const BYTES_PER_NODE: usize =
+        1 + size_of::<u32>() + size_of::<Option<Box<SubjectOpinions>>>();
     /// Memory in bytes per opinion that a node is dead, in trees that are two thirds full.
-    pub(crate) const BYTES_PER_OPINION: usize = (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 3 / 2;
+    pub(crate) const BYTES_PER_OPINION: usize =
+        (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 3 / 2;
 
     /// Creates a scorer. Results count from `count_from` on.
     pub(crate) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
-        let (counted_nodes, pairs) = (properties.subjects(cluster), properties.counted_pairs(cluster));
+        let (counted_nodes, pairs) =
+            (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
         // There cannot be two majorities.
-        let can_split = cluster.members == cluster.nodes() && properties.authority != Authority::Majority;
+        let can_split =
+            cluster.members == cluster.nodes() && properties.authority != Authority::Majority;
         let outcome = Outcome {
             unmonitored_nanos: watched.then_some(0),
             split_brain_nanos: can_split.then_some(0),
@@ -201,7 +214,8 @@ impl Scorer {
         node.0 < self.counted_nodes
     }
 
-    /// Whether a node is down, hangs, leaves or starts. Then an observer that considers it dead is right.
+    /// Whether a node is down, hangs, leaves or starts. Then an observer that considers it dead is
+    /// right.
     pub(crate) fn has_failed(&self, node: NodeId) -> bool {
         self.down[node.index()] || self.open_crashes.contains_key(&node)
     }
@@ -314,7 +328,8 @@ impl Scorer {
         self.record(node, Status::Leading, role == ElectionRole::Leader, now);
     }
 
-    /// The run ends. `observers_by_node` lists, for each node that is down, the observers that count.
+    /// The run ends. `observers_by_node` lists, for each node that is down, the observers that
+    /// count.
     pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
         self.add_time_until(end);
         for ((_, crash), observers) in
@@ -341,24 +356,30 @@ impl Scorer {
         self.outcome
     }
 
-    /// Neighbouring entries have similar faults. So their differences show how much the members of a group differ (K. M.
-    /// Wolter, "Introduction to Variance Estimation", on systematic samples).
+    /// Neighbouring entries have similar faults. So their differences show how much the members of
+    /// a group differ (K. M. Wolter, "Introduction to Variance Estimation", on systematic samples).
     fn sample_of_members(&self) -> SampleOfMembers {
         let (followed, entries) = (&self.followed, self.followed.count(self.counted_nodes));
         let variance = |of_subject: fn(&SubjectOpinions) -> u64| {
             let count = |entry| {
-                self.subjects.get(followed.member_at(entry)).map_or(0, |opinions| of_subject(opinions))
+                self.subjects
+                    .get(followed.member_at(entry))
+                    .map_or(0, |opinions| of_subject(opinions))
             };
             let of_group = |entry: usize| {
-                let (weight, difference) =
-                    (followed.weight_at(entry) as f64, count(entry).abs_diff(count(entry - 1)) as f64);
+                let (weight, difference) = (
+                    followed.weight_at(entry) as f64,
+                    count(entry).abs_diff(count(entry - 1)) as f64,
+                );
                 weight * (weight - 1.0) * difference * difference / 2.0
             };
             (1..entries).map(of_group).fold(0.0, |sum, part| sum + part)
         };
         SampleOfMembers {
             followed: entries as u32,
-            largest_weight: (0..entries).map(|entry| followed.weight_at(entry) as u32).fold(1, u32::max),
+            largest_weight: (0..entries)
+                .map(|entry| followed.weight_at(entry) as u32)
+                .fold(1, u32::max),
             false_positive_variance: variance(|subject| subject.false_positives),
             wrong_opinion_variance: variance(|subject| subject.wrong_opinion_count),
         }

@@ -1,9 +1,10 @@
-//! What a [`Topology`], a [`Detector`], a [`Fault`] and a [`Latency`] distribution must provide, and what a node sees of
-//! the engine: its [`Context`].
+//! What a [`Topology`], a [`Detector`], a [`Fault`] and a [`Latency`] distribution must provide,
+//! and what a node sees of the engine: its [`Context`].
 //!
-//! These are four traits and not one for a whole system, so that any of them can be replaced while the others stay.
-//! That is what a comparison needs. `model` contains the implementations, and says how to add one.
-//! [`pairs`](crate::model::topologies::pairs) and [`timeout`](crate::model::detectors::timeout) are short examples.
+//! These are four traits and not one for a whole system, so that any of them can be replaced while
+//! the others stay. That is what a comparison needs. `model` contains the implementations, and says
+//! how to add one. [`pairs`](crate::model::topologies::pairs) and
+//! [`timeout`](crate::model::detectors::timeout) are short examples.
 
 pub(crate) mod cluster;
 mod context;
@@ -29,8 +30,8 @@ pub(crate) use context::Context;
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use fault::{Fault, FaultContext};
 pub(crate) use fault_effect::{
-    BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
-    PauseEffect, PauseScope, ResumeOrder,
+    BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget,
+    NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
 };
 pub use latency::Latency;
 pub(crate) use load::{Backlogs, Load, Work};

@@ -1,11 +1,11 @@
 //! Random numbers that depend only on the seed, the run, the purpose, the entity and an index.
 //!
-//! They do not depend on the order of events. For example, the crash times of node 7 are the same for every
-//! topology and detector. So two scenarios that differ in one setting differ only by the effects of that
-//! setting.
+//! They do not depend on the order of events. For example, the crash times of node 7 are the same
+//! for every topology and detector. So two scenarios that differ in one setting differ only by the
+//! effects of that setting.
 //!
-//! One generator for the whole run would be simpler. But then one more message would shift all later numbers, and a
-//! comparison would need many more runs to tell an effect from chance.
+//! One generator for the whole run would be simpler. But then one more message would shift all
+//! later numbers, and a comparison would need many more runs to tell an effect from chance.
 
 use std::convert::Infallible;
 
@@ -31,7 +31,8 @@ pub enum RandomPurpose {
     FaultTarget = 6,
     /// How long a fault lasts. Entity: the fault and the node; index: the occurrence.
     FaultDuration = 7,
-    /// How much a heartbeat deviates from its schedule. Entity: the node; index: the scheduled time.
+    /// How much a heartbeat deviates from its schedule. Entity: the node; index: the scheduled
+    /// time.
     Jitter = 8,
     /// Which node a node contacts. Entity: the node; index: the time, or a counter of the topology.
     PeerChoice = 9,
@@ -43,9 +44,11 @@ pub enum RandomPurpose {
     Gossip = 12,
     /// Which node takes part in a full state exchange. Entity: the node; index: the time.
     FullExchange = 13,
-    /// How long a slow node needs for a message. Entity: the fault and the node; index: the start time.
+    /// How long a slow node needs for a message. Entity: the fault and the node; index: the start
+    /// time.
     ProcessingDelay = 14,
-    /// Whether a link is bad and loses a message for that reason. Entity: the link; index: the send time.
+    /// Whether a link is bad and loses a message for that reason. Entity: the link; index: the send
+    /// time.
     BurstLoss = 15,
     /// Whether a message arrives twice. Entity: the link; index: the send time.
     Duplicate = 16,
@@ -112,7 +115,8 @@ impl RandomSource {
 }
 
 impl RandomByTime {
-    /// The streams of `self` and `other` for this time. Both must have the same index bits, which saves work.
+    /// The streams of `self` and `other` for this time. Both must have the same index bits, which
+    /// saves work.
     #[inline]
     pub(crate) fn both_at(self, other: RandomByTime, time: Time) -> [Random; 2] {
         [self.at(time), RandomByTime { entity_key: other.entity_key, ..self }.at(time)]
@@ -152,7 +156,8 @@ impl Random {
     }
 }
 
-/// A probability that is tested many times. It gives the same results as [`Random::chance`], but faster.
+/// A probability that is tested many times. It gives the same results as [`Random::chance`], but
+/// faster.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bernoulli {
     /// The probability in units of 2⁻⁵³.
@@ -199,12 +204,13 @@ impl rand::TryRng for Random {
     }
 }
 
-/// 2⁶⁴ divided by the golden ratio. Its multiples are evenly distributed (Knuth, vol. 3, section 6.4).
+/// 2⁶⁴ divided by the golden ratio. Its multiples are evenly distributed (Knuth, vol. 3, section
+/// 6.4).
 pub(super) const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// Mixes 64 bits so that each input bit affects every output bit. Different inputs have different outputs.
-/// This is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014) with the constants of Evensen's
-/// "moremur".
+/// Mixes 64 bits so that each input bit affects every output bit. Different inputs have different
+/// outputs. This is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014) with the constants of
+/// Evensen's "moremur".
 #[inline]
 pub fn mix(mut x: u64) -> u64 {
     x ^= x >> 27;
@@ -223,7 +229,8 @@ mod tests {
         for index in 0..1000 {
             let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Loss).at(0, index);
             let (start, fraction) = (random, random.fraction());
-            for probability in [0.0, 0.01, fraction.next_down(), fraction, fraction.next_up(), 1.0] {
+            for probability in [0.0, 0.01, fraction.next_down(), fraction, fraction.next_up(), 1.0]
+            {
                 assert_eq!(
                     Bernoulli::new(probability).occurs(start),
                     fraction < probability,
@@ -287,8 +294,10 @@ mod tests {
             assert!((covariance / count).abs() < 4.0 / (12.0 * f64::sqrt(count)));
         }
         let expected = count / 64.0;
-        let chi2: f64 =
-            cells.iter().map(|c| (f64::from(*c) - expected) * (f64::from(*c) - expected) / expected).sum();
+        let chi2: f64 = cells
+            .iter()
+            .map(|c| (f64::from(*c) - expected) * (f64::from(*c) - expected) / expected)
+            .sum();
         assert!((25.0..115.0).contains(&chi2), "chi² with 63 degrees of freedom: {chi2}");
     }
 
@@ -296,7 +305,8 @@ mod tests {
     fn the_generator_never_changes() {
         let mut stream = RandomStreams::new(1, 0).of(RandomPurpose::Phase).at(0, 0);
         let values = [stream.bits(), stream.bits(), stream.bits()];
-        let expected = [2_249_354_531_208_097_059, 7_554_116_454_734_093_499, 7_974_903_761_990_789_654];
+        let expected =
+            [2_249_354_531_208_097_059, 7_554_116_454_734_093_499, 7_974_903_761_990_789_654];
         assert_eq!(values, expected, "this changes every result and needs a new engine revision");
     }
 }

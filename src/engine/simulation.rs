@@ -1,15 +1,18 @@
 //! The event loop: takes the next event and lets one node act.
 //!
-//! Several events can happen at the same time. Faults start and end first, and then periodic timers expire. Observers
-//! check their deadlines next, in the order of the nodes. Other timers and messages follow: see `simultaneous`.
+//! Several events can happen at the same time. Faults start and end first, and then periodic timers
+//! expire. Observers check their deadlines next, in the order of the nodes. Other timers and
+//! messages follow: see `simultaneous`.
 //!
 //! Most heartbeats change nothing. `fast_path` counts them without events.
 //!
-//! Time jumps from event to event. Fixed steps would be simpler, but no step suits both latencies of microseconds and
-//! runs of days. A step would also round away the ties between a heartbeat and its deadline.
+//! Time jumps from event to event. Fixed steps would be simpler, but no step suits both latencies
+//! of microseconds and runs of days. A step would also round away the ties between a heartbeat and
+//! its deadline.
 //!
-//! The loop is compiled once for each topology, so events are plain values and nothing is allocated for them. Boxed
-//! events would compile faster, but cost an allocation and an indirect call for each message.
+//! The loop is compiled once for each topology, so events are plain values and nothing is allocated
+//! for them. Boxed events would compile faster, but cost an allocation and an indirect call for
+//! each message.
 
 mod connection_close;
 pub(crate) mod event_queue;
@@ -43,7 +46,9 @@ use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, FaultEvent, Load, MESSAGE_BYTES, PauseScope, Properties, Topology};
+use super::protocol::{
+    Detector, FaultEvent, Load, MESSAGE_BYTES, PauseScope, Properties, Topology,
+};
 use super::rng::RandomStreams;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::FaultEffect;
@@ -61,8 +66,8 @@ use restarts::RestartStep;
 use state::{Counters, SimulationState};
 use tcp_messages::TcpEvent;
 
-/// Everything that determines a run, except the topology and the detectors. Equal runs have equal results on every
-/// machine.
+/// Everything that determines a run, except the topology and the detectors. Equal runs have equal
+/// results on every machine.
 pub(crate) struct RunSetup<'a> {
     /// The nodes.
     pub cluster: Cluster,
@@ -82,12 +87,13 @@ pub(crate) struct RunSetup<'a> {
     pub event_filter: Option<EventFilter>,
     /// Whether to keep the history of the nodes.
     pub keeps_history: bool,
-    /// Set if nodes are restarted after a verdict. Then there is no fast path, and only one detector.
+    /// Set if nodes are restarted after a verdict. Then there is no fast path, and only one
+    /// detector.
     pub restart: Option<RestartPolicy>,
     /// How long the application of a member needs to start, except at the beginning of the run.
     pub startup: Span,
-    /// Set if messages for the application wait behind the requests of clients. Then there is no fast path, and only one
-    /// detector.
+    /// Set if messages for the application wait behind the requests of clients. Then there is no
+    /// fast path, and only one detector.
     pub load: Option<&'a dyn Load>,
 }
 
@@ -97,7 +103,8 @@ impl RunSetup<'_> {
         self.faults.iter().any(|(_, event)| is_absence(event))
     }
 
-    /// Whether nodes change at times that are not in the plan of the faults. The fast path must know them all.
+    /// Whether nodes change at times that are not in the plan of the faults. The fast path must
+    /// know them all.
     fn has_unplanned_changes(&self) -> bool {
         self.restart.is_some()
             || self.load.is_some()
@@ -144,10 +151,12 @@ impl Reported {
     }
 }
 
-/// Simulates a run with one or more detectors, and returns the result of each. Returns `None` if it was stopped.
+/// Simulates a run with one or more detectors, and returns the result of each. Returns `None` if it
+/// was stopped.
 ///
-/// Several detectors see the same messages, and each comes to the same result as alone. That requires a topology that
-/// does not react to their opinions. Events are recorded for the first one.
+/// Several detectors see the same messages, and each comes to the same result as alone. That
+/// requires a topology that does not react to their opinions. Events are recorded for the first
+/// one.
 pub(crate) fn simulate<T: Topology, D: Detector>(
     topology: &T,
     setup: &RunSetup<'_>,
@@ -165,9 +174,11 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
         ),
         false => FollowedMembers::ALL,
     });
-    let detector = |(id, settings)| failure_detector(setup, &properties, &followed, DetectorId(id), settings);
+    let detector =
+        |(id, settings)| failure_detector(setup, &properties, &followed, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
-    detectors[0].event_log = setup.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
+    detectors[0].event_log =
+        setup.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
     let state = SimulationState::new(topology, properties, setup, detectors, !control.no_fast_path);
     let mut simulation = EventLoop::start(state);
     simulation.run(control).map(|()| simulation.finish())
@@ -191,7 +202,8 @@ fn failure_detector<D: Detector>(
         scorer.count_leaves_and_joins();
     }
     let channels = (network.channel_count(), network.required_channels);
-    let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
+    let mut detector =
+        FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
     detector.max_heartbeats = max_heartbeats(setup, properties);
     detector
@@ -202,8 +214,9 @@ fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> 
     let is_drift = |event: &FaultEvent| {
         matches!(event, FaultEvent::Begin { effect: FaultEffect::ClockDrift { .. }, .. })
     };
-    let interval =
-        properties.shortest_interval.filter(|_| !setup.faults.iter().any(|(_, event)| is_drift(event)))?;
+    let interval = properties
+        .shortest_interval
+        .filter(|_| !setup.faults.iter().any(|(_, event)| is_drift(event)))?;
     Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + 3)
 }
 
@@ -289,8 +302,8 @@ struct InFlight<M> {
     message: M,
 }
 
-/// A `Time` that is aligned to 4 bytes, which makes [`InFlight`] smaller. Messages are most of what the queue
-/// holds.
+/// A `Time` that is aligned to 4 bytes, which makes [`InFlight`] smaller. Messages are most of what
+/// the queue holds.
 #[derive(Clone, Copy, Debug)]
 #[repr(Rust, packed(4))]
 struct PackedTime(Time);
@@ -326,8 +339,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             let fault_time = next_fault.map_or(Time::NEVER, |(time, _)| *time);
             let timer_time = self.state.agenda.periodic_timers.next_time();
             let next_time = fault_time.min(timer_time);
-            // An event in the queue must wait if a fault or a periodic timer is due at the same time.
-            // Events from the queue never change `next_time`.
+            // An event in the queue must wait if a fault or a periodic timer is due at the same
+            // time. Events from the queue never change `next_time`.
             while let Some((now, event)) = self.state.next_before(next_time) {
                 if self.state.shortcuts.prefetches_nodes {
                     self.prefetch_receivers();
@@ -349,7 +362,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 self.state.advance(next_time);
                 self.apply_fault_event(fault_event);
                 next_fault = fault_events.next();
-            } else if let Some((node_index, timer)) = self.state.agenda.periodic_timers.next_timer() {
+            } else if let Some((node_index, timer)) = self.state.agenda.periodic_timers.next_timer()
+            {
                 self.state.advance(next_time);
                 self.ring_timer_expired(node_index, timer);
             }
@@ -357,11 +371,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// Loads the receiver of the message after the next. That of the next is there by now, so what it points to can follow.
+    /// Loads the receiver of the message after the next. That of the next is there by now, so what
+    /// it points to can follow.
     #[inline(always)]
     fn prefetch_receivers(&self) {
         let SimulationState { agenda, node_states, detectors, transit, .. } = &self.state;
-        if let Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) = agenda.queue.upcoming(1)
+        if let Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) =
+            agenda.queue.upcoming(1)
         {
             prefetch(&node_states[to.as_usize()]);
             prefetch(&self.nodes[to.as_usize()]);
@@ -374,7 +390,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// Handles `first` and all other events that are due `now`. Returns `None` if the run was stopped.
+    /// Handles `first` and all other events that are due `now`. Returns `None` if the run was
+    /// stopped.
     #[inline(never)]
     fn handle_simultaneous(
         &mut self,
@@ -414,9 +431,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     #[inline(always)]
     fn handle_event(&mut self, event: EventOf<T>) {
         match event {
-            ScheduledEvent::Arrival { channel, in_flight } => self.message_arrived(channel, in_flight),
+            ScheduledEvent::Arrival { channel, in_flight } => {
+                self.message_arrived(channel, in_flight)
+            }
             ScheduledEvent::Departure(in_flight) => self.state.depart(in_flight),
-            ScheduledEvent::Tcp(connection_id, event) => self.handle_tcp_event(connection_id, event),
+            ScheduledEvent::Tcp(connection_id, event) => {
+                self.handle_tcp_event(connection_id, event)
+            }
             ScheduledEvent::ConnectionRefused(in_flight) => self.refusal_arrived(in_flight),
             ScheduledEvent::CloseConnection(close) => self.state.close_connection(close),
             ScheduledEvent::ConnectionClosed(close) => self.connection_closed(close),
@@ -462,18 +483,24 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn declare_deaths(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         let state = &mut self.state;
         if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
-            state.detectors[detector_id.index()].declare_deaths(&state.node_order, observer, state.now);
+            state.detectors[detector_id.index()].declare_deaths(
+                &state.node_order,
+                observer,
+                state.now,
+            );
             self.notify_observers();
         }
     }
 
-    /// Passes new opinions of the detectors to their observers, and schedules delayed verdicts and restarts.
+    /// Passes new opinions of the detectors to their observers, and schedules delayed verdicts and
+    /// restarts.
     #[inline]
     fn notify_observers(&mut self) {
         let has_news = |detector: &FailureDetector<D>| {
             !detector.notifications.is_empty() || detector.scorer.has_new_verdicts()
         };
-        if self.state.shortcuts.can_have_notifications && self.state.detectors.iter().any(has_news) {
+        if self.state.shortcuts.can_have_notifications && self.state.detectors.iter().any(has_news)
+        {
             for detector in 0..self.state.detectors.len() {
                 self.handle_notifications_of(detector);
             }
@@ -483,7 +510,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     #[cold]
     fn handle_notifications_of(&mut self, detector: usize) {
         let mut handled = 0;
-        while let Some(notification) = self.state.detectors[detector].notifications.get(handled).copied() {
+        while let Some(notification) =
+            self.state.detectors[detector].notifications.get(handled).copied()
+        {
             handled += 1;
             let (Pair { observer, subject }, opinion) = match notification {
                 Notification::OpinionChanged(pair, opinion) => (pair, opinion),
@@ -495,7 +524,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             };
             let node_index = self.state.node_order.index_of(observer);
             let mut context = self.state.node_context(node_index);
-            self.topology.on_verdict(&mut self.nodes[node_index.as_usize()], &mut context, subject, opinion);
+            self.topology.on_verdict(
+                &mut self.nodes[node_index.as_usize()],
+                &mut context,
+                subject,
+                opinion,
+            );
         }
         self.state.detectors[detector].notifications.clear();
         if let Some(policy) = &self.state.setup.restart {
@@ -520,7 +554,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
         let node_state = &state.node_states[periodic_timer.node_index.as_usize()];
         if node_state.is_unimpaired_in(periodic_timer.generation) {
-            state.schedule(state.now + periodic_timer.interval, ScheduledEvent::PeriodicTimer(number));
+            state.schedule(
+                state.now + periodic_timer.interval,
+                ScheduledEvent::PeriodicTimer(number),
+            );
             self.timer_expired(periodic_timer.node_index, periodic_timer.timer);
         } else if node_state.generation() == periodic_timer.generation {
             let interval = state.real_duration(periodic_timer.node_index, periodic_timer.interval);
@@ -561,7 +598,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let payload_id = T::payload_of(&message);
         let sender = (state.node_order.node_at(from), from);
         let mut context = NodeContext { sender, channel, ..state.node_context(to) };
-        self.topology.on_message(&mut self.nodes[to.as_usize()], &mut context, sender.0, sent, message);
+        self.topology.on_message(
+            &mut self.nodes[to.as_usize()],
+            &mut context,
+            sender.0,
+            sent,
+            message,
+        );
         if let Some(payload_id) = payload_id {
             self.state.transit.payloads.release(payload_id);
         }
@@ -574,7 +617,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if self.state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused)
                 && self.state.needs_application(&in_flight.message)
             {
-                return self.state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
+                return self.state.wait_for_paused_receiver(
+                    channel,
+                    in_flight,
+                    PauseScope::Application,
+                );
             }
             self.state.log_message(channel, &in_flight, MessageStep::Received);
             self.process_message(channel, in_flight);
@@ -627,10 +674,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let crashed_nodes = state.detectors[0].scorer.open_crashes();
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
-        let SimulationState { detectors, counters: Counters { traffic, events, .. }, setup, .. } = state;
+        let SimulationState {
+            detectors, counters: Counters { traffic, events, .. }, setup, ..
+        } = state;
         let result = |mut detector: FailureDetector<D>| {
             let history = detector.scorer.history.take();
-            let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
+            let event_log =
+                detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
             let outcome = detector.scorer.finish(setup.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);

@@ -1,6 +1,7 @@
 //! What clients experience: failed requests, failover time and conflicting writes.
 //!
-//! Requests are rates, not events. They are computed after a run from its [`History`], so the rate costs no time.
+//! Requests are rates, not events. They are computed after a run from its [`History`], so the rate
+//! costs no time.
 //!
 //! - `config` and `actions`: the tables `[clients]` and `[actions]`.
 //! - `periods` and `timeline`: when a node cannot serve requests, and why.
@@ -55,7 +56,8 @@ impl Clients {
     /// What these clients experience in the `measured` part of a run.
     pub(crate) fn outcome(&self, history: &History, measured: Range<Time>) -> ClientOutcome {
         let members = history.nodes().filter(|(node, _)| node.0 < self.members);
-        let timelines: Vec<NodeTimeline> = members.map(|(_, periods)| NodeTimeline::of(periods)).collect();
+        let timelines: Vec<NodeTimeline> =
+            members.map(|(_, periods)| NodeTimeline::of(periods)).collect();
         let mut tally = outcome::Tally::new(self.rate.per_second(), measured);
         match (self.target, self.actions.fail_over) {
             (Target::Leader, _) => leaders::add_elected(self, &timelines, &mut tally),
@@ -64,7 +66,8 @@ impl Clients {
         }
         // The failovers stay. The requests fail in other ways.
         if self.backlog.is_some() {
-            tally.outcome = ClientOutcome { failed: Default::default(), retried: 0.0, ..tally.outcome };
+            tally.outcome =
+                ClientOutcome { failed: Default::default(), retried: 0.0, ..tally.outcome };
             backlog::add(self, history, &mut tally);
         }
         tally.outcome

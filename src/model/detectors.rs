@@ -2,8 +2,8 @@
 //!
 //! To add a detector:
 //!
-//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`Advice`]. [`timeout`] is the shortest
-//!    example.
+//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`Advice`]. [`timeout`]
+//!    is the shortest example.
 //! 2. Add a line to the list below. This also declares the module.
 //!
 //! `docs/internals/architecture.md` contains a complete example.

@@ -74,8 +74,8 @@ impl FaultConfig {
         }
     }
 
-    /// How often it starts in the whole cluster, per second, if that stands for the long term. Failures at fixed times are
-    /// only examples, and those without an end occur once.
+    /// How often it starts in the whole cluster, per second, if that stands for the long term.
+    /// Failures at fixed times are only examples, and those without an end occur once.
     pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
         let timing = self.recurring_timing().filter(|timing| timing.duration().is_some())?;
         let period = timing.period()?;
@@ -166,21 +166,23 @@ impl FaultReadContext<'_> {
     /// Reports an error unless these nodes can leave and join.
     fn check_membership(&self, nodes: &Target, table: &TableReader<'_>) {
         if !self.allows_leaves {
-            let reason = "leaves and joins need the topology centralized, pull, gossip, swim or hierarchical, and cannot be part of conditions";
+            let reason = "leaves and joins need the topology centralized, pull, gossip, swim or \
+                hierarchical, and cannot be part of conditions";
             table.report(
                 "kind",
                 reason,
                 "write kind = \"crash\" with connections = \"refused\" for a node that just stops",
             );
         } else if nodes.includes_observer(&self.cluster) {
-            let help = "write nodes = \"all\" for all members; for a monitor, write kind = \"crash\"";
+            let help =
+                "write nodes = \"all\" for all members; for a monitor, write kind = \"crash\"";
             table.report("nodes", "only members can leave and join", help);
         }
     }
 }
 
-/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in the
-/// scenario.
+/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in
+/// the scenario.
 pub(crate) fn plan_all(
     faults: &[FaultConfig],
     cluster: &Cluster,

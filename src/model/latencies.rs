@@ -2,14 +2,14 @@
 //!
 //! To add a distribution:
 //!
-//! 1. Create a file beside this one that implements `DurationDistribution`. [`constant`] is the shortest
-//!    example.
+//! 1. Create a file beside this one that implements `DurationDistribution`. [`constant`] is the
+//!    shortest example.
 //! 2. Add a line to the list `distributions! { … }` below.
 //!
 //! `docs/internals/architecture.md` contains a complete example.
 //!
-//! `cdf`, `quantile` and the mean must describe exactly what `draw` draws. All functions come from `libm`,
-//! directly or through `rand_distr`, so that results are the same on every machine.
+//! `cdf`, `quantile` and the mean must describe exactly what `draw` draws. All functions come from
+//! `libm`, directly or through `rand_distr`, so that results are the same on every machine.
 
 use std::fmt::{self, Display};
 
@@ -27,23 +27,24 @@ pub(crate) use distribution::LatencyDistribution;
 pub(crate) trait DurationDistribution: Display {
     /// Draws a latency.
     fn draw(&self, stream: &mut Random) -> Span;
-    /// The probability that a latency is at most `seconds`, which is not negative and may be infinite.
+    /// The probability that a latency is at most `seconds`, which is not negative and may be
+    /// infinite.
     fn cdf(&self, seconds: f64) -> f64;
-    /// The probability that a latency exceeds `seconds`. Implement it if `1 - cdf` loses precision where this
-    /// is tiny.
+    /// The probability that a latency exceeds `seconds`. Implement it if `1 - cdf` loses precision
+    /// where this is tiny.
     fn tail(&self, seconds: f64) -> f64 {
         1.0 - self.cdf(seconds)
     }
-    /// The latency in seconds that a share `level` (0 to 1) of messages does not exceed. Level 0 is the
-    /// lowest possible latency.
+    /// The latency in seconds that a share `level` (0 to 1) of messages does not exceed. Level 0 is
+    /// the lowest possible latency.
     fn quantile(&self, level: f64) -> f64;
-    /// The mean in seconds, if latencies above `limit` count as `limit`. The limit is positive and may be
-    /// infinite.
+    /// The mean in seconds, if latencies above `limit` count as `limit`. The limit is positive and
+    /// may be infinite.
     fn capped_mean(&self, limit: f64) -> f64;
 }
 
-/// Declares [`DistributionKind`] with one variant per distribution, and implements [`DurationDistribution`] for
-/// it by forwarding each call to the variant.
+/// Declares [`DistributionKind`] with one variant per distribution, and implements
+/// [`DurationDistribution`] for it by forwarding each call to the variant.
 macro_rules! distributions {
     ($($kind:literal => $module:ident::$member:ident,)+) => {
         crate::family! {
@@ -98,8 +99,8 @@ distributions! {
     "mixture" => mixture::Mixture,
 }
 
-/// The part of a capped mean that comes from latencies above `limit`. Zero if there are none, even if the
-/// limit is infinite.
+/// The part of a capped mean that comes from latencies above `limit`. Zero if there are none, even
+/// if the limit is infinite.
 fn capped_share(limit: f64, share_above: f64) -> f64 {
     if share_above > 0.0 { limit * share_above } else { 0.0 }
 }

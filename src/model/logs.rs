@@ -1,7 +1,9 @@
-//! Reads what users have measured: the output of `ping` and `fping`, logs of Java and Go, and metrics of Prometheus.
+//! Reads what users have measured: the output of `ping` and `fping`, logs of Java and Go, and
+//! metrics of Prometheus.
 //!
-//! The format is recognised by the content. Real logs contain damaged lines, so these are skipped and counted. All
-//! times are in seconds. `docs/guides/conditions.md` explains how the logs are interpreted.
+//! The format is recognised by the content. Real logs contain damaged lines, so these are skipped
+//! and counted. All times are in seconds. `docs/guides/conditions.md` explains how the logs are
+//! interpreted.
 
 mod base;
 mod excerpt;
@@ -133,7 +135,13 @@ impl Position {
 impl<T> Log<T> {
     fn new(file: &str) -> Log<T> {
         let file = file.replace(char::is_control, " ");
-        Log { files: vec![file], entries: Vec::new(), duration: 0.0, period: None, notes: Vec::new() }
+        Log {
+            files: vec![file],
+            entries: Vec::new(),
+            duration: 0.0,
+            period: None,
+            notes: Vec::new(),
+        }
     }
 
     /// What sentences call it.
@@ -159,7 +167,9 @@ impl<T> Log<T> {
             Some(time) => format!("at {} {}", time.time_of_day(), time.zone()),
             // A histogram has no times.
             None if start.line.is_none() => "at some time".to_owned(),
-            None => format!("at {} into the log", crate::base::units::numbers::short_duration(start.at)),
+            None => {
+                format!("at {} into the log", crate::base::units::numbers::short_duration(start.at))
+            }
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));
         LogEvent {
@@ -174,21 +184,30 @@ impl<T> Log<T> {
 }
 
 impl<T: LogEntry> Log<T> {
-    /// Lets the logs of several files follow each other, in the order of their dates. `None` if there is none.
+    /// Lets the logs of several files follow each other, in the order of their dates. `None` if
+    /// there is none.
     pub(crate) fn join(mut parts: Vec<Log<T>>) -> Option<Log<T>> {
         if parts.len() < 2 {
             return parts.pop();
         }
-        sort_by_number(&mut parts, |part| part.period.map_or(f64::INFINITY, |period| period.from.unix));
+        sort_by_number(&mut parts, |part| {
+            part.period.map_or(f64::INFINITY, |period| period.from.unix)
+        });
         // The logs of several machines overlap.
         let periods = parts.iter().map(|part| part.period).collect::<Option<Vec<_>>>();
-        let periods =
-            periods.filter(|all| all.windows(2).all(|pair| pair[0].until.unix < pair[1].from.unix + 60.0));
-        let period = periods.map(|all| TimeRange { from: all[0].from, until: all[all.len() - 1].until });
+        let periods = periods
+            .filter(|all| all.windows(2).all(|pair| pair[0].until.unix < pair[1].from.unix + 60.0));
+        let period =
+            periods.map(|all| TimeRange { from: all[0].from, until: all[all.len() - 1].until });
         let mut common_notes = parts[0].notes.clone();
         common_notes.retain(|note| parts.iter().all(|part| part.notes.contains(note)));
-        let mut log =
-            Log { files: Vec::new(), entries: Vec::new(), duration: 0.0, period, notes: Vec::new() };
+        let mut log = Log {
+            files: Vec::new(),
+            entries: Vec::new(),
+            duration: 0.0,
+            period,
+            notes: Vec::new(),
+        };
         for mut part in parts {
             for position in part.entries.iter_mut().map(T::position) {
                 (position.at, position.file) = (position.at + log.duration, log.files.len());
@@ -219,7 +238,8 @@ fn file_error(file: &str, reason: &str, help: &str) -> FileError {
 
 /// The number at the start of a text, and the rest. Some locales write a decimal comma.
 fn leading_number(text: &str) -> Option<(f64, &str)> {
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '.' && c != ',').unwrap_or(text.len());
+    let end =
+        text.find(|c: char| !c.is_ascii_digit() && c != '.' && c != ',').unwrap_or(text.len());
     let digits = text[..end].trim_end_matches(['.', ',']);
     let number: f64 = digits.replace(',', ".").parse().ok()?;
     (number < 1e20).then_some((number, &text[digits.len()..]))

@@ -1,10 +1,10 @@
 //! Metrics: the numbers that a simulation reports.
 //!
-//! To add a metric, add a line to the list in `metrics/metric.rs`. Its column, interval, JSON field and `[[expect]]` key follow
-//! from this line.
+//! To add a metric, add a line to the list in `metrics/metric.rs`. Its column, interval, JSON field
+//! and `[[expect]]` key follow from this line.
 //!
-//! A metric is a formula over the records of runs. Over one record it gives a cell of `runs.csv`; over all
-//! records of a scenario it gives an estimate with its interval in `summary.csv`.
+//! A metric is a formula over the records of runs. Over one record it gives a cell of `runs.csv`;
+//! over all records of a scenario it gives an estimate with its interval in `summary.csv`.
 
 mod comparison;
 mod followed;
@@ -38,7 +38,11 @@ impl Estimates {
         let samples = CrashDurations::of(records);
         let estimate = |metric: &Metric| {
             let counted = || {
-                Some(with_unfollowed_members(metric.formula().estimate(records, &samples)?, *metric, records))
+                Some(with_unfollowed_members(
+                    metric.formula().estimate(records, &samples)?,
+                    *metric,
+                    records,
+                ))
             };
             metric.applies_to(records).then(|| metric.sampled(records).or_else(counted)).flatten()
         };
@@ -55,8 +59,9 @@ impl Estimates {
         self.get(metric).map(|estimate| estimate.value)
     }
 
-    /// A count or a sum. It is zero for events that cannot happen, such as elections without a leader. No other kind of
-    /// metric may be read in this way, because a missing mean or rate is not zero.
+    /// A count or a sum. It is zero for events that cannot happen, such as elections without a
+    /// leader. No other kind of metric may be read in this way, because a missing mean or rate is
+    /// not zero.
     pub(crate) fn total(&self, metric: Metric) -> f64 {
         use MetricFormula::{RareCount, Sum, Total, Undetected};
         assert!(

@@ -24,7 +24,8 @@ use serde::Serialize;
 
 use crate::base::config::{
     DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
-    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional, read_document,
+    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional,
+    read_document,
 };
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
@@ -119,11 +120,12 @@ crate::table! {
         #[serde(serialize_with = "regions::serialize_regions", skip_serializing_if = "Vec::is_empty")]
         pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
-        /// Whether the nodes and their monitors run on the same machine. They then share its faults, and the network of
-        /// the conditions does not affect them.
+        /// Whether the nodes and their monitors run on the same machine. They then share its
+        /// faults, and the network of the conditions does not affect them.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub one_host: bool = default(false),
-        /// How long the application of a node needs after a join or a restart until it works. Its process runs already.
+        /// How long the application of a node needs after a join or a restart until it works. Its
+        /// process runs already.
         #[serde(skip_serializing_if = "Span::is_zero")]
         pub startup: Span = default(Span::ZERO),
     }
@@ -136,7 +138,8 @@ crate::table! {
     pub(crate) struct VerdictConfig(has_detector: bool) {
         /// `None` if the topology detects failures itself.
         #[serde(flatten)]
-        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>() => has_detector.then_some(policy),
+        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>()
+            => has_detector.then_some(policy),
     }
     check VerdictConfig::check;
 }
@@ -182,7 +185,10 @@ impl Scenario {
         });
         match scenario {
             Some(mut scenario) if diagnostics.count() == 0 => {
-                scenario.not_simulated.iter_mut().for_each(|settings| settings.note_given(original));
+                scenario
+                    .not_simulated
+                    .iter_mut()
+                    .for_each(|settings| settings.note_given(original));
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
             _ => Err(document.error(diagnostics)),
@@ -195,7 +201,12 @@ impl Scenario {
         let (required, none) = (DefaultValue::Required, DefaultValue::None);
         let without_detector = "required, except for topologies that detect failures themselves";
         ScenarioKeys::declaration()
-            .with("cluster", "The nodes.", <ClusterConfig as FromValue>::value_type(), required.clone())
+            .with(
+                "cluster",
+                "The nodes.",
+                <ClusterConfig as FromValue>::value_type(),
+                required.clone(),
+            )
             .with(
                 "topology",
                 "Who sends messages to whom, and who watches whom.",
@@ -232,21 +243,36 @@ impl Scenario {
                 Conditions::name_or_table(),
                 none.clone(),
             )
-            .with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
+            .with(
+                "network",
+                "Latency and packet loss.",
+                ValueType::Table(NetworkConfig::table),
+                none.clone(),
+            )
             .with(
                 "faults",
                 "What goes wrong.",
                 list(<FaultConfig as Table<FaultReadContext<'_>>>::declaration),
                 none.clone(),
             )
-            .with("expect", "Goals for the result.", list(<Expectation as Table>::declaration), none.clone())
+            .with(
+                "expect",
+                "Goals for the result.",
+                list(<Expectation as Table>::declaration),
+                none.clone(),
+            )
             .with(
                 "parameters",
                 "The settings of a real system.",
                 list(<Parameter as Table>::declaration),
                 none.clone(),
             )
-            .with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
+            .with(
+                "rules",
+                "Limits for these settings.",
+                list(<Rule as Table>::declaration),
+                none.clone(),
+            )
             .with(
                 "not_simulated",
                 "Its settings without effect.",
@@ -256,16 +282,26 @@ impl Scenario {
             .with("sweep", "Values to try.", ValueType::Settings, none)
     }
 
-    fn read_from(table: &mut TableReader<'_>, document: &Document, loader: &FileLoader) -> Option<Scenario> {
-        let stem =
-            Path::new(&document.file().name).file_stem().map(|stem| printable(&stem.to_string_lossy()));
+    fn read_from(
+        table: &mut TableReader<'_>,
+        document: &Document,
+        loader: &FileLoader,
+    ) -> Option<Scenario> {
+        let stem = Path::new(&document.file().name)
+            .file_stem()
+            .map(|stem| printable(&stem.to_string_lossy()));
         let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
-        let members =
-            table.required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
+        let members = table
+            .required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
         let count = members.as_ref().map(ClusterConfig::node_count);
         let regions = members.as_ref().map(|members| &members.regions[..]);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
-            TopologyConfig::read_for(table, count, regions.unwrap_or_default(), has_leaves(document))
+            TopologyConfig::read_for(
+                table,
+                count,
+                regions.unwrap_or_default(),
+                has_leaves(document),
+            )
         });
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
         let unknown = Cluster {
@@ -275,11 +311,12 @@ impl Scenario {
             members: members_or_unknown,
         };
         // If one table is invalid, the others are read with plausible values, to find all errors.
-        let cluster = topology.as_ref().map_or(unknown, |topology| topology.cluster(members_or_unknown));
+        let cluster =
+            topology.as_ref().map_or(unknown, |topology| topology.cluster(members_or_unknown));
         let properties = topology.as_ref().map(|topology| topology.properties(cluster));
-        let heartbeats = topology
-            .as_ref()
-            .map_or(HeartbeatTiming::DEFAULT, |topology| heartbeat_timing_of(&topology.model(cluster)));
+        let heartbeats = topology.as_ref().map_or(HeartbeatTiming::DEFAULT, |topology| {
+            heartbeat_timing_of(&topology.model(cluster))
+        });
         let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
         let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
         let detector = match &topology {
@@ -287,18 +324,26 @@ impl Scenario {
             None if table.has("topology") => table.optional_table("detector", read_detector),
             _ => table.required_table("detector", "kind = \"misses\"", read_detector),
         };
-        let verdict = table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+        let verdict =
+            table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
         if properties.as_ref().is_some_and(|properties| properties.follows_sample)
             && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
         {
-            let reason = "a `limit` counts all suspected nodes, but only a sample of them is followed";
-            table.report("verdict", reason, "add follow = \"all\" to [topology], or delete the limit");
+            let reason =
+                "a `limit` counts all suspected nodes, but only a sample of them is followed";
+            table.report(
+                "verdict",
+                reason,
+                "add follow = \"all\" to [topology], or delete the limit",
+            );
         }
         let context = FaultReadContext {
             cluster,
             regions,
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
-            allows_leaves: properties.as_ref().is_none_or(|properties| properties.leave_takes.is_some()),
+            allows_leaves: properties
+                .as_ref()
+                .is_none_or(|properties| properties.leave_takes.is_some()),
             has_one_host: members.as_ref().is_some_and(|members| members.one_host),
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
@@ -310,22 +355,35 @@ impl Scenario {
         });
         let conditions =
             if context.has_one_host { conditions.map(Conditions::within_host) } else { conditions };
-        let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
+        let delivery =
+            conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
         let network = table.table_or_defaults("network", |table| {
             let kind = topology.as_ref().map(TopologyConfig::kind);
             NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
         });
         let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
         faults.extend(
-            conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()),
+            conditions
+                .iter()
+                .flat_map(|conditions| &conditions.faults)
+                .map(|named| named.fault.clone()),
         );
         let expectations = table.tables("expect", |table| Expectation::read(table, &()));
         let (parameters, rules) = parameters::read_tables(table, document);
         let not_simulated = NotSimulated::read_all(table);
         // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
-        let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
-            keys?;
+        let ScenarioKeys {
+            name,
+            about,
+            notice,
+            r#try,
+            evidence,
+            seed,
+            duration,
+            warmup,
+            replications,
+        } = keys?;
         Some(Scenario {
             name,
             about: about.0,
@@ -386,7 +444,9 @@ impl Scenario {
 
     /// The time after its start in which a node does not work yet, or is not checked.
     pub(crate) fn time_to_start(&self) -> Span {
-        self.members.startup.max(self.verdict.policy.map_or(Span::ZERO, |policy| policy.initial_delay))
+        self.members
+            .startup
+            .max(self.verdict.policy.map_or(Span::ZERO, |policy| policy.initial_delay))
     }
 
     /// Whether nodes change at times that no fault names. Then a run has no fast path.
@@ -406,10 +466,14 @@ impl Scenario {
     pub fn node_name(&self, node: NodeId) -> String {
         let cluster = self.cluster();
         match cluster.role(node) {
-            NodeRole::Coordinator => {
-                regions::coordinator_name(&self.members.regions, cluster.coordinators, cluster.number(node))
+            NodeRole::Coordinator => regions::coordinator_name(
+                &self.members.regions,
+                cluster.coordinators,
+                cluster.number(node),
+            ),
+            NodeRole::Member | NodeRole::Monitor | NodeRole::Global => {
+                cluster.name(node).to_string()
             }
-            NodeRole::Member | NodeRole::Monitor | NodeRole::Global => cluster.name(node).to_string(),
         }
     }
 
@@ -417,9 +481,10 @@ impl Scenario {
     pub(crate) fn region_of(&self, node: NodeId) -> Option<&str> {
         let (cluster, all) = (self.cluster(), &self.members.regions);
         match cluster.role(node) {
-            NodeRole::Member => {
-                all.iter().find(|(_, members)| members.contains(&node.0)).map(|(name, _)| name.as_str())
-            }
+            NodeRole::Member => all
+                .iter()
+                .find(|(_, members)| members.contains(&node.0))
+                .map(|(name, _)| name.as_str()),
             NodeRole::Coordinator => {
                 regions::place_of_coordinator(all, cluster.coordinators, cluster.number(node)).0
             }
@@ -438,7 +503,10 @@ impl Scenario {
     }
 
     /// The scenario after a change to its document.
-    fn changed(&self, change: impl FnOnce(&mut Document) -> Result<(), Error>) -> Result<Scenario, Error> {
+    fn changed(
+        &self,
+        change: impl FnOnce(&mut Document) -> Result<(), Error>,
+    ) -> Result<Scenario, Error> {
         let mut document = self.to_document()?;
         change(&mut document)?;
         Scenario::read(&document, InputFiles::from_files(self.files.clone()))
@@ -466,20 +534,33 @@ fn read_actions_and_clients(
     let actions = table.optional_table("actions", |table| Actions::read(table, &()));
     let FaultReadContext { cluster, has_leader, .. } = *context;
     let is_elected_by_majority = has_leader && cluster.non_members() == 0;
-    let context =
-        ClientsReadContext { members: cluster.members, has_leader, is_elected_by_majority, actions };
+    let context = ClientsReadContext {
+        members: cluster.members,
+        has_leader,
+        is_elected_by_majority,
+        actions,
+    };
     let clients = table.optional_table("clients", |table| Clients::read(table, &context));
     if let Some(action) =
         actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
     {
         let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
-        table.report(&format!("actions.{action}"), format!("`{action}` has no effect without clients"), help);
+        table.report(
+            &format!("actions.{action}"),
+            format!("`{action}` has no effect without clients"),
+            help,
+        );
     }
     if properties.is_some_and(|properties| properties.follows_sample) {
         for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
-            let reason =
-                format!("[{name}] needs the verdicts on all nodes, but only a sample of them is followed");
-            table.report(name, reason, format!("add follow = \"all\" to [topology], or delete [{name}]"));
+            let reason = format!(
+                "[{name}] needs the verdicts on all nodes, but only a sample of them is followed"
+            );
+            table.report(
+                name,
+                reason,
+                format!("add follow = \"all\" to [topology], or delete [{name}]"),
+            );
         }
     }
     (actions, clients)
@@ -489,13 +570,16 @@ fn read_actions_and_clients(
 pub(crate) fn remove_empty_tables(document: &mut Document) {
     for table in ["sweep", "detector", "actions", "clients"] {
         let value = document.root().get(&[table.to_owned()]);
-        if value.is_some_and(|value| matches!(&value.kind, ValueKind::Table(keys) if keys.is_empty())) {
+        if value
+            .is_some_and(|value| matches!(&value.kind, ValueKind::Table(keys) if keys.is_empty()))
+        {
             document.remove(table);
         }
     }
 }
 
-/// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep may set required keys.
+/// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep
+/// may set required keys.
 fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
     let origin = document.clone().remove("sweep").map(|entry| entry.key).unwrap_or_default();
     let reason = "this file is a sweep, but a single scenario is needed";
@@ -517,8 +601,9 @@ fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
 /// Reports `[detector]` beside a topology that detects failures itself.
 fn reject_detector(table: &mut TableReader<'_>, kind: &str) -> Option<DetectorConfig> {
     if table.entry("detector").is_some() {
-        let reason =
-            format!("[detector] has no effect: topology kind \"{kind}\" has its own failure detector");
+        let reason = format!(
+            "[detector] has no effect: topology kind \"{kind}\" has its own failure detector"
+        );
         table.report("detector", reason, "delete [detector], or use --set 'detector={}'");
         return None;
     }
@@ -561,7 +646,11 @@ impl<C> FromValue<C> for ScenarioName {
         ValueType::Text { noun: "text", pattern: Some(r"\S") }
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ScenarioName> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<ScenarioName> {
         let Description(name) = position.read(value, context)?;
         if name.trim().is_empty() {
             let help = "write a name, or delete the key to use the name of the file";
@@ -595,8 +684,11 @@ impl ClusterConfig {
 impl VerdictConfig {
     fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
         let keys = <VerdictPolicy as Table>::declaration().keys;
-        for key in keys.into_iter().map(|key| key.name).filter(|key| !has_detector && table.has(key)) {
-            let reason = format!("`{key}` has no effect: the topology has its own failure detector");
+        for key in
+            keys.into_iter().map(|key| key.name).filter(|key| !has_detector && table.has(key))
+        {
+            let reason =
+                format!("`{key}` has no effect: the topology has its own failure detector");
             table.report(key, reason, "delete it");
         }
     }

@@ -1,8 +1,9 @@
 //! Sweeps: one file that describes many scenarios, a cell for each combination of values.
 //!
-//! The table `[sweep]` is removed from the document, so that the rest is an ordinary scenario. The document of a cell is a
-//! copy with some values replaced. Each value keeps its location, so that errors point to the axis that caused them.
-//! Cells are created on demand, so the number of cells does not affect memory.
+//! The table `[sweep]` is removed from the document, so that the rest is an ordinary scenario. The
+//! document of a cell is a copy with some values replaced. Each value keeps its location, so that
+//! errors point to the axis that caused them. Cells are created on demand, so the number of cells
+//! does not affect memory.
 
 mod arguments;
 mod axis;
@@ -36,8 +37,9 @@ impl Sweep {
     /// The maximum number of combinations.
     pub(crate) const MAX_COMBINATIONS: u64 = 10_000_000;
 
-    /// Removes `[sweep]` from the document and adds the arguments of `--sweep` and `--where`. An axis on the command line
-    /// replaces the one with the same path in the file. Without any axis, there is one combination.
+    /// Removes `[sweep]` from the document and adds the arguments of `--sweep` and `--where`. An
+    /// axis on the command line replaces the one with the same path in the file. Without any axis,
+    /// there is one combination.
     pub fn extract(
         document: &mut Document,
         sweeps: &[Assignment],
@@ -51,7 +53,8 @@ impl Sweep {
         }
     }
 
-    /// The axes: first the named cases, then the others in the order of the file. The last one changes fastest.
+    /// The axes: first the named cases, then the others in the order of the file. The last one
+    /// changes fastest.
     pub(crate) fn axes(&self) -> &[SweepAxis] {
         &self.axes
     }
@@ -73,8 +76,8 @@ impl Sweep {
         indices
     }
 
-    /// The names of the columns that identify a cell. An axis with plain values has one column, an axis with tables has one
-    /// for each key in them.
+    /// The names of the columns that identify a cell. An axis with plain values has one column, an
+    /// axis with tables has one for each key in them.
     pub fn columns(&self) -> Vec<String> {
         self.axes.iter().flat_map(|axis| axis.columns.iter().cloned()).collect()
     }
@@ -114,8 +117,8 @@ impl Sweep {
 
     /// The scenario of a combination; `None` if a condition excludes it.
     ///
-    /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise the scenario is read, and
-    /// the conditions are checked with all defaults.
+    /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise
+    /// the scenario is read, and the conditions are checked with all defaults.
     pub(crate) fn scenario(
         &self,
         base: &Document,

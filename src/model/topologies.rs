@@ -1,6 +1,7 @@
 //! Topologies: who sends what to whom, and who watches whom.
 //!
-//! A new topology is one file and one line in the list below. `CONTRIBUTING.md` shows a complete example.
+//! A new topology is one file and one line in the list below. `CONTRIBUTING.md` shows a complete
+//! example.
 
 mod model;
 #[cfg(test)]
@@ -14,7 +15,8 @@ use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{Properties, Topology};
 pub(crate) use model::{
-    Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern, WaitsFor,
+    Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,
+    WaitsFor,
 };
 pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
 
@@ -43,7 +45,8 @@ pub(crate) struct TopologyReadContext<'a> {
     pub members: Option<u32>,
     /// The name and the members of each region. Empty if the scenario has no regions.
     pub regions: &'a [(String, Range<u32>)],
-    /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has no messages for it.
+    /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has
+    /// no messages for it.
     pub has_leaves: bool,
 }
 
@@ -62,7 +65,8 @@ impl TopologyReadContext<'_> {
 
 /// A generic function that takes a topology of any type.
 ///
-/// Each topology has its own types of messages and timers, so it cannot be a trait object. And a closure cannot be generic.
+/// Each topology has its own types of messages and timers, so it cannot be a trait object. And a
+/// closure cannot be generic.
 pub(crate) trait TopologyVisitor {
     /// The result of the function.
     type Output;
@@ -81,7 +85,8 @@ impl TopologyConfig {
         // If it is invalid, the other keys are read, too, to find all errors.
         let heartbeat_schedule = HeartbeatSchedule::read(table, &()).or_else(|| defaults(&()))?;
         let has_interval = table.has("interval");
-        let context = TopologyReadContext { heartbeat_schedule, has_interval, members, regions, has_leaves };
+        let context =
+            TopologyReadContext { heartbeat_schedule, has_interval, members, regions, has_leaves };
         TopologyConfig::read(table, &context)
     }
 

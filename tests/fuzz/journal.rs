@@ -10,7 +10,8 @@ use hbsim_fuzz::{show, small_session};
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("manifest.toml"), "").expect("it can be written");
-    fs::write(folder.path().join("records.part"), with_valid_checksums(bytes)).expect("it can be written");
+    fs::write(folder.path().join("records.part"), with_valid_checksums(bytes))
+        .expect("it can be written");
     show(StoredResults::open(folder.path()).and_then(|results| results.report(&small_session())));
 });
 

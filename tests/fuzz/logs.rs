@@ -13,9 +13,12 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
     let logs = [log.clone(), log];
     for (ping, gc) in [(&logs[..1], &logs[..0]), (&logs[..0], &logs[..1]), (&logs[..], &logs[..])] {
         let Ok(conditions) = ConditionsInput::from_logs(ping, gc, None) else { continue };
-        let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
+        let scenario =
+            ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
         let measured = ScenarioInput { conditions: Some(conditions), ..scenario.clone() };
-        small_session().answer(&Request::Check { scenario: measured }).expect("the conditions are valid");
+        small_session()
+            .answer(&Request::Check { scenario: measured })
+            .expect("the conditions are valid");
         show(small_session().answer(&Request::Incident {
             scenario,
             at: "03:02".to_owned(),

@@ -11,8 +11,8 @@ const MAX_CELLS: u64 = 50;
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("fuzz.toml", text) };
-    let sweep =
-        Document::parse("fuzz.toml", text).and_then(|mut document| Sweep::extract(&mut document, &[], &[]));
+    let sweep = Document::parse("fuzz.toml", text)
+        .and_then(|mut document| Sweep::extract(&mut document, &[], &[]));
     let request = match sweep.map(|sweep| sweep.combinations()) {
         Ok(2..=MAX_CELLS) | Err(_) => {
             Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new(), precision: None }
@@ -22,7 +22,10 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
     let answer = small_session().answer(&request);
     for diagnostic in answer.as_ref().err().iter().flat_map(|error| error.diagnostics()) {
         if diagnostic.source() == Some("fuzz.toml") {
-            assert!(diagnostic.range().and_then(|range| text.get(range)).is_some(), "{diagnostic:?}");
+            assert!(
+                diagnostic.range().and_then(|range| text.get(range)).is_some(),
+                "{diagnostic:?}"
+            );
         }
     }
     show(answer);

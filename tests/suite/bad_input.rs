@@ -1,10 +1,11 @@
-//! Invalid scenarios and arguments are rejected with exit code 2. Each error message names the place and the reason.
-//! Rejecting takes little time and memory, and never panics.
+//! Invalid scenarios and arguments are rejected with exit code 2. Each error message names the
+//! place and the reason. Rejecting takes little time and memory, and never panics.
 //!
 //! # How to add a case
 //!
-//! The files `tests/data/bad/*.toml` contain the cases. Each table has a `base`: a scenario with the placeholder `{case}`.
-//! Every other key is the name of a case, and its value replaces the placeholder.
+//! The files `tests/data/bad/*.toml` contain the cases. Each table has a `base`: a scenario with
+//! the placeholder `{case}`. Every other key is the name of a case, and its value replaces the
+//! placeholder.
 //!
 //! ```toml
 //! [misses]
@@ -19,12 +20,12 @@
 //! misses-is-zero = 'misses = 0 # wrong: expected a whole number from 1 to'
 //! ```
 //!
-//! A comment `# wrong: WORDS` expects one message about this line that contains these words. A line `# missing: WORDS`
-//! expects one about the whole file. Any other message is a failure. If the scenario has a `[sweep]`, the error may be
-//! in only one of its combinations.
+//! A comment `# wrong: WORDS` expects one message about this line that contains these words. A line
+//! `# missing: WORDS` expects one about the whole file. Any other message is a failure. If the
+//! scenario has a `[sweep]`, the error may be in only one of its combinations.
 //!
-//! `tests/data/bad/messages.txt` contains complete messages, each below the name of its case. To add one, write `== NAME`
-//! at the end of the file and run the tests with `SNAPSHOTS=overwrite`.
+//! `tests/data/bad/messages.txt` contains complete messages, each below the name of its case. To
+//! add one, write `== NAME` at the end of the file and run the tests with `SNAPSHOTS=overwrite`.
 
 mod command_line;
 mod generated;
@@ -55,7 +56,8 @@ fn cases() -> BTreeMap<String, String> {
             continue;
         }
         let text = fs::read_to_string(&path).expect("the file can be read");
-        let tables: toml::Table = text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let tables: toml::Table =
+            text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         for (table, entries) in &tables {
             let text_of = |key: &str| entries.get(key).and_then(toml::Value::as_str);
             let base = text_of("base").unwrap_or_else(|| panic!("[{table}] needs a base"));
@@ -63,7 +65,10 @@ fn cases() -> BTreeMap<String, String> {
             for name in entries.as_table().expect("a table").keys().filter(|key| *key != "base") {
                 let lines = text_of(name).unwrap_or_else(|| panic!("{name} is a string"));
                 let scenario = base.replace("{case}", lines.trim_end_matches('\n'));
-                assert!(cases.insert(name.clone(), scenario).is_none(), "two cases have the name {name}");
+                assert!(
+                    cases.insert(name.clone(), scenario).is_none(),
+                    "two cases have the name {name}"
+                );
             }
         }
     }
@@ -83,7 +88,8 @@ fn errors_of(name: &str, text: &str) -> String {
     format!("error: {}\n", result.err().unwrap_or_else(|| panic!("{name} is accepted")))
 }
 
-/// Runs hbsim with invalid input. It must exit with 2, quickly, with a readable message and no other output.
+/// Runs hbsim with invalid input. It must exit with 2, quickly, with a readable message and no
+/// other output.
 fn assert_rejected(name: &str, arguments: &[&str]) -> ProgramOutput {
     let output = run(&mut with_limits(arguments));
     assert_eq!(output.code, Some(2), "{name}\n{}{}", output.stdout, output.stderr);
@@ -110,14 +116,16 @@ fn messages(name: &str, stderr: &str) -> Vec<Message> {
         let place = lines.next().and_then(|line| line.trim_start().strip_prefix("--> "));
         let place = place.and_then(|place| place.strip_prefix(name));
         let place = place.unwrap_or_else(|| panic!("{name} is not named\n{stderr}"));
-        let numbers: Vec<usize> = place.split(':').filter_map(|number| number.parse().ok()).collect();
+        let numbers: Vec<usize> =
+            place.split(':').filter_map(|number| number.parse().ok()).collect();
         let place = <[usize; 2]>::try_from(numbers).ok().map(|[line, column]| (line, column));
         messages.push((place, reason.to_owned()));
     }
     messages
 }
 
-/// The messages that the comments of a scenario expect: the line, if there is one, and words of the message.
+/// The messages that the comments of a scenario expect: the line, if there is one, and words of the
+/// message.
 fn expected_messages(text: &str) -> Vec<(Option<usize>, &str)> {
     let mut expected = Vec::new();
     for (index, line) in text.lines().enumerate() {
@@ -135,8 +143,9 @@ fn first_difference(text: &str, messages: &[Message]) -> Option<String> {
         return Some("no comment says what is wrong".to_owned());
     }
     for (line, words) in expected {
-        let matches =
-            |message: &&Message| message.0.map(|(line, _)| line) == line && message.1.contains(words);
+        let matches = |message: &&Message| {
+            message.0.map(|(line, _)| line) == line && message.1.contains(words)
+        };
         match others.iter().position(matches) {
             Some(found) => drop(others.remove(found)),
             None => return Some(format!("no message contains `{words}` about line {line:?}")),
@@ -160,18 +169,28 @@ fn each_error_gives_one_message_with_its_place() {
         let errors = errors_of(name, text);
         assert!(start.elapsed().as_secs() < CPU_LIMIT_S, "{name} needs too much processor time");
         assert_readable(name, &errors);
-        if let Some(difference) = first_difference(text, &messages(&format!("{name}.toml"), &errors)) {
+        if let Some(difference) =
+            first_difference(text, &messages(&format!("{name}.toml"), &errors))
+        {
             failures.push(format!("{name}: {difference}\n{errors}"));
         }
     }
     assert!(cases.len() > 600, "there are only {} cases", cases.len());
-    assert!(failures.is_empty(), "{}\n{} of {} cases", failures.join("\n"), failures.len(), cases.len());
+    assert!(
+        failures.is_empty(),
+        "{}\n{} of {} cases",
+        failures.join("\n"),
+        failures.len(),
+        cases.len()
+    );
 }
 
 /// The text of `tests/data/bad/messages.txt`, and the names of the cases in it.
 fn stored_messages() -> (String, Vec<String>) {
-    let stored = fs::read_to_string(project().join(FOLDER).join("messages.txt")).expect("the messages");
-    let names = stored.lines().filter_map(|line| line.strip_prefix("== ")).map(str::to_owned).collect();
+    let stored =
+        fs::read_to_string(project().join(FOLDER).join("messages.txt")).expect("the messages");
+    let names =
+        stored.lines().filter_map(|line| line.strip_prefix("== ")).map(str::to_owned).collect();
     (stored, names)
 }
 
@@ -184,7 +203,8 @@ fn some_messages_are_stored_word_for_word() {
     };
     let current: Vec<String> = names.iter().map(of_case).collect();
     if difference(&project().join(FOLDER).join("messages.txt"), &current.concat()).is_some() {
-        let changed: Vec<String> = current.into_iter().filter(|message| !stored.contains(message)).collect();
+        let changed: Vec<String> =
+            current.into_iter().filter(|message| !stored.contains(message)).collect();
         must_all_agree(&changed);
         panic!("messages.txt contains text that is not a message");
     }

@@ -1,7 +1,8 @@
 //! Requests that wait, and probes that wait behind them. All answers are derived by hand.
 //!
-//! In `cascade`, three nodes get 90 requests/s each and can serve 100. Without one of them, the others get 135. So their wait
-//! grows by 0.35 s each second, and exceeds the timeout of 1 s after 2.86 s.
+//! In `cascade`, three nodes get 90 requests/s each and can serve 100. Without one of them, the
+//! others get 135. So their wait grows by 0.35 s each second, and exceeds the timeout of 1 s after
+//! 2.86 s.
 
 use crate::clients::compare;
 use crate::program::{hbsim_ok, shows};
@@ -43,7 +44,11 @@ fn a_short_backlog_loses_only_the_excess_and_a_long_one_loses_everything() {
         (
             "cascade",
             &[CRASH, "clients.backlog=50"],
-            &[(OVERLOAD, 70.0 * 235.0 - 2.0 * 50.0), ("collapsed_runs", 0.0), ("false_positives", 0.0)],
+            &[
+                (OVERLOAD, 70.0 * 235.0 - 2.0 * 50.0),
+                ("collapsed_runs", 0.0),
+                ("false_positives", 0.0),
+            ],
         ),
     ]);
 }
@@ -56,9 +61,18 @@ fn retries_add_load() {
     const RETRY: &str = "clients.retries=1";
     compare(&[
         // The requests of the crashed node go to the others before it is marked down.
-        ("cascade", &[CRASH, SHALLOW, RETRY], &[("collapse_start_s_mean", 60.0 + TOO_LONG_S + 2.0)]),
-        ("cascade", &[CRASH, FIVE, RETRY], &[("failed_requests", 0.0), ("retried_requests", 54.0 * 5.0)]),
-        // Requests fail from the pause on, until the backlog of 162 has shrunk to 100: 1.35 s after the pause.
+        (
+            "cascade",
+            &[CRASH, SHALLOW, RETRY],
+            &[("collapse_start_s_mean", 60.0 + TOO_LONG_S + 2.0)],
+        ),
+        (
+            "cascade",
+            &[CRASH, FIVE, RETRY],
+            &[("failed_requests", 0.0), ("retried_requests", 54.0 * 5.0)],
+        ),
+        // Requests fail from the pause on, until the backlog of 162 has shrunk to 100: 1.35 s after
+        // the pause.
         (
             "cascade",
             &[ALL_PAUSED, FIVE, SHALLOW],
@@ -73,7 +87,11 @@ fn answers_name_the_collapse_and_tune_warns_of_it() {
     const WARNING: &str = "one false positive can start a cascade";
     let without_backlog = "tune cascade --set clients={rate='270/s',capacity='100/s'}";
     for (command, expected, is_shown) in [
-        ("run cascade", "The cluster collapses at 69.9 s and does not recover (40 of 40 runs).", true),
+        (
+            "run cascade",
+            "The cluster collapses at 69.9 s and does not recover (40 of 40 runs).",
+            true,
+        ),
         ("run cascade --set topology.answered_by=process", "and recovers after", true),
         ("run cascade --set cluster.nodes=4", "The cluster does not collapse.", true),
         ("run rolling-restart", "Planned leaves cost no requests, but", true),
@@ -87,9 +105,12 @@ fn answers_name_the_collapse_and_tune_warns_of_it() {
         ("tune hung-node", WARNING, false),
     ] {
         // Sampling the faults of other conditions would take most of the time.
-        let conditions =
-            ["--set", "conditions={name='none'}"].into_iter().filter(|_| command.starts_with("tune"));
-        let text = hbsim_ok(&Vec::from_iter(command.split(' ').chain(conditions))).stdout.replace('\n', " ");
+        let conditions = ["--set", "conditions={name='none'}"]
+            .into_iter()
+            .filter(|_| command.starts_with("tune"));
+        let text = hbsim_ok(&Vec::from_iter(command.split(' ').chain(conditions)))
+            .stdout
+            .replace('\n', " ");
         assert_eq!(shows(&text, expected), is_shown, "{command}: {text}");
     }
 }

@@ -1,7 +1,8 @@
-//! The cause of each wrong opinion is correct. The scenarios here are small enough that the cause is known.
+//! The cause of each wrong opinion is correct. The scenarios here are small enough that the cause
+//! is known.
 //!
-//! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says which cause counts if several
-//! apply.
+//! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says
+//! which cause counts if several apply.
 
 mod duplicates;
 mod latency;
@@ -28,15 +29,16 @@ struct Case {
 
 /// All wrong opinions of a run.
 enum WrongOpinions {
-    /// One row for each: observer, subject, start and end in seconds, ending, cause, time of the last heartbeat, and the
-    /// numbers of messages that were lost, blocked, waiting and not sent. The last column is how late the heartbeat
-    /// was. `-` means none.
+    /// One row for each: observer, subject, start and end in seconds, ending, cause, time of the
+    /// last heartbeat, and the numbers of messages that were lost, blocked, waiting and not sent.
+    /// The last column is how late the heartbeat was. `-` means none.
     Rows(&'static [&'static str]),
     /// The pairs of observer and cause that occur. `*` is any observer.
     Causes(&'static [(&'static str, Cause)]),
 }
 
-/// Reads a scenario. By default, three nodes send a heartbeat each full second to a monitor with a timeout of 3.5 s.
+/// Reads a scenario. By default, three nodes send a heartbeat each full second to a monitor with a
+/// timeout of 3.5 s.
 fn scenario(text: &str) -> Scenario {
     let mut complete = String::new();
     for (key, value) in [
@@ -45,7 +47,8 @@ fn scenario(text: &str) -> Scenario {
         ("topology", "{ kind = \"centralized\", phase = \"aligned\" }"),
         ("detector", "{ kind = \"timeout\", timeout = \"3500ms\" }"),
     ] {
-        let is_set = text.lines().any(|line| line.trim_start().trim_start_matches('[').starts_with(key));
+        let is_set =
+            text.lines().any(|line| line.trim_start().trim_start_matches('[').starts_with(key));
         // SWIM takes no detector.
         if !(is_set || key == "detector" && text.contains("swim")) {
             complete += &format!("{key} = {value}\n");
@@ -76,8 +79,8 @@ fn row(scenario: &Scenario, opinion: &WrongOpinion) -> String {
     let [lost, blocked, waiting, not_sent] =
         [missing.lost, missing.blocked, missing.waiting(), missing.not_sent];
     format!(
-        "{observer} {subject} {start} {end} {ending} {cause} {last_heartbeat} {lost} {blocked} {waiting} \
-         {not_sent} {late}"
+        "{observer} {subject} {start} {end} {ending} {cause} {last_heartbeat} {lost} {blocked} \
+         {waiting} {not_sent} {late}"
     )
 }
 
@@ -122,9 +125,11 @@ fn check(cases: &[Case]) {
             && causes == outcome.wrong_opinions_by_cause
             && !has_other_cause;
         if !is_correct {
-            let rows = outcome.wrong_opinions.iter().take(20).map(|opinion| row(&scenario, opinion));
+            let rows =
+                outcome.wrong_opinions.iter().take(20).map(|opinion| row(&scenario, opinion));
             let rows = rows.collect::<Vec<_>>().join("\n  ");
-            failures += &format!("{name}: {causes:?}, suspicions {suspicions:?}\n  {rows}\n{text}\n\n");
+            failures +=
+                &format!("{name}: {causes:?}, suspicions {suspicions:?}\n  {rows}\n{text}\n\n");
         }
     }
     assert!(failures.is_empty(), "{failures}");

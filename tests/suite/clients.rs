@@ -23,13 +23,22 @@ pub(crate) fn compare(rows: &[Row]) {
     let mut wrong = Vec::new();
     for (scenario, changes, known) in rows {
         let runs = RUNS.to_string();
-        let mut arguments =
-            vec!["run", scenario, "--replications", &runs, "--format", "csv", "--all-columns", "--quiet"];
+        let mut arguments = vec![
+            "run",
+            scenario,
+            "--replications",
+            &runs,
+            "--format",
+            "csv",
+            "--all-columns",
+            "--quiet",
+        ];
         arguments.extend(changes.iter().flat_map(|change| ["--set", change]));
         let table = CsvTable::parse(&hbsim_ok(&arguments).stdout);
         for (column, known) in *known {
             let is_sum = !column.ends_with("_mean") && *column != "availability";
-            let found = table.first().number(column).expect(column) / if is_sum { RUNS } else { 1.0 };
+            let found =
+                table.first().number(column).expect(column) / if is_sum { RUNS } else { 1.0 };
             wrong.extend(
                 ((found - known).abs() > 0.02 * known)
                     .then(|| format!("{scenario} {changes:?}: {column} is {found}, not {known}")),
@@ -39,14 +48,19 @@ pub(crate) fn compare(rows: &[Row]) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Five nodes get 10 writes/s for two minutes. Each fault starts after 10 s, and clients wait for 1 s.
+/// Five nodes get 10 writes/s for two minutes. Each fault starts after 10 s, and clients wait for
+/// 1 s.
 #[test]
 fn an_elected_leader_needs_a_majority_for_its_writes() {
     const WRITES: &str = "clients={rate='10/s'}";
     const LOCAL: &str = "clients={rate='10/s',local_share=1}";
     const ISOLATED: &str = "faults=[{kind='partition',isolate='leader',at='10s',for='30s'}]";
     compare(&[
-        ("raft-paper", &[WRITES, "faults=[]", "warmup=0s", "duration=20s"], &[("failed_requests", 0.0)]),
+        (
+            "raft-paper",
+            &[WRITES, "faults=[]", "warmup=0s", "duration=20s"],
+            &[("failed_requests", 0.0)],
+        ),
         (
             "raft-paper",
             &[WRITES, "faults=[{kind='crash',nodes='n1..n4',at='10s'}]"],
@@ -57,7 +71,11 @@ fn an_elected_leader_needs_a_majority_for_its_writes() {
             &[WRITES, "faults=[{kind='pause',nodes='n1..n3',at='10s',for='1m'}]"],
             &[("failed_requests", 597.0)],
         ),
-        ("raft-paper", &[LOCAL, ISOLATED], &[("failed_requests", 300.0), ("conflicting_writes", 0.0)]),
+        (
+            "raft-paper",
+            &[LOCAL, ISOLATED],
+            &[("failed_requests", 300.0), ("conflicting_writes", 0.0)],
+        ),
         (
             "raft-paper",
             &[LOCAL, ISOLATED, "clients.async_replication=true"],
@@ -66,7 +84,8 @@ fn an_elected_leader_needs_a_majority_for_its_writes() {
     ]);
 }
 
-/// Both nodes are paused for 5 s. Requests fail from then on until the breakers try again, 60 s after they have opened.
+/// Both nodes are paused for 5 s. Requests fail from then on until the breakers try again, 60 s
+/// after they have opened.
 #[test]
 fn an_open_breaker_is_no_false_positive() {
     compare(&[(
@@ -80,8 +99,8 @@ fn an_open_breaker_is_no_false_positive() {
     )]);
 }
 
-/// Each of five nodes gets 20 requests/s. A deep check needs half an interval to the next probe, two more intervals, and
-/// the timeout of the last probe: 1 + 4 + 1 = 6 s.
+/// Each of five nodes gets 20 requests/s. A deep check needs half an interval to the next probe,
+/// two more intervals, and the timeout of the last probe: 1 + 4 + 1 = 6 s.
 #[test]
 fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
     compare(&[
@@ -130,8 +149,8 @@ fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
     ]);
 }
 
-/// The hang begins at 55 s, and is detected after 5 + 20 + 1 = 26 s on average, between 76 s and 86 s. Restarts follow
-/// every 30 s until 600 s, which are 18.
+/// The hang begins at 55 s, and is detected after 5 + 20 + 1 = 26 s on average, between 76 s and
+/// 86 s. Restarts follow every 30 s until 600 s, which are 18.
 #[test]
 fn a_restart_takes_time_and_can_become_a_loop() {
     const PATIENT: &str = "actions.restart.again_after=1m";
@@ -182,19 +201,35 @@ fn a_restart_takes_time_and_can_become_a_loop() {
     ]);
 }
 
-/// Each of four nodes gets 25 requests/s, and a crash at 60 s is detected after 26 s. Five requests take 0.2 s, and time
-/// out 1 s later. Until the verdict, the breaker then tries once in 31 s.
+/// Each of four nodes gets 25 requests/s, and a crash at 60 s is detected after 26 s. Five requests
+/// take 0.2 s, and time out 1 s later. Until the verdict, the breaker then tries once in 31 s.
 #[test]
 fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
     const REFUSED: &str = "faults.0.connections=refused";
     const TWO: &str = "faults=[{kind='crash',nodes='n0..n1',at='1m'}]";
     const NEVER_DETECTED: &str = "detector.misses=15";
     compare(&[
-        ("circuit-breaker", &[], &[("failover_s_mean", 1.2), ("failed_requests", 30.0 + 24.8 / 31.0)]),
-        ("circuit-breaker", &[REFUSED], &[("failover_s_mean", 0.2), ("failed_requests", 5.0 + 24.8 / 30.0)]),
+        (
+            "circuit-breaker",
+            &[],
+            &[("failover_s_mean", 1.2), ("failed_requests", 30.0 + 24.8 / 31.0)],
+        ),
+        (
+            "circuit-breaker",
+            &[REFUSED],
+            &[("failover_s_mean", 0.2), ("failed_requests", 5.0 + 24.8 / 30.0)],
+        ),
         ("circuit-breaker", &["clients.rate=1/s"], &[("failover_s_mean", 21.0)]),
-        ("circuit-breaker", &[NO_BREAKER], &[("failover_s_mean", 26.0), ("failed_requests", 650.0)]),
-        ("circuit-breaker", &["clients.retries=1"], &[("failed_requests", 0.0), ("retried_requests", 30.8)]),
+        (
+            "circuit-breaker",
+            &[NO_BREAKER],
+            &[("failover_s_mean", 26.0), ("failed_requests", 650.0)],
+        ),
+        (
+            "circuit-breaker",
+            &["clients.retries=1"],
+            &[("failed_requests", 0.0), ("retried_requests", 30.8)],
+        ),
         (
             "circuit-breaker",
             &[NO_BREAKER, REFUSED, "clients.retries=1"],
@@ -218,8 +253,8 @@ fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
             &[NEVER_DETECTED, "faults.0.for=40s", "clients.capacity=30/s"],
             &[("failed_requests_overload", 10.0 * 62.0)],
         ),
-        // A monitor that is cut off takes all nodes out of service, each after 26 s. The last one goes after 29 s, and the
-        // first one is back 2 s after the outage.
+        // A monitor that is cut off takes all nodes out of service, each after 26 s. The last one
+        // goes after 29 s, and the first one is back 2 s after the outage.
         (
             "circuit-breaker",
             &[NO_BREAKER, "faults=[{kind='partition',isolate='m0',at='1m',for='100s'}]"],
@@ -228,8 +263,8 @@ fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
     ]);
 }
 
-/// The last renewal was half an interval before the fault, so the lease of 10 s expires after 9.5 s. A leader that runs
-/// tries to renew after 0.5 s, and stops 5 s later by its own clock.
+/// The last renewal was half an interval before the fault, so the lease of 10 s expires after
+/// 9.5 s. A leader that runs tries to renew after 0.5 s, and stops 5 s later by its own clock.
 #[test]
 fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
     const SLOW_CLOCK: &str = "faults=[{kind='clock',nodes='leader',drift=-750000,at='20s'},{kind='partition',isolate='leader',at={between=['56s','60s']},for='40s'}]";
@@ -246,7 +281,11 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
                 ("false_positives", 1.0),
             ],
         ),
-        ("paused-lease-holder", &[TOKENS], &[("conflicting_writes", 0.0), ("rejected_writes", 950.0)]),
+        (
+            "paused-lease-holder",
+            &[TOKENS],
+            &[("conflicting_writes", 0.0), ("rejected_writes", 950.0)],
+        ),
         (
             "paused-lease-holder",
             &["clients.learn_after=2s"],
@@ -277,14 +316,16 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
             &[CUT_OFF_LEADER, "clients.retries=3"],
             &[("failed_requests", 650.0), ("retried_requests", 300.0)],
         ),
-        // At a quarter of the speed, the lease expires after 10 − 2 s, and the leader stops after 2 + 20 s.
+        // At a quarter of the speed, the lease expires after 10 − 2 s, and the leader stops after
+        // 2 + 20 s.
         ("paused-lease-holder", &[SLOW_CLOCK, LOCAL], &[("conflicting_writes", 1400.0)]),
         (
             "paused-lease-holder",
             &[SLOW_CLOCK, LOCAL, TOKENS],
             &[("conflicting_writes", 0.0), ("rejected_writes", 1400.0)],
         ),
-        // A store that restarts keeps the leader. After a long crash, it waits 6 s before it gives the lease away.
+        // A store that restarts keeps the leader. After a long crash, it waits 6 s before it gives
+        // the lease away.
         (
             "paused-lease-holder",
             &["faults=[{kind='crash',nodes='m0',at='1m',for='2s'}]"],
@@ -302,8 +343,8 @@ fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
     ]);
 }
 
-/// The partition lasts 60 s, and 50 requests/s come from each side. The verdict follows after 4.5 s, and is withdrawn
-/// 0.5 s after the partition.
+/// The partition lasts 60 s, and 50 requests/s come from each side. The verdict follows after
+/// 4.5 s, and is withdrawn 0.5 s after the partition.
 #[test]
 fn with_fencing_conflicting_writes_go_from_some_to_none() {
     compare(&[
@@ -319,7 +360,11 @@ fn with_fencing_conflicting_writes_go_from_some_to_none() {
         (
             "fencing",
             &[NO_FENCE],
-            &[("conflicting_writes", 50.0 * 55.0), ("failover_s_mean", 5.5), ("failed_requests", 50.0 * 5.5)],
+            &[
+                ("conflicting_writes", 50.0 * 55.0),
+                ("failover_s_mean", 5.5),
+                ("failed_requests", 50.0 * 5.5),
+            ],
         ),
         (
             "fencing",
@@ -368,7 +413,8 @@ fn each_scenario_answers_its_question_in_the_first_line() {
 
 #[test]
 fn tune_shows_the_failover_time_where_there_are_clients() {
-    for (preset, expected) in [("kubernetes-liveness", Some(66.0)), ("patroni", Some(25.25)), ("vrrp", None)]
+    for (preset, expected) in
+        [("kubernetes-liveness", Some(66.0)), ("patroni", Some(25.25)), ("vrrp", None)]
     {
         let output = hbsim_ok(&["tune", preset, "--nodes", "4", "--format", "json"]).stdout;
         let answer: serde_json::Value = serde_json::from_str(&output).expect("JSON");
@@ -387,7 +433,8 @@ fn simulate(name: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
     changes.iter().for_each(|change| document.set(change).expect(change));
     let scenario =
         Scenario::read(&document, built_in.input_files()).unwrap_or_else(|error| panic!("{error}"));
-    let output = run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
+    let output =
+        run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
     (scenario, output)
 }
 
@@ -404,7 +451,8 @@ fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
                 periods.iter().any(|(status, period)| wanted(status) && period.contains(&part[0]))
             };
             let is_draining = periods.iter().any(|(status, period)| {
-                matches!(status, Status::Crashed { reason: StopReason::Left, .. }) && period.start == part[1]
+                matches!(status, Status::Crashed { reason: StopReason::Left, .. })
+                    && period.start == part[1]
             });
             if has(|status| *status == Status::MarkedDown)
                 && !is_draining
@@ -433,13 +481,22 @@ fn compare_with_and_without_clients(folder: &str) -> u32 {
     let mut with_downtime = 0;
     for name in golden::scenarios().into_iter().filter(|path| path.starts_with(folder)) {
         // Requests that wait in a backlog change the run.
-        let has_backlog = built_in::find(&name).expect("it is built in").text.contains("\nbacklog = ");
+        let has_backlog =
+            built_in::find(&name).expect("it is built in").text.contains("\nbacklog = ");
         let changes: &[&str] = if has_backlog { &[] } else { &["clients.rate=1/s"] };
-        let ((scenario, with_clients), (_, as_shipped)) = (simulate(&name, changes), simulate(&name, &[]));
+        let ((scenario, with_clients), (_, as_shipped)) =
+            (simulate(&name, changes), simulate(&name, &[]));
         let expected = as_shipped.outcome.false_downtime_nanos;
-        assert_eq!(false_downtime_nanos(&with_clients, Time::ZERO + scenario.warmup), expected, "{name}");
+        assert_eq!(
+            false_downtime_nanos(&with_clients, Time::ZERO + scenario.warmup),
+            expected,
+            "{name}"
+        );
         assert_eq!(with_clients.digest, as_shipped.digest, "{name}");
-        assert_eq!(with_clients.counted_messages, as_shipped.counted_messages, "{name} keeps its fast path");
+        assert_eq!(
+            with_clients.counted_messages, as_shipped.counted_messages,
+            "{name} keeps its fast path"
+        );
         with_downtime += u32::from(expected > 0);
     }
     with_downtime
@@ -447,9 +504,12 @@ fn compare_with_and_without_clients(folder: &str) -> u32 {
 
 #[test]
 fn only_actions_that_change_a_node_leave_the_fast_path() {
-    for (actions, is_fast) in
-        [("remove={}", true), ("fail_over={}", true), ("restart={takes='5s'}", false), ("fence={}", false)]
-    {
+    for (actions, is_fast) in [
+        ("remove={}", true),
+        ("fail_over={}", true),
+        ("restart={takes='5s'}", false),
+        ("fence={}", false),
+    ] {
         let (_, output) = simulate("hung-node", &[&format!("actions={{{actions}}}")]);
         assert_eq!(output.counted_messages > 0, is_fast, "{actions}");
     }
@@ -496,8 +556,13 @@ fn clients_stay_with_what_works() {
     const SLOW_NETWORK: &str = "network.latency={kind='constant',value='600ms'}";
     compare(&[
         // No node is left to turn to.
-        ("circuit-breaker", &["faults.0.nodes=all"], &[("failovers", 0.0), ("unfinished_failovers", 4.0)]),
-        // The verdict is withdrawn before the standby is promoted. The fence still comes, 2 s after it.
+        (
+            "circuit-breaker",
+            &["faults.0.nodes=all"],
+            &[("failovers", 0.0), ("unfinished_failovers", 4.0)],
+        ),
+        // The verdict is withdrawn before the standby is promoted. The fence still comes, 2 s after
+        // it.
         (
             "fencing",
             &["faults=[{kind='pause',nodes='n0',at='1m',for='5.5s'}]"],
@@ -526,7 +591,11 @@ fn clients_stay_with_what_works() {
             &[("failed_requests", 3050.0)],
         ),
         // Several requests for the lease are on their way at once.
-        ("paused-lease-holder", &["faults=[]", SLOW_NETWORK], &[("leaderless_s", 0.0), ("elections", 0.0)]),
+        (
+            "paused-lease-holder",
+            &["faults=[]", SLOW_NETWORK],
+            &[("leaderless_s", 0.0), ("elections", 0.0)],
+        ),
         // The store forgets the lease while its holder is cut off.
         (
             "paused-lease-holder",
@@ -542,7 +611,11 @@ fn clients_stay_with_what_works() {
             &[("failovers", 1.0), ("unfinished_failovers", 0.0)],
         ),
         // The node runs for a second between its restarts. The hang is still their reason.
-        ("restart-loop", &["actions.restart.again_after=41s"], &[("failed_requests_false_positive", 0.0)]),
+        (
+            "restart-loop",
+            &["actions.restart.again_after=41s"],
+            &[("failed_requests_false_positive", 0.0)],
+        ),
     ]);
 }
 
@@ -559,7 +632,8 @@ fn failed_requests_per_month_need_faults_that_go_on() {
     ] {
         let faults = format!("faults=[{{kind='crash',nodes='each',{crash}}}]");
         let output =
-            hbsim_ok(&["run", "hung-node", "--set", &faults, "--set", actions, "--format", "csv"]).stdout;
+            hbsim_ok(&["run", "hung-node", "--set", &faults, "--set", actions, "--format", "csv"])
+                .stdout;
         assert_eq!(output.contains("failed_requests_per_month"), has_value, "{crash} {actions}");
     }
 }
@@ -569,13 +643,22 @@ fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
     for (command, expected) in [
         ("why hung-node", "Only a deep check finds it"),
         ("why restart-loop", "must wait, because n0 hangs"),
-        ("run kubernetes-liveness --set cluster.startup=2m --set initialDelaySeconds=60", "A restart loop"),
+        (
+            "run kubernetes-liveness --set cluster.startup=2m --set initialDelaySeconds=60",
+            "A restart loop",
+        ),
         ("tune restart-loop --set conditions={name='none'}", "is killed again before it is back"),
         ("why fencing", "Then an action killed n0."),
         ("trace fencing", "\"by_action\":true"),
         ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),
-        ("check paused-lease-holder --set topology.renew_deadline=1ms", "no node can keep the lease"),
-        ("check paused-lease-holder --set verdict.successes=2", "`probation` and `successes` have no effect"),
+        (
+            "check paused-lease-holder --set topology.renew_deadline=1ms",
+            "no node can keep the lease",
+        ),
+        (
+            "check paused-lease-holder --set verdict.successes=2",
+            "`probation` and `successes` have no effect",
+        ),
     ] {
         let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>());
         let text = (output.stdout + &output.stderr).replace('\n', " ");

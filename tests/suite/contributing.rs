@@ -1,4 +1,5 @@
-//! The examples of how to add a topology, a detector, a fault and a latency distribution work as they are printed.
+//! The examples of how to add a topology, a detector, a fault and a latency distribution work as
+//! they are printed.
 
 use std::fs;
 use std::path::Path;
@@ -8,8 +9,10 @@ use crate::fault_sampling::Experiment;
 use crate::program::{project, scratch};
 
 /// The pages, and the sections of them in which the examples are.
-const RECIPES: [(&str, &str); 2] =
-    [("CONTRIBUTING.md", "Adding a topology"), ("docs/internals/architecture.md", "How to add something")];
+const RECIPES: [(&str, &str); 2] = [
+    ("CONTRIBUTING.md", "Adding a topology"),
+    ("docs/internals/architecture.md", "How to add something"),
+];
 
 /// What a build needs of the project.
 const SOURCES: [&str; 7] = [
@@ -22,14 +25,15 @@ const SOURCES: [&str; 7] = [
     "tests/suite/main.rs",
 ];
 
-/// Follows the recipes: `rust` goes into the file named last before it, as a new file or as a line of the list there.
-/// Returns the commands.
+/// Follows the recipes: `rust` goes into the file named last before it, as a new file or as a line
+/// of the list there. Returns the commands.
 fn follow(section: &str, folder: &Path) -> Vec<String> {
     let mut commands = Vec::new();
     let mut parts = section.split("```");
     while let (Some(text), Some(block)) = (parts.next(), parts.next()) {
         if let Some(code) = block.strip_prefix("rust\n") {
-            let name = text.split('`').rfind(|word| word.starts_with("src/")).expect("a file is named");
+            let name =
+                text.split('`').rfind(|word| word.starts_with("src/")).expect("a file is named");
             let file = folder.join(name);
             let code = match fs::read_to_string(&file) {
                 Err(_) => code.to_owned(),
@@ -76,12 +80,14 @@ fn the_recipes_work_to_the_letter() {
     let mut commands = Vec::new();
     for (page, heading) in RECIPES {
         let page = fs::read_to_string(project().join(page)).expect("a page can be read");
-        let (_, section) = page.split_once(&format!("\n## {heading}\n")).expect("the page has this section");
+        let (_, section) =
+            page.split_once(&format!("\n## {heading}\n")).expect("the page has this section");
         commands.extend(follow(section.split("\n## ").next().expect("it is not empty"), &folder));
     }
     assert_eq!(commands.len(), 4, "{commands:#?}");
 
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target directory");
+    let target =
+        Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target directory");
     for command in commands {
         // Without optimization it compiles much faster. One short run is enough.
         let command = command.replace("--release -- run", "--quiet -- run --replications 1");

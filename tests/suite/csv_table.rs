@@ -21,8 +21,9 @@ impl CsvTable {
         let mut reader = csv::Reader::from_reader(text.as_bytes());
         let cells = |record: &csv::StringRecord| record.iter().map(str::to_owned).collect();
         let columns = cells(reader.headers().expect("the table has a heading"));
-        let rows =
-            reader.records().map(|record| cells(&record.expect("each row has a cell for each column")));
+        let rows = reader
+            .records()
+            .map(|record| cells(&record.expect("each row has a cell for each column")));
         CsvTable { columns, rows: rows.collect() }
     }
 

@@ -24,18 +24,28 @@ const TOPOLOGIES: [&str; 11] = [
 ];
 
 fn simulate(topology: &str, rest: &str) -> RunRecord {
-    let detector =
-        if topology.contains("swim") { "" } else { "detector = { kind = 'timeout', timeout = '6s' }" };
-    let text = format!("duration = '3m'\ncluster.nodes = 8\ntopology = {{ {topology} }}\n{detector}\n{rest}");
+    let detector = if topology.contains("swim") {
+        ""
+    } else {
+        "detector = { kind = 'timeout', timeout = '6s' }"
+    };
+    let text = format!(
+        "duration = '3m'\ncluster.nodes = 8\ntopology = {{ {topology} }}\n{detector}\n{rest}"
+    );
     let document = Document::parse("test", &text).expect("it is TOML");
-    let scenario = Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
     run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it")
 }
 
-/// The mean time until a leave is known. It must be neither a crash nor a reason for a wrong opinion or a restart.
+/// The mean time until a leave is known. It must be neither a crash nor a reason for a wrong
+/// opinion or a restart.
 fn time_of_leaves(run: &RunRecord, expected: u64) -> f64 {
     let (outcome, counts) = (&run.outcome, run.leaves_and_joins());
-    assert_eq!((outcome.crashes.len(), outcome.wrong_opinions_total(), run.restarts().count), (0, 0, 0));
+    assert_eq!(
+        (outcome.crashes.len(), outcome.wrong_opinions_total(), run.restarts().count),
+        (0, 0, 0)
+    );
     assert_eq!([counts.leaves, counts.known.count, counts.joins.count], [expected; 3]);
     counts.known.seconds_and_count().0 / expected as f64
 }
@@ -43,7 +53,8 @@ fn time_of_leaves(run: &RunRecord, expected: u64) -> f64 {
 #[test]
 fn a_leave_is_known_long_before_the_timeout_and_the_node_stays_out_while_it_drains() {
     let rolling = "clients.rate = '80/s'\nactions = { remove = {}, restart = { takes = '5s' } }\n\
-                   faults = [{ kind = 'leave', nodes = 'all', at = '10s', stagger = '20s', drain = '5s', for = '12s' }]";
+        faults = [{ kind = 'leave', nodes = 'all', at = '10s', stagger = '20s', drain = '5s', \
+        for = '12s' }]";
     for topology in TOPOLOGIES {
         let run = simulate(topology, rolling);
         assert!(time_of_leaves(&run, 8) < 1.5, "{topology}");
@@ -62,13 +73,21 @@ fn if_the_news_of_a_leave_is_lost_only_the_timeout_finds_out() {
 
 #[test]
 fn nobody_waits_for_a_node_that_has_not_joined() {
-    let growth =
-        "clients.rate = '80/s'\nfaults = [{ kind = 'join', nodes = 'n4..n7', at = '1m', stagger = '50s' }]";
+    let growth = "clients.rate = '80/s'\n\
+        faults = [{ kind = 'join', nodes = 'n4..n7', at = '1m', stagger = '50s' }]";
     for topology in TOPOLOGIES {
         let run = simulate(topology, growth);
         let counts = run.leaves_and_joins();
-        assert_eq!((counts.leaves, counts.joins.count), (0, 3), "{topology}: n7 comes after the end");
-        assert_eq!((run.outcome.crashes.len(), run.outcome.false_suspicions_total()), (0, 0), "{topology}");
+        assert_eq!(
+            (counts.leaves, counts.joins.count),
+            (0, 3),
+            "{topology}: n7 comes after the end"
+        );
+        assert_eq!(
+            (run.outcome.crashes.len(), run.outcome.false_suspicions_total()),
+            (0, 0),
+            "{topology}"
+        );
         assert_eq!(run.clients().failed_total(), 0.0, "{topology}");
     }
 }
@@ -79,7 +98,11 @@ fn a_node_that_joins_before_any_message_arrives_is_no_false_positive() {
                   faults = [{ kind = 'join', nodes = 'n4..n7', at = '0s', stagger = '20s' }]";
     for topology in TOPOLOGIES {
         let run = simulate(topology, growth);
-        assert_eq!((run.outcome.false_positives, run.leaves_and_joins().joins.count), (0, 4), "{topology}");
+        assert_eq!(
+            (run.outcome.false_positives, run.leaves_and_joins().joins.count),
+            (0, 4),
+            "{topology}"
+        );
     }
 }
 
@@ -92,10 +115,12 @@ fn a_request_that_waits_fails_if_its_time_runs_out_or_the_process_ends() {
         ("kind = 'hang', at = '64s', for = '0.5s'", 35.0),
         ("kind = 'hang', at = '64.1s', for = '0.5s'", 30.0),
         ("kind = 'crash', at = '64s', for = '0.5s'", 45.0),
-        // A member of SWIM needs longer to leave. So its process ends and starts at once, after 63.1 s.
+        // A member of SWIM needs longer to leave. So its process ends and starts at once, after
+        // 63.1 s.
         ("kind = 'leave', at = '63s', for = '0.1s'", 31.0),
     ] {
-        let rest = format!("clients.rate = '80/s'\nfaults = [{PAUSE}, {{ nodes = 'n0', {fault} }}]");
+        let rest =
+            format!("clients.rate = '80/s'\nfaults = [{PAUSE}, {{ nodes = 'n0', {fault} }}]");
         let found = simulate("kind = 'swim'", &rest).clients().failed_total();
         assert!((found - expected).abs() < 1e-6, "{fault}: {found}");
     }
@@ -104,8 +129,10 @@ fn a_request_that_waits_fails_if_its_time_runs_out_or_the_process_ends() {
 #[test]
 fn a_small_cluster_that_will_grow_does_not_gossip_with_its_future_members() {
     for topology in ["kind = 'gossip', fanout = 1", "kind = 'swim'"] {
-        let run =
-            simulate(topology, "faults = [{ kind = 'join', nodes = 'n2..n7', at = '0s', stagger = '10m' }]");
+        let run = simulate(
+            topology,
+            "faults = [{ kind = 'join', nodes = 'n2..n7', at = '0s', stagger = '10m' }]",
+        );
         assert_eq!(run.traffic.lost.iter().sum::<u64>(), 0, "{topology}");
         assert_eq!(run.leaves_and_joins().joins.count, 1, "{topology}");
     }
@@ -127,13 +154,17 @@ fn a_failure_near_a_leave_counts_and_leads_to_a_restart() {
              faults = [{LEAVE}, {{ nodes = 'n0', {fault} }}]"
         );
         let run = simulate("kind = 'centralized'", &rest);
-        let found =
-            [run.outcome.crashes.len() as u64, run.restarts().count, run.leaves_and_joins().joins.count];
+        let found = [
+            run.outcome.crashes.len() as u64,
+            run.restarts().count,
+            run.leaves_and_joins().joins.count,
+        ];
         assert_eq!(found, expected, "{fault}");
     }
 }
 
-/// Each of five nodes gets 20 requests/s. A node that stops without a word is marked down after 1 + 2 × 2 = 5 s.
+/// Each of five nodes gets 20 requests/s. A node that stops without a word is marked down after 1 +
+/// 2 × 2 = 5 s.
 #[test]
 fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
     const SHALLOW: &str = "topology.answered_by=process";
@@ -156,7 +187,8 @@ fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
             &["faults.0.drain=1s", "topology.leave_by=message", "clients.learn_after=3s"],
             &[(OF_LEAVES, 5.0 * 20.0 * 2.0), ("leave_s_mean", 0.001)],
         ),
-        // A node is in service 1 s after its process starts, and works 9 s later. That happens ten times.
+        // A node is in service 1 s after its process starts, and works 9 s later. That happens ten
+        // times.
         ("rolling-restart", &[SHALLOW], &[(OF_LEAVES, 10.0 * 20.0 * 9.0)]),
         (
             "rolling-restart",
@@ -172,8 +204,9 @@ fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
     ]);
 }
 
-/// The hung node is killed after 81 s on average, and its process runs 1 s later. Its application needs 40 s. Three probes
-/// fail within 31 s, and each round of the loop takes 30 s, because the probes keep their phase.
+/// The hung node is killed after 81 s on average, and its process runs 1 s later. Its application
+/// needs 40 s. Three probes fail within 31 s, and each round of the loop takes 30 s, because the
+/// probes keep their phase.
 #[test]
 fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_waits() {
     const ONCE: &str = "actions.restart={takes='1s'}";
@@ -193,17 +226,23 @@ fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_
     ]);
 }
 
-/// The first probe comes after 1 s on average, and the third 4 s later. Unless it is refused, it fails after 1 s.
+/// The first probe comes after 1 s on average, and the third 4 s later. Unless it is refused, it
+/// fails after 1 s.
 #[test]
 fn each_layer_of_checks_finds_one_more_kind_of_failure() {
     let table = hbsim_ok(&["sweep", "layers", "--format", "csv", "--replications", "200"]).stdout;
     let (rows, never) = (CsvTable::parse(&table), f64::INFINITY);
-    // A dead machine, a crashed process and a hang; each with a check of the machine, the process and the service.
+    // A dead machine, a crashed process and a hang; each with a check of the machine, the process
+    // and the service.
     let known = [6.0, 6.0, 6.0, never, 5.0, 5.0, never, never, 6.0];
-    let found: Vec<f64> = rows.rows().map(|row| row.number("detection_s_mean").unwrap_or(never)).collect();
+    let found: Vec<f64> =
+        rows.rows().map(|row| row.number("detection_s_mean").unwrap_or(never)).collect();
     assert!(found.len() == known.len(), "{table}");
     assert!(
-        found.iter().zip(known).all(|(found, known)| *found == known || (found - known).abs() < 0.05),
+        found
+            .iter()
+            .zip(known)
+            .all(|(found, known)| *found == known || (found - known).abs() < 0.05),
         "{table}"
     );
 }

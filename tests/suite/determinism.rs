@@ -1,4 +1,5 @@
-//! The same scenario and seed give the same results on any number of threads and with any number of runs.
+//! The same scenario and seed give the same results on any number of threads and with any number of
+//! runs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -31,7 +32,8 @@ nodes = "random:3"
 at = { between = ["30s", "3m"] }
 "#;
 
-/// The files of a run by name, and the report. The manifest is left out because it contains the date.
+/// The files of a run by name, and the report. The manifest is left out because it contains the
+/// date.
 fn results(folder: &Path, name: &str, options: &[&str]) -> BTreeMap<String, Vec<u8>> {
     let (file, out) = (folder.join("lossy.toml"), folder.join(name));
     fs::write(&file, LOSSY).expect("the scenario can be written");
@@ -83,7 +85,8 @@ fn results_are_the_same_without_the_fast_path() {
     let fast = results(&folder, "fast", &[]);
     let slow = results(&folder, "slow", &["--no-fast-path"]);
     let events = |name: &str| {
-        let manifest = fs::read_to_string(folder.join(name).join("manifest.toml")).expect("it can be read");
+        let manifest =
+            fs::read_to_string(folder.join(name).join("manifest.toml")).expect("it can be read");
         manifest.parse::<toml::Table>().expect("it is TOML")["events"].as_integer()
     };
     assert!(events("fast") < events("slow"), "the option has no effect");
@@ -107,13 +110,20 @@ fn a_run_does_not_depend_on_the_number_of_runs() {
     let folder = scratch("determinism-replications");
     let few = results(&folder, "few", &["--replications", "3"]);
     let many = results(&folder, "many", &[]);
-    for table in ["runs.csv", "detections.csv", "wrong_opinions.csv", "messages.csv", "traffic.csv"] {
-        assert!(many[table].starts_with(&few[table]), "{table}: the first three replications differ");
+    for table in ["runs.csv", "detections.csv", "wrong_opinions.csv", "messages.csv", "traffic.csv"]
+    {
+        assert!(
+            many[table].starts_with(&few[table]),
+            "{table}: the first three replications differ"
+        );
         assert!(many[table].len() > few[table].len());
     }
     let runs = CsvTable::read(&folder.join("many"), "runs.csv");
     let digests = runs.column("digest");
-    assert!(digests[1..].iter().all(|digest| *digest != digests[0]), "each run differs: {digests:?}");
+    assert!(
+        digests[1..].iter().all(|digest| *digest != digests[0]),
+        "each run differs: {digests:?}"
+    );
 }
 
 #[test]
@@ -132,7 +142,11 @@ fn crashes_do_not_depend_on_topology_detector_and_network() {
     let expected = crashes("unchanged", &[]);
     assert!(expected.len() > 100);
     for (name, sets) in [
-        ("pull", &["topology={ kind = \"pull\", interval = \"2s\" }", "detector={ kind = \"misses\" }"][..]),
+        (
+            "pull",
+            &["topology={ kind = \"pull\", interval = \"2s\" }", "detector={ kind = \"misses\" }"]
+                [..],
+        ),
         ("misses", &["detector={ kind = \"misses\", misses = 5 }"]),
         ("ticks", &["detector={ kind = \"misses\", count_by = \"ticks\" }"]),
         ("periodic-check", &["detector.check={ every = \"5s\" }"]),
@@ -140,7 +154,8 @@ fn crashes_do_not_depend_on_topology_detector_and_network() {
         ("verdict", &["verdict={ confirm_after = \"3s\", probation = \"5s\" }"]),
         (
             "network",
-            &["network={ loss = 0.5, latency = { kind = \"pareto\", scale = \"1ms\", shape = 1.1 } }"],
+            &["network={ loss = 0.5, latency = { kind = \"pareto\", scale = \"1ms\", shape = 1.1 \
+                 } }"],
         ),
         ("interval", &["topology.interval=500ms"]),
     ] {
@@ -148,10 +163,12 @@ fn crashes_do_not_depend_on_topology_detector_and_network() {
     }
 }
 
-/// With the feature `std`, `num-traits` uses the mathematical functions of the platform, which round differently.
+/// With the feature `std`, `num-traits` uses the mathematical functions of the platform, which
+/// round differently.
 #[test]
 fn no_dependency_uses_the_mathematical_functions_of_the_platform() {
-    let arguments = "tree --workspace --offline --locked -e features,normal,build,dev -i num-traits";
+    let arguments =
+        "tree --workspace --offline --locked -e features,normal,build,dev -i num-traits";
     let tree = run(Command::new(env!("CARGO")).args(arguments.split(' ')).current_dir(project()));
     assert_eq!(tree.code, Some(0), "{}", tree.stderr);
     assert!(tree.stdout.contains("num-traits v"), "{}", tree.stdout);

@@ -2,22 +2,25 @@
 //!
 //! All `*.md` files are tested, except for the changelog. These are commands:
 //!
-//! - **A session** is a code block without a language. Each command follows `$ `, and its output follows the command,
-//!   including standard error. A line `…` stands for any number of omitted lines, and ` …` at the end of a line for the rest
-//!   of the line. `\` continues a command on the next line. The exit code must be 0, unless the output contains `error: `.
-//! - **A list of commands** is a code block with the language `sh` and one command on each line. The exit code must be 0, or
-//!   the one in a comment: `# exits with 2`. To save time, simulations have only one run.
-//! - **In the text**, code that starts with `hbsim ` is a command. In a table, so is the code in a column `run`, where
-//!   `hbsim run` is omitted. A word in capitals or `…` is a placeholder. For such a command, only the options are tested.
-//!   If only a command name is given, it must exist.
+//! - **A session** is a code block without a language. Each command follows `$ `, and its output
+//!   follows the command, including standard error. A line `…` stands for any number of omitted
+//!   lines, and ` …` at the end of a line for the rest of the line. `\` continues a command on the
+//!   next line. The exit code must be 0, unless the output contains `error: `.
+//! - **A list of commands** is a code block with the language `sh` and one command on each line.
+//!   The exit code must be 0, or the one in a comment: `# exits with 2`. To save time, simulations
+//!   have only one run.
+//! - **In the text**, code that starts with `hbsim ` is a command. In a table, so is the code in a
+//!   column `run`, where `hbsim run` is omitted. A word in capitals or `…` is a placeholder. For
+//!   such a command, only the options are tested. If only a command name is given, it must exist.
 //!
 //! Drawings have the language `text`.
 //!
-//! A shell runs each command, and `cargo run --release -- …` is `hbsim …`. Each code block has its own folder, see
-//! `command_folder.rs`. `NOT_RUN` lists commands that are not run.
+//! A shell runs each command, and `cargo run --release -- …` is `hbsim …`. Each code block has its
+//! own folder, see `command_folder.rs`. `NOT_RUN` lists commands that are not run.
 //!
-//! `SNAPSHOTS=overwrite cargo test --release documents` writes the current output into the documents, and omits what was
-//! omitted before. If a command has no output yet, all of it is written.
+//! `SNAPSHOTS=overwrite cargo test --release documents` writes the current output into the
+//! documents, and omits what was omitted before. If a command has no output yet, all of it is
+//! written.
 
 mod code_block;
 mod command_folder;
@@ -46,7 +49,10 @@ const NOT_RUN: [(&str, &str); 16] = [
     ("pip install", "a step of .ci/python"),
     ("hbsim run peers --set 'topology={kind=\"ring\"", "contributing.rs runs it"),
     ("hbsim run first --set 'detector={kind=\"startup\"", "contributing.rs runs it"),
-    ("hbsim run first --set topology.kind=pull --set 'faults=[{kind=\"deaf\"", "contributing.rs runs it"),
+    (
+        "hbsim run first --set topology.kind=pull --set 'faults=[{kind=\"deaf\"",
+        "contributing.rs runs it",
+    ),
     ("hbsim run first --set 'network.latency={kind=\"detour\"", "contributing.rs runs it"),
     ("cargo test", "runs this test"),
     ("CARGO_INCREMENTAL=", "runs this test"),
@@ -71,7 +77,8 @@ const LONG: [&str; 10] = [
 ];
 
 /// Folders with documents, besides the project folder.
-const FOLDERS: [&str; 6] = ["docs", "packages/python", "results", "examples", "benches", "notebooks"];
+const FOLDERS: [&str; 6] =
+    ["docs", "packages/python", "results", "examples", "benches", "notebooks"];
 
 /// All documents.
 fn pages() -> Vec<Page> {
@@ -99,9 +106,9 @@ fn pages() -> Vec<Page> {
 
 /// The entry of `NOT_RUN` for a command.
 fn reason_not_to_run(command: &str) -> Option<usize> {
-    NOT_RUN
-        .iter()
-        .position(|(start, _)| command.starts_with(start) || command.contains(&format!(" --out {start}")))
+    NOT_RUN.iter().position(|(start, _)| {
+        command.starts_with(start) || command.contains(&format!(" --out {start}"))
+    })
 }
 
 /// The commands that a test runs.
@@ -128,8 +135,9 @@ fn test_commands(
     selection: Selection,
     in_sessions: &BTreeSet<String>,
 ) -> Vec<String> {
-    let is_tested =
-        |command: &&Command| selection.contains(&command.text) && !in_sessions.contains(&command.text);
+    let is_tested = |command: &&Command| {
+        selection.contains(&command.text) && !in_sessions.contains(&command.text)
+    };
     let error = |command: &Command| {
         let error = match has_placeholder(command) {
             true => test_options(&command.text),
@@ -145,29 +153,33 @@ fn has_placeholder(command: &Command) -> bool {
     let mut words = command.text.split_whitespace();
     let is_placeholder = |part: &str| part == "…" || part.chars().all(|c| c.is_ascii_uppercase());
     let is_only_a_name = words.clone().count() == 2 && command.is_in_text;
-    is_only_a_name || words.any(|word| word.split('/').any(|part| !part.is_empty() && is_placeholder(part)))
+    is_only_a_name
+        || words.any(|word| word.split('/').any(|part| !part.is_empty() && is_placeholder(part)))
 }
 
 /// Checks that the help of `hbsim` contains the options of a command.
 fn test_options(command: &str) -> Option<String> {
     let mut words = command.split_whitespace();
     let (Some("hbsim"), Some(name)) = (words.next(), words.next()) else {
-        return Some("is not a command of hbsim: see NOT_RUN in tests/suite/documents.rs".to_owned());
+        return Some(
+            "is not a command of hbsim: see NOT_RUN in tests/suite/documents.rs".to_owned(),
+        );
     };
     let help = hbsim(&[name, "--help"]);
     if help.code != Some(0) {
         return Some(help.stderr);
     }
     let mut options = words.filter(|word| word.starts_with("--"));
-    let unknown = options.find(|option| !help.stdout.split([' ', '\n']).any(|word| word == *option));
+    let unknown =
+        options.find(|option| !help.stdout.split([' ', '\n']).any(|word| word == *option));
     unknown.map(|option| format!("{name} has no option {option}"))
 }
 
 /// Runs a command without output, and checks its exit code.
 fn test_exit_code(command: &Command, folder: &CommandFolder) -> Option<String> {
     let name = command.text.split_whitespace().nth(1).unwrap_or_default();
-    let is_shortened =
-        ["run", "compare", "sweep", "tune"].contains(&name) && !command.text.contains("--replications");
+    let is_shortened = ["run", "compare", "sweep", "tune"].contains(&name)
+        && !command.text.contains("--replications");
     let output = match is_shortened {
         true => folder.run(&command.text.replacen(name, &format!("{name} --replications 1"), 1)),
         false => folder.run(&command.text),
@@ -195,7 +207,8 @@ fn test_session(
         }
         let output = folder.run(&command.text);
         let place = format!("{}:{}: {}", page.name, command.line, command.text);
-        if output.code != Some(0) && !command.output.iter().any(|line| line.starts_with("error: ")) {
+        if output.code != Some(0) && !command.output.iter().any(|line| line.starts_with("error: "))
+        {
             errors.push(format!("{place}\nexits with {:?}\n{}", output.code, output.stdout));
         }
         let lines: Vec<&str> = output.stdout.trim_end().lines().map(str::trim_end).collect();
@@ -204,7 +217,10 @@ fn test_session(
             Some(difference) => {
                 let updated = expected_output::update(&command.output, &lines);
                 if !is_rewriting() {
-                    errors.push(format!("{place}\n{difference}\nIt should be\n{}", updated.join("\n")));
+                    errors.push(format!(
+                        "{place}\n{difference}\nIt should be\n{}",
+                        updated.join("\n")
+                    ));
                 }
                 current.extend(updated);
             }
@@ -239,12 +255,17 @@ fn test_documentation(selection: Selection) {
     let pages = pages();
     let blocks: Vec<(&Page, &CodeBlock)> =
         pages.iter().flat_map(|page| page.blocks.iter().map(move |block| (page, block))).collect();
-    let commands =
-        || blocks.iter().flat_map(|(_, block)| block.commands.iter().map(move |command| (block, command)));
+    let commands = || {
+        blocks
+            .iter()
+            .flat_map(|(_, block)| block.commands.iter().map(move |command| (block, command)))
+    };
     assert!(commands().count() > 100, "only {} commands were found", commands().count());
     // A command of a session is not run again elsewhere.
-    let in_sessions: BTreeSet<String> =
-        commands().filter(|(block, _)| block.is_session()).map(|(_, command)| command.text.clone()).collect();
+    let in_sessions: BTreeSet<String> = commands()
+        .filter(|(block, _)| block.is_session())
+        .map(|(_, command)| command.text.clone())
+        .collect();
     let cache = OutputCache::default();
     let results = in_parallel(&blocks, |number, (page, block)| {
         let folder = CommandFolder::new(&format!("pages-{selection:?}/{number}"), &cache);
@@ -263,7 +284,8 @@ fn test_documentation(selection: Selection) {
         }
     }
     let unclear = pages.iter().flat_map(|page| page.errors.iter().cloned());
-    let errors: Vec<String> = unclear.chain(results.into_iter().flat_map(|(errors, _)| errors)).collect();
+    let errors: Vec<String> =
+        unclear.chain(results.into_iter().flat_map(|(errors, _)| errors)).collect();
     assert!(
         errors.is_empty(),
         "{}\n{} command(s) do not work as the documentation shows. To accept the current output: \
@@ -290,7 +312,8 @@ fn long_commands_in_the_documentation_work_as_shown() {
 fn the_list_of_commands_that_are_not_run_has_no_unused_entries() {
     let pages = pages();
     let commands = pages.iter().flat_map(|page| &page.blocks).flat_map(|block| &block.commands);
-    let used: BTreeSet<usize> = commands.filter_map(|command| reason_not_to_run(&command.text)).collect();
+    let used: BTreeSet<usize> =
+        commands.filter_map(|command| reason_not_to_run(&command.text)).collect();
     for (index, (start, _)) in NOT_RUN.iter().enumerate() {
         assert!(used.contains(&index), "no document contains `{start}`: delete it from NOT_RUN");
     }

@@ -8,11 +8,14 @@ use hbsim::internals::{
     Document, EngineOutput, FileLoader, RunControl, Scenario, built_in, simulate_scenarios,
 };
 
-/// Simulates with and without the fast path, and compares the results. Returns those of the fast path.
+/// Simulates with and without the fast path, and compares the results. Returns those of the fast
+/// path.
 pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
-        simulate_scenarios(&[scenario], None, true, None, 0, &control).expect("nothing stops it").remove(0)
+        simulate_scenarios(&[scenario], None, true, None, 0, &control)
+            .expect("nothing stops it")
+            .remove(0)
     });
     assert_eq!(slow.counted_messages, 0);
     assert_eq!(fast.digest, slow.digest, "{description}");
@@ -84,20 +87,30 @@ fn a_reply_that_arrives_after_counted_rounds_has_the_same_effect() {
           { kind = 'crash', nodes = 'all', every = '31s', for = { kind = 'exponential', mean = '4s' } },
         ]";
     let document = Document::parse("late.toml", text).expect("it is TOML");
-    compare_both_ways(&Scenario::read(&document, FileLoader::default()).expect("it is valid"), text);
+    compare_both_ways(
+        &Scenario::read(&document, FileLoader::default()).expect("it is valid"),
+        text,
+    );
 }
 
 #[test]
 fn what_a_scan_finds_after_a_pause_does_not_depend_on_earlier_checks() {
     for start in 20..28 {
         let text = format!(
-            "duration = '60s'\ncluster.nodes = 1000\ntopology = {{ kind = 'centralized', interval = '1s' }}\n\
-             detector = {{ kind = 'timeout', timeout = '3s', check = {{ every = '2s', phase = 'aligned' }} }}\n\
+            "duration = '60s'\ncluster.nodes = 1000\n\
+             topology = {{ kind = 'centralized', interval = '1s' }}\n\
+             detector = {{ kind = 'timeout', timeout = '3s', check = {{ every = '2s', phase = \
+             'aligned' }} }}\n\
              faults = [{{ kind = 'pause', nodes = 'm0', at = '{start}.1s', for = '2.9s' }}]"
         );
         let document = Document::parse("pause.toml", &text).expect("it is TOML");
         let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");
-        // The missed scan runs after the pause. Nine of ten nodes have been silent for more than 3 s then.
-        assert_eq!(compare_both_ways(&scenario, &text).outcome.wrong_opinions_total(), 897, "{text}");
+        // The missed scan runs after the pause. Nine of ten nodes have been silent for more than
+        // 3 s then.
+        assert_eq!(
+            compare_both_ways(&scenario, &text).outcome.wrong_opinions_total(),
+            897,
+            "{text}"
+        );
     }
 }

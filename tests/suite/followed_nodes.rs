@@ -13,9 +13,11 @@ const CASSANDRA_FAULTS: &str = "cassandra --set duration=10m --set faults=[\
     {kind='partition',isolate='random:10%',at='7m',for='30s'}]";
 
 fn simulate(scenario: &str, follow: &str) -> Value {
-    let command = format!("run {scenario} --replications 1 --set topology.follow={follow} --format json");
+    let command =
+        format!("run {scenario} --replications 1 --set topology.follow={follow} --format json");
     let rows: Value =
-        serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout).expect("JSON");
+        serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout)
+            .expect("JSON");
     rows[0].clone()
 }
 
@@ -44,7 +46,8 @@ fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partn
         for column in DETECTION.into_iter().chain(["crashes", "undetected"]) {
             assert_eq!(sampled[column], full[column], "{column} with {change}");
         }
-        for (column, tolerance) in [("messages_per_s", 0.001), ("bytes_per_s", 0.02), ("wrong_opinions", 0.2)]
+        for (column, tolerance) in
+            [("messages_per_s", 0.001), ("bytes_per_s", 0.02), ("wrong_opinions", 0.2)]
         {
             let ratio = number(&sampled, column) / number(&full, column);
             assert!((ratio - 1.0).abs() < tolerance, "{column} with {change}: {ratio}");
@@ -64,7 +67,8 @@ fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_
     ];
     for (scenario, tolerance) in scenarios {
         let both = |seed| {
-            ["sample", "all"].map(|follow| simulate(&format!("{scenario} --nodes 500 --seed {seed}"), follow))
+            ["sample", "all"]
+                .map(|follow| simulate(&format!("{scenario} --nodes 500 --seed {seed}"), follow))
         };
         let runs: Vec<[Value; 2]> = (1..=SEEDS).map(both).collect();
         let ratio = |column: &str| {
@@ -72,7 +76,8 @@ fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_
                 [0, 1].map(|kind| runs.iter().map(|run| number(&run[kind], column)).sum::<f64>());
             sampled / full
         };
-        let contained = runs.iter().filter(|[sampled, full]| contains_false_positives(sampled, full)).count();
+        let contained =
+            runs.iter().filter(|[sampled, full]| contains_false_positives(sampled, full)).count();
         let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
         let result = format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
         #[expect(clippy::print_stdout, reason = "the figures for docs/internals/performance.md")]
@@ -86,15 +91,17 @@ fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_
 
 #[test]
 fn only_large_clusters_are_sampled_and_the_output_says_so() {
-    let small =
-        "--set duration=20s --set faults=[{kind='crash',nodes='n7',at='1s'}] --set detector.timeout=10s";
+    let small = "--set duration=20s --set faults=[{kind='crash',nodes='n7',at='1s'}] --set \
+        detector.timeout=10s";
     for (command, expected) in [
         ("run --nodes 1001", Some("of 1001 nodes per run")),
         ("run --nodes 1000", None),
         ("run --nodes 1001 --set topology.follow=all", None),
     ] {
-        let text =
-            hbsim_ok(&format!("{command} benches/large.toml {small}").split(' ').collect::<Vec<_>>()).stdout;
+        let text = hbsim_ok(
+            &format!("{command} benches/large.toml {small}").split(' ').collect::<Vec<_>>(),
+        )
+        .stdout;
         let line = text.lines().find(|line| line.starts_with("followed"));
         assert_eq!(
             line.map(|line| expected.is_some_and(|part| line.contains(part))),
@@ -104,7 +111,9 @@ fn only_large_clusters_are_sampled_and_the_output_says_so() {
     }
     for command in ["why --crash 1", "trace --from 10s --max-events 100000"] {
         let text = hbsim_ok(
-            &format!("{command} benches/large.toml --nodes 1001 {small}").split(' ').collect::<Vec<_>>(),
+            &format!("{command} benches/large.toml --nodes 1001 {small}")
+                .split(' ')
+                .collect::<Vec<_>>(),
         )
         .stdout;
         assert!(text.contains("n7") && text.contains("dead"), "{command}");
@@ -113,12 +122,26 @@ fn only_large_clusters_are_sampled_and_the_output_says_so() {
 
 #[test]
 fn a_sweep_warns_about_timeouts_in_which_gossip_cannot_spread_and_says_what_it_samples() {
-    let sweep =
-        ["sweep", "benches/large.toml", "--set", "faults=[]", "--set", "duration=5s", "--nodes", "1001"];
-    for (timeouts, has_warning) in [("detector.timeout=3s,10s", true), ("detector.timeout=10s,20s", false)] {
+    let sweep = [
+        "sweep",
+        "benches/large.toml",
+        "--set",
+        "faults=[]",
+        "--set",
+        "duration=5s",
+        "--nodes",
+        "1001",
+    ];
+    for (timeouts, has_warning) in
+        [("detector.timeout=3s,10s", true), ("detector.timeout=10s,20s", false)]
+    {
         let output = hbsim_ok(&[&sweep[..], &["--sweep", timeouts]].concat());
         assert_eq!(output.stderr.contains("too short"), has_warning, "{}", output.stderr);
-        assert!(output.stdout.replace('\n', " ").contains("from a sample of the nodes"), "{}", output.stdout);
+        assert!(
+            output.stdout.replace('\n', " ").contains("from a sample of the nodes"),
+            "{}",
+            output.stdout
+        );
     }
 }
 
@@ -138,7 +161,10 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
             simulate(&format!("benches/large.toml {phi} --set {faults} --set {change}"), "all")
         });
         for column in ["detection_s_mean", "wrong_opinions"] {
-            assert!((number(&sums, column) - number(&all, column)).abs() < 1e-6, "{column} with {change}");
+            assert!(
+                (number(&sums, column) - number(&all, column)).abs() < 1e-6,
+                "{column} with {change}"
+            );
         }
     }
 }
@@ -146,5 +172,9 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
 #[test]
 fn a_limit_for_verdicts_needs_all_nodes() {
     let output = hbsim(&["check", "benches/large.toml", "--set", "verdict.limit={rate='6/m'}"]);
-    assert!(output.code == Some(2) && output.stderr.contains("add follow = \"all\""), "{}", output.stderr);
+    assert!(
+        output.code == Some(2) && output.stderr.contains("add follow = \"all\""),
+        "{}",
+        output.stderr
+    );
 }

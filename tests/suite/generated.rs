@@ -1,7 +1,8 @@
-//! Random scenarios from one generator: the engine keeps its invariants, and every shortcut answers to the plain engine.
+//! Random scenarios from one generator: the engine keeps its invariants, and every shortcut answers
+//! to the plain engine.
 //!
-//! A failure prints the seed of its scenario, and the path of a file that `hbsim run` accepts. `HBSIM_SEEDS=5000..6000`
-//! tries other seeds than the usual ones.
+//! A failure prints the seed of its scenario, and the path of a file that `hbsim run` accepts.
+//! `HBSIM_SEEDS=5000..6000` tries other seeds than the usual ones.
 
 mod generator;
 mod invariants;
@@ -24,7 +25,8 @@ pub(crate) use generator::Generated;
 const FEW: Range<u64> = 0..200;
 const MANY: Range<u64> = 200..20_000;
 
-/// Runs a check for the scenario of each seed, and returns its results. The check fails with a panic.
+/// Runs a check for the scenario of each seed, and returns its results. The check fails with a
+/// panic.
 fn for_each_scenario<T>(
     usual: Range<u64>,
     generate: fn(u64) -> Generated,
@@ -43,14 +45,19 @@ fn for_each_scenario<T>(
             Err(_) => failures.push(format!("seed {seed}: {}", file.display())),
         }
     }
-    assert!(failures.is_empty(), "these scenarios fail, for the reasons above:\n{}", failures.join("\n"));
+    assert!(
+        failures.is_empty(),
+        "these scenarios fail, for the reasons above:\n{}",
+        failures.join("\n")
+    );
     results
 }
 
 /// Returns the path of its file.
 fn write_scenario(generated: &Generated) -> PathBuf {
     let test = std::thread::current().name().unwrap_or_default().replace("::", "-");
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}.toml", generated.seed()));
+    let file =
+        Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}.toml", generated.seed()));
     fs::write(&file, generated.text()).expect("the file can be written");
     file
 }
@@ -60,13 +67,17 @@ fn write_scenario(generated: &Generated) -> PathBuf {
 fn are_rare(what: &str, bad: &[(u64, String)], among: usize, max_share: f64) -> bool {
     println!("{what}: {} of {among}", bad.len());
     for (seed, details) in bad {
-        println!("  seed {seed}: {details}; {}", write_scenario(&Generated::for_long_term(*seed)).display());
+        println!(
+            "  seed {seed}: {details}; {}",
+            write_scenario(&Generated::for_long_term(*seed)).display()
+        );
     }
     among > 0 && bad.len() as f64 <= max_share * among as f64
 }
 
 fn chosen_seeds() -> Option<Range<u64>> {
     let text = std::env::var("HBSIM_SEEDS").ok()?;
-    let range = text.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+    let range =
+        text.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
     Some(range.expect("HBSIM_SEEDS is a range such as 5000..6000"))
 }

@@ -1,4 +1,5 @@
-//! The result of each built-in scenario is stored in `tests/data/golden/`. Any changed digit makes a test fail.
+//! The result of each built-in scenario is stored in `tests/data/golden/`. Any changed digit makes
+//! a test fail.
 //!
 //! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release` and read the diff.
 
@@ -62,8 +63,8 @@ pub(crate) fn is_rewriting() -> bool {
     snapshots().selected_action() == Action::Overwrite
 }
 
-/// The difference between `text` and the stored file `path`, if any. With `SNAPSHOTS=overwrite`, `text` is
-/// stored instead.
+/// The difference between `text` and the stored file `path`, if any. With `SNAPSHOTS=overwrite`,
+/// `text` is stored instead.
 pub(crate) fn difference(path: &Path, text: &str) -> Option<String> {
     let stored = Data::read_from(path, None).raw();
     snapshots().try_eq(Some(&"now"), text.into(), stored).err().map(|error| error.to_string())
@@ -78,7 +79,8 @@ pub(crate) fn assert_stored(path: &Path, text: &str) {
 pub(crate) fn must_all_agree(differences: &[String]) {
     assert!(
         differences.is_empty(),
-        "{}\n{} stored file(s) differ. To accept the changes: SNAPSHOTS=overwrite cargo test --release",
+        "{}\n{} stored file(s) differ. To accept the changes: SNAPSHOTS=overwrite cargo test \
+         --release",
         differences.join("\n"),
         differences.len()
     );
@@ -136,8 +138,10 @@ fn stored_lines(results: &Path) -> String {
     let summary = CsvTable::read(results, "summary.csv");
     let row = summary.first();
     let in_full = STORED_IN_FULL.contains(&row.text("scenario"));
-    let columns =
-        summary.columns.iter().filter(|column| in_full || STORED_COLUMNS.contains(&column.as_str()));
+    let columns = summary
+        .columns
+        .iter()
+        .filter(|column| in_full || STORED_COLUMNS.contains(&column.as_str()));
     columns.map(|column| format!("{column} = {}\n", row.text(column))).collect()
 }
 

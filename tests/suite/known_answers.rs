@@ -1,12 +1,12 @@
 //! Known answers: results that follow from a formula or an independent calculation, compared with
 //! simulations.
 //!
-//! Each test compares the rows of one table. The formula is in the comment of the test, the figures are in
-//! `tests/data/known-answers/`, and `docs/reference/validation.md` gives an overview. `SNAPSHOTS=overwrite` writes the
-//! files again.
+//! Each test compares the rows of one table. The formula is in the comment of the test, the figures
+//! are in `tests/data/known-answers/`, and `docs/reference/validation.md` gives an overview.
+//! `SNAPSHOTS=overwrite` writes the files again.
 //!
-//! An estimate may differ from the known answer by four of its standard errors. By chance, one of 16,000
-//! correct comparisons differs more. Results that involve no random numbers must be exact.
+//! An estimate may differ from the known answer by four of its standard errors. By chance, one of
+//! 16,000 correct comparisons differs more. Results that involve no random numbers must be exact.
 //!
 //! Symbols in the formulas, with times in seconds:
 //!

@@ -23,13 +23,14 @@ const NOT_USED: [(&str, &[&str]); 4] = [
     ("model/logs", &["engine"]),
 ];
 
-/// The row of each module in the diagram, from the top. A module is a folder, or a part of one: `model/faults`.
+/// The row of each module in the diagram, from the top. A module is a folder, or a part of one:
+/// `model/faults`.
 struct Diagram(BTreeMap<String, usize>);
 
 impl Diagram {
     fn read() -> Diagram {
-        let page =
-            fs::read_to_string(project().join("docs/internals/architecture.md")).expect("the document");
+        let page = fs::read_to_string(project().join("docs/internals/architecture.md"))
+            .expect("the document");
         let (mut rows, mut folder) = (BTreeMap::new(), "");
         for (row, line) in page.lines().enumerate() {
             let cells: Vec<&str> = line.split('│').map(str::trim).collect();
@@ -49,7 +50,8 @@ impl Diagram {
     fn module_of(&self, path: &str) -> (&str, usize) {
         let path = if MACROS.contains(&folder_of(path)) { "base/config" } else { path };
         let folder_and_part = path.split('/').take(2).collect::<Vec<_>>().join("/");
-        let found = self.0.get_key_value(&folder_and_part).or(self.0.get_key_value(folder_of(path)));
+        let found =
+            self.0.get_key_value(&folder_and_part).or(self.0.get_key_value(folder_of(path)));
         let (module, row) = found.unwrap_or_else(|| panic!("the diagram lacks `{path}`"));
         (module, *row)
     }
@@ -65,9 +67,18 @@ fn sources() -> Vec<(String, String)> {
     let with_code = |name: String| {
         let text = fs::read_to_string(project().join(format!("src/{name}.rs"))).expect("a source");
         let lines = text.lines().take_while(|line| *line != "mod tests {");
-        (name, lines.filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n"))
+        (
+            name,
+            lines
+                .filter(|line| !line.trim_start().starts_with("//"))
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
     };
-    names.filter(|name| !name.contains("tests") && !ROOTS.contains(&name.as_str())).map(with_code).collect()
+    names
+        .filter(|name| !name.contains("tests") && !ROOTS.contains(&name.as_str()))
+        .map(with_code)
+        .collect()
 }
 
 /// The names that follow `prefix` in some code.
@@ -82,7 +93,9 @@ fn paths_used(file: &str, code: &str) -> Vec<String> {
     let code = code.replace("(in crate::", "(");
     let paths_after = |prefix: &str| -> Vec<String> {
         let path = |rest: &str| {
-            let end = rest.find(|c: char| !c.is_alphanumeric() && !"_:".contains(c)).unwrap_or(rest.len());
+            let end = rest
+                .find(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
+                .unwrap_or(rest.len());
             rest[..end].replace("::", "/")
         };
         code.split(prefix).skip(1).map(path).collect()
@@ -101,9 +114,14 @@ fn a_module_only_uses_modules_below_it() {
     let diagram = Diagram::read();
     for (file, code) in sources() {
         for path in paths_used(&file, &code) {
-            let ((module, row), (used, used_row)) = (diagram.module_of(&file), diagram.module_of(&path));
-            assert!(used_row > row || used == module, "src/{file}.rs uses `{used}`, which is not below it");
-            let forbidden = NOT_USED.iter().filter(|(user, _)| *user == module).flat_map(|(_, names)| *names);
+            let ((module, row), (used, used_row)) =
+                (diagram.module_of(&file), diagram.module_of(&path));
+            assert!(
+                used_row > row || used == module,
+                "src/{file}.rs uses `{used}`, which is not below it"
+            );
+            let forbidden =
+                NOT_USED.iter().filter(|(user, _)| *user == module).flat_map(|(_, names)| *names);
             for name in forbidden {
                 let is_named = used == *name || name.ends_with('/') && used.starts_with(name);
                 assert!(!is_named, "src/{file}.rs must not use `{used}`");
@@ -115,10 +133,9 @@ fn a_module_only_uses_modules_below_it() {
 #[test]
 fn the_files_of_the_command_line_have_no_cycle() {
     let sources = sources();
-    let uses = sources
-        .iter()
-        .filter(|(file, _)| !file.starts_with("cli/storage/"))
-        .filter_map(|(file, code)| Some((file.strip_prefix("cli/")?, names_after(code, "super::"))));
+    let uses = sources.iter().filter(|(file, _)| !file.starts_with("cli/storage/")).filter_map(
+        |(file, code)| Some((file.strip_prefix("cli/")?, names_after(code, "super::"))),
+    );
     let mut uses: BTreeMap<&str, Vec<&str>> = uses.collect();
     while let Some((&leaf, _)) = uses.iter().find(|(_, used)| used.is_empty()) {
         uses.remove(leaf);
@@ -135,8 +152,9 @@ fn each_layer_keeps_to_its_job() {
         ("commands", &["std::fs", "File::", "Instant", "SystemTime", "stdout", "stderr"]),
         ("cli", &["Runner", "Plan", "engine::simulation"]),
     ] {
-        for (file, code) in
-            sources.iter().filter(|(file, _)| folder_of(file) == module && !file.starts_with("cli/storage"))
+        for (file, code) in sources
+            .iter()
+            .filter(|(file, _)| folder_of(file) == module && !file.starts_with("cli/storage"))
         {
             assert_eq!(forbidden.iter().find(|name| code.contains(*name)), None, "src/{file}.rs");
         }

@@ -41,7 +41,10 @@ fn simulating_requests() -> [(&'static str, Value); 5] {
             json!({ "sweep": { "scenario": scenario, "axes": [axis] } }),
         ),
         ("compare -", json!({ "compare": { "scenarios": [scenario] } })),
-        ("why - --run 2 --crash 1", json!({ "why": { "scenario": scenario, "run": 2, "crash": 1 } })),
+        (
+            "why - --run 2 --crash 1",
+            json!({ "why": { "scenario": scenario, "run": 2, "crash": 1 } }),
+        ),
         ("explain - --run", json!({ "explain": { "scenario": scenario, "simulate": true } })),
     ]
 }
@@ -56,13 +59,17 @@ fn a_request_gives_the_same_bytes_as_its_command() {
         let report = answer(&request, &Session::new()).expect(command);
         let mut formats = vec![("", report.to_string()), ("--format json", report.to_json())];
         if !command.starts_with("why") && !command.starts_with("explain") {
-            formats.extend([("--all", report.to_text(true)), ("--format csv", report.to_csv(false))]);
+            formats
+                .extend([("--all", report.to_text(true)), ("--format csv", report.to_csv(false))]);
         }
         for (options, text) in formats {
             let words: Vec<&str> = command.split(' ').chain(options.split_whitespace()).collect();
             assert_eq!(text, hbsim_with_input(SMALL, &words).stdout, "{words:?}");
         }
-        assert_eq!(serde_json::to_value(&report).expect("it can be serialised")["answer"], report.answer);
+        assert_eq!(
+            serde_json::to_value(&report).expect("it can be serialised")["answer"],
+            report.answer
+        );
     }
 }
 
@@ -74,7 +81,8 @@ fn the_example_prints_the_same_bytes_as_hbsim_tune() {
         example.exists(),
         "cargo test builds the examples only without a filter; use cargo build --examples"
     );
-    let command = hbsim(&["tune", "kafka-consumer", "--detect", "< 90s", "--false-positives", "< 1/month"]);
+    let command =
+        hbsim(&["tune", "kafka-consumer", "--detect", "< 90s", "--false-positives", "< 1/month"]);
     assert!(command.stdout.starts_with("Use "), "{}", command.stdout);
     assert_eq!(run(&mut Command::new(example)).stdout, command.stdout);
 }
@@ -102,21 +110,30 @@ fn the_progress_grows_from_0_to_1_and_can_cancel() {
         );
 
         let cancelling = Session::new().on_progress(|_| ControlFlow::Break(()));
-        assert_eq!(answer(&request, &cancelling).expect_err(command).kind(), ErrorKind::Interrupted);
+        assert_eq!(
+            answer(&request, &cancelling).expect_err(command).kind(),
+            ErrorKind::Interrupted
+        );
     }
 }
 
 #[test]
 fn files_come_from_memory_and_not_from_the_disk() {
     let name = project().join("scenarios/measured/ping.log");
-    let text = format!("{SMALL}network.latency = {{ kind = 'empirical', format = 'ping', file = {name:?} }}");
+    let text = format!(
+        "{SMALL}network.latency = {{ kind = 'empirical', format = 'ping', file = {name:?} }}"
+    );
     let mut request = json!({ "check": { "scenario": input(&text) } });
     let error = answer(&request, &Session::new()).expect_err("there is no folder");
     assert!(error.to_string().contains("add it to the files of the request"), "{error}");
 
-    request["check"]["scenario"]["files"] = json!([{ "name": name, "text": "icmp_seq=1 ttl=5 time=3 ms" }]);
+    request["check"]["scenario"]["files"] =
+        json!([{ "name": name, "text": "icmp_seq=1 ttl=5 time=3 ms" }]);
     assert!(
-        answer(&request, &Session::new()).expect("it is valid").to_string().contains("1 round trip from")
+        answer(&request, &Session::new())
+            .expect("it is valid")
+            .to_string()
+            .contains("1 round trip from")
     );
 }
 
@@ -138,9 +155,15 @@ fn requests_that_the_command_line_cannot_express_get_a_clear_error() {
         (json!({ "compare": { "scenarios": [] } }), "there is nothing to compare"),
         (json!({ "measure": {} }), "there is no log"),
         (json!({ "why": { "scenario": scenario, "crash": 0 } }), "they are numbered from 1"),
-        (json!({ "why": { "scenario": scenario, "crash": 1, "wrong_opinion": 1 } }), "only one event"),
+        (
+            json!({ "why": { "scenario": scenario, "crash": 1, "wrong_opinion": 1 } }),
+            "only one event",
+        ),
     ] {
         let error = answer(&request, &Session::new()).expect_err(reason);
-        assert!(error.kind() == ErrorKind::InvalidInput && error.to_string().contains(reason), "{error}");
+        assert!(
+            error.kind() == ErrorKind::InvalidInput && error.to_string().contains(reason),
+            "{error}"
+        );
     }
 }

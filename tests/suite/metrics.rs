@@ -1,4 +1,5 @@
-//! Metrics and goals mean what `docs/reference/metrics.md` says, in cases whose results can be derived by hand.
+//! Metrics and goals mean what `docs/reference/metrics.md` says, in cases whose results can be
+//! derived by hand.
 
 use hbsim::{Metric, ScenarioInput, Summary};
 
@@ -41,8 +42,10 @@ fn assert_goal_missed(settings: &[&str], metric: Metric, reason: &str) {
     let mut arguments = vec!["run", "-"];
     arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     let output = hbsim_with_input(&text, &arguments);
-    let printed =
-        format!("{} {}", output.stdout, output.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
+    let printed = format!("{} {}", output.stdout, output.stderr)
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
     assert_eq!(output.code, Some(1), "{printed}");
     assert!(printed.contains(reason), "{printed}");
 }
@@ -73,7 +76,11 @@ fn a_later_restart_of_observers_does_not_change_a_detection_time() {
         assert!(without.contains("It was detected"), "{without}");
         for length in ["1s", "30s"] {
             let restart = format!("{{kind='crash',nodes='{observers}',at='8m',for='{length}'}}");
-            assert_eq!(answer(format!("faults=[{EARLY_CRASH},{restart}]")), without, "{topology} {restart}");
+            assert_eq!(
+                answer(format!("faults=[{EARLY_CRASH},{restart}]")),
+                without,
+                "{topology} {restart}"
+            );
         }
     }
 }
@@ -99,7 +106,11 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
         let faults = format!("faults=[{EARLY_CRASH},{undetected}]");
         assert_values(
             &[&faults],
-            &[(Metric::Undetected, 2.0), (Metric::DetectionP50, 2.501), (Metric::DetectedMean, 2.501)],
+            &[
+                (Metric::Undetected, 2.0),
+                (Metric::DetectionP50, 2.501),
+                (Metric::DetectedMean, 2.501),
+            ],
         );
         for metric in [Metric::DetectionMean, Metric::DetectionP99] {
             assert_values(&[&faults], &[(metric, f64::INFINITY)]);
@@ -131,9 +142,11 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
     for warmup in ["warmup=0s", "warmup=1m"] {
         let settings = ["network.loss=1.0", warmup];
         assert_values(&settings, &[(Metric::FalsePositives, 20.0), (Metric::StuckDown, 20.0)]);
-        for metric in
-            [Metric::FalsePositives, Metric::FalsePositivesPerNodeDay, Metric::WrongOpinionsPerPairDay]
-        {
+        for metric in [
+            Metric::FalsePositives,
+            Metric::FalsePositivesPerNodeDay,
+            Metric::WrongOpinionsPerPairDay,
+        ] {
             assert_goal_missed(&settings, metric, "marked down most of the time");
         }
     }
@@ -143,8 +156,14 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
 fn a_fault_that_happens_once_has_a_count_but_no_rate() {
     let once = "faults=[{kind='partition',isolate='n0',at='1m',for='30s'}]";
     for duration in ["duration=5m", "duration=20m"] {
-        assert_values(&[once, duration], &[(Metric::FalsePositivesPerRun, 1.0), (Metric::StuckDown, 0.0)]);
-        assert_values(&[once, duration, "faults.0.every=5m"], &[(Metric::FalsePositivesPerNodeDay, 28.8)]);
+        assert_values(
+            &[once, duration],
+            &[(Metric::FalsePositivesPerRun, 1.0), (Metric::StuckDown, 0.0)],
+        );
+        assert_values(
+            &[once, duration, "faults.0.every=5m"],
+            &[(Metric::FalsePositivesPerNodeDay, 28.8)],
+        );
     }
     assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "has no rate");
 }
@@ -153,7 +172,8 @@ fn a_fault_that_happens_once_has_a_count_but_no_rate() {
 #[test]
 fn time_without_an_observer_does_not_lower_the_rate_of_false_positives() {
     let crash = "faults=[{kind='crash',nodes='m0',at='2m'}]";
-    let summary = simulate(&[crash, "network.loss=0.1", "detector.timeout=2.5s", "replications=100"]);
+    let summary =
+        simulate(&[crash, "network.loss=0.1", "detector.timeout=2.5s", "replications=100"]);
     let rate = value(&summary, Metric::FalsePositivesPerNodeDay);
     assert!((rate - 777.6).abs() < 80.0, "{rate}");
 }

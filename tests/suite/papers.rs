@@ -1,6 +1,8 @@
-//! Published experiments, repeated in hbsim. The scenarios in `tests/data/papers/` name their sources and assumptions.
+//! Published experiments, repeated in hbsim. The scenarios in `tests/data/papers/` name their
+//! sources and assumptions.
 //!
-//! Each test writes one table of `docs/reference/validation.md`, and lists the rows that are known to disagree.
+//! Each test writes one table of `docs/reference/validation.md`, and lists the rows that are known
+//! to disagree.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,11 +21,13 @@ const TOLERANCE: f64 = 0.15;
 const FACTOR_FOR_COUNTS: f64 = 3.0;
 
 fn simulate(paper: &str, changes: &[String]) -> Vec<RunRecord> {
-    let text = fs::read_to_string(project().join(format!("tests/data/papers/{paper}.toml"))).expect(paper);
+    let text =
+        fs::read_to_string(project().join(format!("tests/data/papers/{paper}.toml"))).expect(paper);
     let mut document = Document::parse(paper, &text).expect("it is TOML");
     changes.iter().for_each(|change| document.set(change).expect(change));
     let scenario = Scenario::read(&document, project()).unwrap_or_else(|error| panic!("{error}"));
-    let run = |number| run_alone(&scenario, number, &RunControl::default()).expect("nothing stops it");
+    let run =
+        |number| run_alone(&scenario, number, &RunControl::default()).expect("nothing stops it");
     (0..scenario.replications).map(run).collect()
 }
 
@@ -49,7 +53,8 @@ struct Table {
 impl Table {
     fn within(&mut self, what: &str, published: &str, range: RangeInclusive<f64>, simulated: f64) {
         let agrees = if range.contains(&simulated) { "yes" } else { "**no**" };
-        self.rows += &format!("| {what} | {published} | {} | {agrees} |\n", short_number(simulated));
+        self.rows +=
+            &format!("| {what} | {published} | {} | {agrees} |\n", short_number(simulated));
         self.disagreements.extend((!range.contains(&simulated)).then(|| what.to_owned()));
     }
 
@@ -72,7 +77,8 @@ impl Table {
         let page = fs::read_to_string(&path).expect("the document");
         let head = format!("| {heading} | published | hbsim | agrees |\n|---|---:|---:|---|\n");
         let (before, rest) = page.split_once(&head).expect(heading);
-        let after: String = rest.split_inclusive('\n').skip_while(|line| line.starts_with('|')).collect();
+        let after: String =
+            rest.split_inclusive('\n').skip_while(|line| line.starts_with('|')).collect();
         assert_stored(&path, &format!("{before}{head}{}{after}", self.rows));
         assert_eq!(self.disagreements, known_disagreements);
     }
@@ -81,18 +87,25 @@ impl Table {
 #[test]
 fn the_experiments_of_the_swim_paper_and_the_bounds_of_van_renesse_are_reproduced() {
     let (mut table, runs, period) = (Table::default(), simulate("swim-2002", &[]), 2.0);
-    let [first, majority] =
-        ["detection_first_s_mean", "detection_majority_s_mean"].map(|name| estimate(&runs, name) / period);
+    let [first, majority] = ["detection_first_s_mean", "detection_majority_s_mean"]
+        .map(|name| estimate(&runs, name) / period);
     table.near(
         "SWIM: messages per member and period",
         2.0,
         period * estimate(&runs, "messages_per_node_per_s"),
     );
     table.within("first detection, in periods", "1.1 to 3.3 (chart)", 1.1..=3.3, first);
-    table.within("until half of the members know, in periods", "1 to 3 (chart)", 1.0..=3.0, majority - first);
+    table.within(
+        "until half of the members know, in periods",
+        "1 to 3 (chart)",
+        1.0..=3.0,
+        majority - first,
+    );
     for (timeout, bound) in [(26, 0.1), (30, 0.01)] {
-        let runs =
-            simulate("van-renesse", &[format!("detector.timeout={timeout}s"), "replications=4".into()]);
+        let runs = simulate(
+            "van-renesse",
+            &[format!("detector.timeout={timeout}s"), "replications=4".into()],
+        );
         let rounds = runs.iter().map(|run| run.counted_s).sum::<f64>() / 1.6;
         let what = format!("van Renesse: false positives per round, timeout of {timeout} s");
         let per_round = estimate(&runs, "false_positives") / rounds;
@@ -105,7 +118,9 @@ fn the_experiments_of_the_swim_paper_and_the_bounds_of_van_renesse_are_reproduce
 fn election_times(paper: &str, changes: &[String], added: f64) -> Vec<f64> {
     let runs = simulate(paper, changes);
     let with_crash = runs.iter().filter(|run| run.outcome.crashes.len() == 1);
-    with_crash.map(|run| 1000.0 * estimate(std::slice::from_ref(run), "leaderless_s") + added).collect()
+    with_crash
+        .map(|run| 1000.0 * estimate(std::slice::from_ref(run), "leaderless_s") + added)
+        .collect()
 }
 
 #[test]
@@ -121,11 +136,18 @@ fn the_elections_of_the_raft_thesis_are_reproduced_except_for_the_documented_one
     // It measures until the followers get the first heartbeat, one latency after the election.
     let in_lan = |low: u32, high: u32, runs: u32| {
         let timeouts = format!("topology.election_timeout=['{low}ms','{high}ms']");
-        let changes =
-            [timeouts, format!("topology.interval={}us", 500 * low), format!("replications={runs}")];
+        let changes = [
+            timeouts,
+            format!("topology.interval={}us", 500 * low),
+            format!("replications={runs}"),
+        ];
         election_times("raft-lan", &changes, 7.5)
     };
-    table.near("real LAN, timeouts of 150 to 155 ms: median", 287.0, quantile(&in_lan(150, 155, 200), 0.5));
+    table.near(
+        "real LAN, timeouts of 150 to 155 ms: median",
+        287.0,
+        quantile(&in_lan(150, 155, 200), 0.5),
+    );
     table.near("150 to 200 ms: longest of 1000", 513.0, quantile(&in_lan(150, 200, 1000), 1.0));
     table.near("12 to 24 ms: mean", 35.0, mean(&in_lan(12, 24, 30)));
     table.check(
@@ -142,11 +164,13 @@ fn the_elections_of_the_raft_thesis_are_reproduced_except_for_the_documented_one
 /// When the anomalies of Lifeguard's experiments begin, in milliseconds.
 const START: u32 = 15_000;
 
-/// The first members are blocked for `length` milliseconds, once or with a gap between the anomalies.
+/// The first members are blocked for `length` milliseconds, once or with a gap between the
+/// anomalies.
 fn anomalies(members: u32, length: u32, gap: Option<u32>) -> String {
     let every = gap.map_or(String::new(), |gap| format!(", every='{}ms'", length + gap));
     format!(
-        "faults=[{{kind='pause', scope='io', nodes='n0..n{}', at='{START}ms', for='{length}ms'{every}}}]",
+        "faults=[{{kind='pause', scope='io', nodes='n0..n{}', at='{START}ms', \
+         for='{length}ms'{every}}}]",
         members - 1
     )
 }
@@ -162,12 +186,14 @@ fn lifeguard_detects_blocked_members_as_fast_as_in_its_table_5() {
             [4, 16, 28].into_iter().flat_map(|blocked| [(blocked, 16_384), (blocked, 32_768)])
         {
             let size = ["duration=50s".into(), "replications=3".into()];
-            let changes = [format!("topology.lifeguard={lifeguard}"), anomalies(blocked, length, None)];
+            let changes =
+                [format!("topology.lifeguard={lifeguard}"), anomalies(blocked, length, None)];
             for run in simulate("lifeguard", &[size, changes].concat()) {
                 for times in detections_by_healthy(&run, blocked) {
                     first.push(quantile(&times, 0.0));
                     all.extend(
-                        (times.len() as f64 == run.nodes - f64::from(blocked)).then(|| quantile(&times, 1.0)),
+                        (times.len() as f64 == run.nodes - f64::from(blocked))
+                            .then(|| quantile(&times, 1.0)),
                     );
                 }
             }
@@ -179,7 +205,8 @@ fn lifeguard_detects_blocked_members_as_fast_as_in_its_table_5() {
     table.check("Lifeguard, table V: seconds", &[]);
 }
 
-/// For each blocked member that was declared dead: after how many seconds each healthy one did that.
+/// For each blocked member that was declared dead: after how many seconds each healthy one did
+/// that.
 fn detections_by_healthy(run: &RunRecord, blocked: u32) -> Vec<Vec<f64>> {
     let mut by_subject: BTreeMap<_, BTreeMap<_, f64>> = BTreeMap::new();
     for opinion in &run.outcome.wrong_opinions {
@@ -220,8 +247,10 @@ fn blocked_members_accuse_healthy_ones_as_often_as_in_table_4_of_lifeguard() {
 fn interval_experiment(lifeguard: bool, blocked: u32, length: u32, gap: u32) -> [f64; 3] {
     /// It goes on until this time has passed, and then to the end of the next anomaly.
     const AT_LEAST: u32 = 120_000;
-    let end =
-        START + (AT_LEAST - START - length).div_ceil(length + gap) * (length + gap) + length + gap.min(1000);
+    let end = START
+        + (AT_LEAST - START - length).div_ceil(length + gap) * (length + gap)
+        + length
+        + gap.min(1000);
     let run = &simulate(
         "lifeguard",
         &[

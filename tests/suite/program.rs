@@ -23,7 +23,8 @@ impl From<Output> for ProgramOutput {
     }
 }
 
-/// The output without the note about the remaining time, which any command can print on a busy machine.
+/// The output without the note about the remaining time, which any command can print on a busy
+/// machine.
 fn without_time_left(output: &[u8]) -> String {
     let is_note = |line: &str| line.starts_with("note: about ") && line.ends_with(" left\n");
     String::from_utf8_lossy(output).split_inclusive('\n').filter(|line| !is_note(line)).collect()
@@ -67,7 +68,8 @@ pub(crate) fn wait(child: Child) -> ProgramOutput {
     child.wait_with_output().expect("the program ends").into()
 }
 
-/// Whether the output shows an error, written as `FILE:LINE:COLUMN: REASON`, or contains another text.
+/// Whether the output shows an error, written as `FILE:LINE:COLUMN: REASON`, or contains another
+/// text.
 pub(crate) fn shows(stderr: &str, error: &str) -> bool {
     error.splitn(2, ": ").all(|part| stderr.contains(part))
 }
@@ -90,11 +92,13 @@ pub(crate) fn utf8(path: &Path) -> &str {
     path.to_str().expect("the path is valid UTF-8")
 }
 
-/// The processor time in which invalid input must be rejected. The largest cases need about one second, and an algorithm
-/// that is quadratic in their size would need minutes. Unlike time by the clock, it does not grow on a busy machine.
+/// The processor time in which invalid input must be rejected. The largest cases need about one
+/// second, and an algorithm that is quadratic in their size would need minutes. Unlike time by the
+/// clock, it does not grow on a busy machine.
 pub(crate) const CPU_LIMIT_S: u64 = 5;
 
-/// The command `hbsim` with at most 256 MB of address space and [`CPU_LIMIT_S`]. A signal ends it if it needs more.
+/// The command `hbsim` with at most 256 MB of address space and [`CPU_LIMIT_S`]. A signal ends it
+/// if it needs more.
 #[cfg(target_os = "linux")]
 pub(crate) fn with_limits(arguments: &[&str]) -> Command {
     let mut command = Command::new("sh");

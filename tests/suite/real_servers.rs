@@ -1,4 +1,5 @@
-//! The presets, compared with stored samples of the real servers. `tests/real-servers/README.md` describes the samples.
+//! The presets, compared with stored samples of the real servers. `tests/real-servers/README.md`
+//! describes the samples.
 
 mod agreement;
 mod clients;
@@ -11,7 +12,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use hbsim::internals::{
-    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, built_in, clopper_pearson, run_alone,
+    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, built_in, clopper_pearson,
+    run_alone,
 };
 use hbsim::{Span, Time};
 use serde::Deserialize;
@@ -87,10 +89,14 @@ fn presets() -> BTreeMap<String, Preset> {
 
 fn presets_in(folder: &Path) -> BTreeMap<String, Preset> {
     let path = folder.join("experiments.toml");
-    let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let text =
+        fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let mut presets: BTreeMap<String, Preset> =
         toml::from_str(&text).unwrap_or_else(|error| panic!("{error}"));
-    presets.values_mut().flat_map(|preset| &mut preset.scenario).for_each(|name| *name = folder.join(&name));
+    presets
+        .values_mut()
+        .flat_map(|preset| &mut preset.scenario)
+        .for_each(|name| *name = folder.join(&name));
     presets
 }
 
@@ -144,14 +150,17 @@ impl Experiment<'_> {
     /// The preset or the file, with changes.
     fn model(&self, changes: &[String]) -> Scenario {
         let Some(path) = &self.preset.scenario else { return scenario(self.name, changes) };
-        let text = fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let text =
+            fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         let folder = path.parent().expect("it is a file");
-        Scenario::read(&changed(self.name, &text, changes), folder).unwrap_or_else(|error| panic!("{error}"))
+        Scenario::read(&changed(self.name, &text, changes), folder)
+            .unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// Whether a list of `experiments.toml` has its fault, with this length or without any.
     fn is_in(&self, faults: &[String]) -> bool {
-        faults.contains(&self.fault) || faults.contains(&format!("{} {}", self.fault, self.length_s))
+        faults.contains(&self.fault)
+            || faults.contains(&format!("{} {}", self.fault, self.length_s))
     }
 
     fn has_leader(&self) -> bool {
@@ -177,12 +186,16 @@ impl Experiment<'_> {
                 format!("kind='crash', nodes='{nodes}', connections='refused', for='{length_s}s'")
             }
             "kill" => format!("kind='crash', nodes='{nodes}', connections='refused'"),
-            "leave" if *length_s > 0.0 => format!("kind='leave', nodes='{nodes}', for='{length_s}s'"),
+            "leave" if *length_s > 0.0 => {
+                format!("kind='leave', nodes='{nodes}', for='{length_s}s'")
+            }
             "leave" | "join" => format!("kind='{kind}', nodes='{nodes}'"),
             "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
             "outage" | "split" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
             "pause" => format!("kind='pause', nodes='{nodes}', for='{length_s}s'"),
-            "stall" => format!("kind='pause', scope='application', nodes='{nodes}', for='{length_s}s'"),
+            "stall" => {
+                format!("kind='pause', scope='application', nodes='{nodes}', for='{length_s}s'")
+            }
             loss => format!(
                 "kind='degrade', nodes='{nodes}', loss=0.{}, for='{length_s}s'",
                 loss.trim_start_matches("loss")
@@ -252,11 +265,15 @@ impl Experiment<'_> {
             let crashes = runs.iter().flat_map(|run| &run.outcome.crashes);
             crashes
                 .map(|crash| {
-                    crash.detection(moment(crash)).map(Span::seconds).expect("every crash is detected")
+                    crash
+                        .detection(moment(crash))
+                        .map(Span::seconds)
+                        .expect("every crash is detected")
                 })
                 .collect()
         };
-        let (real, declared) = (self.real(|sample| sample.dead_s), simulated(|crash| crash.declared));
+        let (real, declared) =
+            (self.real(|sample| sample.dead_s), simulated(|crash| crash.declared));
         let mean = |metric, real, simulated: &[f64]| Comparison {
             metric,
             real: Measured::Mean(real),
@@ -271,7 +288,11 @@ impl Experiment<'_> {
             });
         } else if self.samples.first().is_some_and(|sample| sample.all_s.is_some()) {
             let all_know = simulated(|crash| crash.all_detected);
-            comparisons.push(mean("mean until all know", self.real(|sample| sample.all_s), &all_know));
+            comparisons.push(mean(
+                "mean until all know",
+                self.real(|sample| sample.all_s),
+                &all_know,
+            ));
         }
         comparisons
     }
@@ -281,7 +302,9 @@ impl Experiment<'_> {
             runs.iter().filter(|run| counts(run)).count() as f64 / runs.len() as f64
         };
         let with_opinion_about = |is_subject: &dyn Fn(NodeId) -> bool| {
-            share(&|run| run.outcome.wrong_opinions.iter().any(|wrong| is_subject(wrong.pair.subject)))
+            share(&|run| {
+                run.outcome.wrong_opinions.iter().any(|wrong| is_subject(wrong.pair.subject))
+            })
         };
         let of_node = |number| with_opinion_about(&|node| node == NodeId(number));
         let (fault, nodes) = (&self.fault, self.preset.nodes);
@@ -293,13 +316,15 @@ impl Experiment<'_> {
         // With a quorum, the opinion of one observer is no verdict.
         let has_peers = self.model(&[]).topology.kind() == "peers";
         if self.has_lease() {
-            // A holder that gives up has lost its lease, even if the trial ends before another node takes it.
+            // A holder that gives up has lost its lease, even if the trial ends before another node
+            // takes it.
             let simulated = share(&|run| run.outcome.false_positives > 0);
             return vec![compare("share", |sample| sample.first_s.or(sample.dead_s), simulated)];
         }
         let simulated = if self.has_leader() {
             // No selector names a follower. In some runs, the observer is the leader itself.
-            let is_leader = if fault.starts_with("observer") { 1.0 / f64::from(nodes) } else { 0.0 };
+            let is_leader =
+                if fault.starts_with("observer") { 1.0 / f64::from(nodes) } else { 0.0 };
             (share(&|run| run.leadership().elections > 0) - is_leader).max(0.0) / (1.0 - is_leader)
         } else if nodes == 1 || has_peers {
             share(&|run| run.outcome.false_positives > 0)
@@ -330,7 +355,8 @@ fn experiments<'a>(
 ) -> BTreeMap<String, Experiment<'a>> {
     let mut experiments = BTreeMap::new();
     for sample in samples.into_iter().filter(|sample| sample.stall_s <= MAX_STALL_S) {
-        let (setting, fault, length_s) = (sample.setting.clone(), sample.fault.clone(), sample.length_s);
+        let (setting, fault, length_s) =
+            (sample.setting.clone(), sample.fault.clone(), sample.length_s);
         let experiment = Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
         experiments.entry(experiment.title()).or_insert(experiment).samples.push(sample);
     }
@@ -353,16 +379,18 @@ impl Comparison {
 
 #[test]
 fn presets_agree_with_the_samples_except_for_the_documented_differences() {
-    let (mut table, mut differences) = (format!("{COLUMNS},easy,predicted,agreed\n"), BTreeSet::new());
+    let (mut table, mut differences) =
+        (format!("{COLUMNS},easy,predicted,agreed\n"), BTreeSet::new());
     let (predictions, mut scores) = (predictions::stored(), predictions::Scores::default());
     for (name, preset) in &presets() {
         for (title, experiment) in experiments(name, preset, samples_of(name)) {
             for comparison in experiment.comparisons() {
                 let (key, real) = (format!("{title}: {}", comparison.metric), &comparison.real);
-                let predicted =
-                    predictions.get(&key).map(|predicted| (predicted.value, real.agrees_with(*predicted)));
-                let blind =
-                    predicted.map_or(",".to_owned(), |(value, agreed)| format!("{value:.3},{agreed}"));
+                let predicted = predictions
+                    .get(&key)
+                    .map(|predicted| (predicted.value, real.agrees_with(*predicted)));
+                let blind = predicted
+                    .map_or(",".to_owned(), |(value, agreed)| format!("{value:.3},{agreed}"));
                 table += &format!(
                     "{},{},{blind}\n",
                     comparison.row(&experiment),
@@ -378,11 +406,15 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     }
     golden::assert_stored(&file("comparison.csv"), &table);
 
-    let page = fs::read_to_string(project().join("docs/reference/validation.md")).expect("it exists");
-    let section =
-        page.split("\n#").find(|section| section.starts_with("## Remaining differences")).expect("it exists");
-    let listed =
-        section.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0.to_owned()));
+    let page =
+        fs::read_to_string(project().join("docs/reference/validation.md")).expect("it exists");
+    let section = page
+        .split("\n#")
+        .find(|section| section.starts_with("## Remaining differences"))
+        .expect("it exists");
+    let listed = section
+        .lines()
+        .filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0.to_owned()));
     assert_eq!(
         differences,
         listed.collect(),
@@ -391,7 +423,8 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     scores.assert_documented();
 }
 
-/// Users check their own scenario with this test: `SAMPLES` names their folder. The default is the example of the guide.
+/// Users check their own scenario with this test: `SAMPLES` names their folder. The default is the
+/// example of the guide.
 #[test]
 #[allow(clippy::print_stdout, reason = "users read the rows")]
 fn own_scenario_agrees_with_its_samples() {
@@ -399,7 +432,8 @@ fn own_scenario_agrees_with_its_samples() {
     let (mut rows, mut agrees) = (vec![COLUMNS.to_owned()], true);
     for (name, preset) in &presets_in(&folder) {
         for experiment in
-            experiments(name, preset, read_rows(&folder.join(format!("samples/{name}.csv")))).values()
+            experiments(name, preset, read_rows(&folder.join(format!("samples/{name}.csv"))))
+                .values()
         {
             for comparison in experiment.comparisons() {
                 agrees &= comparison.agrees();
@@ -437,17 +471,27 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
             let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
             let promise = &serde_json::from_str::<Value>(&output).expect("JSON")["recommendation"];
             assert_eq!(promise["set"], json!(set), "{command}");
-            let goal = promise["detection"]["goal"].as_str().and_then(|goal| goal.rsplit(' ').next());
+            let goal =
+                promise["detection"]["goal"].as_str().and_then(|goal| goal.rsplit(' ').next());
             let goal = goal.and_then(|limit| limit.parse::<Span>().ok()).expect("a goal").seconds();
-            for (title, Experiment { samples, .. }) in experiments(&name, &preset, samples_of(&name)) {
-                let Some(trial) = samples.first().filter(|trial| trial.setting == *setting) else { continue };
+            for (title, Experiment { samples, .. }) in
+                experiments(&name, &preset, samples_of(&name))
+            {
+                let Some(trial) = samples.first().filter(|trial| trial.setting == *setting) else {
+                    continue;
+                };
                 let holds = if trial.length_s == 0.0 {
-                    // The goal is for the p99, so it is refuted only by clearly more than 1 % of the crashes.
-                    let late = samples.iter().filter(|sample| sample.dead_s.is_none_or(|time| time >= goal));
+                    // The goal is for the p99, so it is refuted only by clearly more than 1 % of
+                    // the crashes.
+                    let late = samples
+                        .iter()
+                        .filter(|sample| sample.dead_s.is_none_or(|time| time >= goal));
                     clopper_pearson(late.count() as f64, samples.len() as f64, 0.025).low <= 0.01
                 } else {
-                    let survived = promise[format!("survives_{}_s", trial.fault)].as_f64().expect("a length");
-                    trial.length_s > 0.949 * survived && samples.iter().all(|sample| sample.dead_s.is_none())
+                    let survived =
+                        promise[format!("survives_{}_s", trial.fault)].as_f64().expect("a length");
+                    trial.length_s > 0.949 * survived
+                        && samples.iter().all(|sample| sample.dead_s.is_none())
                 };
                 assert!(holds && samples.len() >= 30, "{title}");
                 checked.push(title);
@@ -459,9 +503,12 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
 
 #[test]
 fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
-    for name in built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/")) {
+    for name in
+        built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/"))
+    {
         let mut expected = "from documentation only".to_owned();
-        let versions: BTreeSet<String> = samples_of(name).into_iter().map(|sample| sample.version).collect();
+        let versions: BTreeSet<String> =
+            samples_of(name).into_iter().map(|sample| sample.version).collect();
         if !versions.is_empty() {
             expected = format!("measured against {}", Vec::from_iter(versions).join(" and "));
         }

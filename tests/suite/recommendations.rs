@@ -1,6 +1,7 @@
 //! The recommendations of `hbsim tune` hold when they are simulated.
 //!
-//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in `docs/guides/recommendations.md`.
+//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in
+//! `docs/guides/recommendations.md`.
 
 use std::fs;
 
@@ -27,12 +28,18 @@ fn simulate(system: &str, conditions: &str, changes: &[String], metric: Metric) 
 
 /// The false positives of a system in ten runs of this length.
 fn false_positives(system: &str, conditions: &str, changes: &[String], seconds: f64) -> Bounds {
-    let run = ["faults=[]", "replications=10", "warmup=300s", &format!("duration={:.0}s", seconds + 300.0)]
-        .map(str::to_owned);
+    let run = [
+        "faults=[]",
+        "replications=10",
+        "warmup=300s",
+        &format!("duration={:.0}s", seconds + 300.0),
+    ]
+    .map(str::to_owned);
     simulate(system, conditions, &[changes, &run].concat(), Metric::FalsePositives)
 }
 
-/// Questions of operators: a system, its nodes, the conditions and two goals. Then the changes that `tune` recommends.
+/// Questions of operators: a system, its nodes, the conditions and two goals. Then the changes that
+/// `tune` recommends.
 const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("kafka-consumer 100 zone 40s 1/quarter", None),
     ("kafka-consumer 30 zone 60s 1/month", KEEP),
@@ -44,7 +51,10 @@ const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=150s")),
     ("haproxy 10 rack 10s 1/month", Some("inter=1s fall=4")),
     ("consul-check 30 zone 60s 1/month", KEEP),
-    ("aws-target 12 zone 60s 1/month", Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3")),
+    (
+        "aws-target 12 zone 60s 1/month",
+        Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3"),
+    ),
     ("docker-swarm 20 rack 30s 1/month", KEEP),
     ("memberlist-lan 50 rack 30s 1/week", KEEP),
     ("ceph-osd 36 rack 30s 1/month", KEEP),
@@ -61,7 +71,8 @@ fn texts(list: &Value) -> Vec<&str> {
     list.as_array().expect("a list").iter().map(|text| text.as_str().expect("a text")).collect()
 }
 
-/// The quickest questions whose answers are to keep the settings, to change them, and that there are none.
+/// The quickest questions whose answers are to keep the settings, to change them, and that there
+/// are none.
 #[test]
 fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_themselves() {
     check_answers(|system| ["zookeeper-session", "haproxy", "bfd"].contains(&system));
@@ -94,8 +105,12 @@ fn check_answers(is_asked: fn(&str) -> bool) {
 
         let seconds = |text: &str| text.parse::<Span>().expect("a duration").seconds();
         let margin = if changes.is_empty() { 1.0 } else { 0.95 };
-        let limit: f64 = rate.split('/').next().and_then(|limit| limit.parse().ok()).expect("a number");
-        assert!(number(&recommendation["detection"]["high"]) < margin * seconds(detect), "{question}");
+        let limit: f64 =
+            rate.split('/').next().and_then(|limit| limit.parse().ok()).expect("a number");
+        assert!(
+            number(&recommendation["detection"]["high"]) < margin * seconds(detect),
+            "{question}"
+        );
         assert!(number(&recommendation["false_positives"]["high"]) < limit, "{question}");
         assert!(texts(&recommendation["warnings"]).is_empty(), "{question}");
         let warnings = |changes: &[&str]| {
@@ -120,10 +135,15 @@ fn the_upper_limits_of_other_presets_are_close_to_counted_false_positives_and_ne
 /// Here false positives are frequent enough to count, also those by coincidences.
 fn check_upper_limits(is_checked: fn(&str) -> bool) {
     let outages = |mtbf, length| {
-        format!("[[faults]]\nname='a'\nkind='partition'\nisolate='each'\nmtbf='{mtbf}'\nfor='{length}'\n")
+        format!(
+            "[[faults]]\nname='a'\nkind='partition'\nisolate='each'\nmtbf='{mtbf}'\n\
+             for='{length}'\n"
+        )
     };
     let pauses = |nodes, mtbf, length| {
-        format!("[[faults]]\nname='b'\nkind='pause'\nnodes='{nodes}'\nmtbf='{mtbf}'\nfor='{length}'\n")
+        format!(
+            "[[faults]]\nname='b'\nkind='pause'\nnodes='{nodes}'\nmtbf='{mtbf}'\nfor='{length}'\n"
+        )
     };
     let mut wrong = Vec::new();
     for (system, loss, faults, hours) in [
@@ -189,8 +209,9 @@ fn check_upper_limits(is_checked: fn(&str) -> bool) {
 
 /// The built-in conditions with faults that last a third longer.
 fn with_longer_faults(conditions: &str) -> String {
-    let longer =
-        |word: &str| word.parse::<Span>().map_or(word.to_owned(), |span| span.scaled(4.0 / 3.0).to_string());
+    let longer = |word: &str| {
+        word.parse::<Span>().map_or(word.to_owned(), |span| span.scaled(4.0 / 3.0).to_string())
+    };
     let line = |line: &str| match line.starts_with("for = ") {
         true => line.split('"').map(longer).collect::<Vec<_>>().join("\""),
         false => line.to_owned(),
@@ -207,8 +228,8 @@ fn the_rate_of_a_timeout_just_above_a_host_update_does_not_hang_on_its_length() 
 #[ignore = "long: run by .ci/nightly"]
 fn no_rate_of_a_preset_or_a_recommendation_hangs_on_the_length_of_a_fault() {
     let systems = built_in::all_scenarios().filter(|one| one.path.starts_with("systems/"));
-    let presets =
-        systems.flat_map(|one| ["rack", "zone", "busy", "wan"].map(|name| (one.name().to_owned(), name)));
+    let presets = systems
+        .flat_map(|one| ["rack", "zone", "busy", "wan"].map(|name| (one.name().to_owned(), name)));
     let recommended = QUESTIONS.iter().filter_map(|(question, changes)| {
         let words: Vec<&str> = question.split(' ').collect();
         let changes: String =
@@ -225,7 +246,8 @@ fn check_sensitivity(cases: impl IntoIterator<Item = (String, &'static str)>) {
     for (cluster, conditions) in cases {
         let usual = built_in::find_conditions(conditions).expect("conditions").text;
         let [usual, longer] = [usual, &with_longer_faults(usual)].map(|conditions| {
-            let command = format!("run {cluster} --in - --set faults=[] --replications 1 --format json");
+            let command =
+                format!("run {cluster} --in - --set faults=[] --replications 1 --format json");
             let output = hbsim_with_input(conditions, &command.split(' ').collect::<Vec<_>>());
             let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
             number(&rows[0]["false_positives_per_month"])
@@ -237,25 +259,36 @@ fn check_sensitivity(cases: impl IntoIterator<Item = (String, &'static str)>) {
     assert!(cliffs.is_empty(), "{cliffs:#?}");
 }
 
-/// The built-in conditions with faults that are so much more frequent that a month takes this many seconds.
+/// The built-in conditions with faults that are so much more frequent that a month takes this many
+/// seconds.
 fn compressed(conditions: &str, month_s: f64) -> String {
-    let line = |line: &str| match line.strip_prefix("mtbf = ").and_then(|rest| rest.split('"').nth(1)) {
-        Some(mtbf) => {
-            format!("mtbf = '{}'\n", mtbf.parse::<Span>().expect("a duration").scaled(month_s / MONTH_S))
-        }
-        None => format!("{line}\n"),
-    };
+    let line =
+        |line: &str| match line.strip_prefix("mtbf = ").and_then(|rest| rest.split('"').nth(1)) {
+            Some(mtbf) => {
+                format!(
+                    "mtbf = '{}'\n",
+                    mtbf.parse::<Span>().expect("a duration").scaled(month_s / MONTH_S)
+                )
+            }
+            None => format!("{line}\n"),
+        };
     conditions.lines().map(line).collect()
 }
 
 const NOT_MET: &str = ": not met";
 
-/// Tunes a system, and simulates the recommendation, or the nearest setting if there is none. Returns a row of the table,
-/// and whether the runs confirm the answer.
-fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, f64)) -> (String, bool) {
+/// Tunes a system, and simulates the recommendation, or the nearest setting if there is none.
+/// Returns a row of the table, and whether the runs confirm the answer.
+fn check(
+    system: &str,
+    nodes: u32,
+    conditions: &str,
+    (detect, per_month): (f64, f64),
+) -> (String, bool) {
     const MONTHS: f64 = 100.0;
     let command = format!(
-        "tune {system} --nodes {nodes} --in {conditions} --detect {detect}s --false-positives {per_month}/month --format json"
+        "tune {system} --nodes {nodes} --in {conditions} --detect {detect}s --false-positives \
+         {per_month}/month --format json"
     );
     let output = hbsim(&command.split(' ').collect::<Vec<_>>());
     let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
@@ -270,8 +303,9 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
     let file = built_in::find_conditions(conditions).expect("conditions").text;
     // Faults must stay far enough apart not to overlap. Those of `wan` last for minutes.
     let month_s = (100.0 * detect).max(if conditions == "wan" { 7200.0 } else { 1200.0 });
-    let rate = false_positives(system, &compressed(file, month_s), &changes, MONTHS / 10.0 * month_s)
-        .times(1.0 / MONTHS);
+    let rate =
+        false_positives(system, &compressed(file, month_s), &changes, MONTHS / 10.0 * month_s)
+            .times(1.0 / MONTHS);
 
     let crashed = if nodes <= 5 { "leader" } else { "random:1" };
     // An observer of Akka waits longer after its own start, until it has learned the intervals.
@@ -286,24 +320,30 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
     let detection = simulate(system, file, &changes, Metric::DetectionP99);
 
     let sampled = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
-    let [sampled, value, low, high] = [sampled, rate.value, rate.low, rate.high].map(round_to_two_digits);
+    let [sampled, value, low, high] =
+        [sampled, rate.value, rate.low, rate.high].map(round_to_two_digits);
     let row = format!(
-        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month}{} | {}, {} | {} s | {sampled} | {value} ({low}–{high}) |\n",
+        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month}{} | {}, {} | {} s | \
+         {sampled} | {value} ({low}–{high}) |\n",
         if is_met { "" } else { NOT_MET },
         text(&recommendation["interval"]),
         text(&recommendation["timeout"]),
         short_number(detection.value),
     );
     let upper_limit = |metric: &str| number(&recommendation[metric]["high"]);
-    let limits =
-        if is_met { (detect, per_month) } else { (upper_limit("detection"), upper_limit("false_positives")) };
+    let limits = if is_met {
+        (detect, per_month)
+    } else {
+        (upper_limit("detection"), upper_limit("false_positives"))
+    };
     (row, detection.low < limits.0 && rate.low < limits.1)
 }
 
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn recommendations_meet_their_goals_in_all_built_in_conditions() {
-    // Systems, their nodes, and the goals in quiet and rack, zone, busy and wan: seconds, and false positives a month.
+    // Systems, their nodes, and the goals in quiet and rack, zone, busy and wan: seconds, and false
+    // positives a month.
     let systems = [
         ("kubernetes-node", 50, [(60.0, 1.0), (60.0, 1.0), (90.0, 1.0), (300.0, 5.0)]),
         ("kubernetes-liveness", 20, [(30.0, 1.0), (40.0, 1.0), (60.0, 1.0), (120.0, 4.0)]),

@@ -32,7 +32,10 @@ fn its_command_gives_the_same_digest() {
     for name in ["game", "gc-pauses", "swim", "isolated-leader", "fencing"] {
         let (report, recording) = replay(built_in(name).set("seed", 7));
         let words: Vec<&str> = report.command.split(' ').skip(1).collect();
-        assert!(hbsim_ok(&words).stdout.contains(recording["digest"].as_str().expect("a digest")), "{name}");
+        assert!(
+            hbsim_ok(&words).stdout.contains(recording["digest"].as_str().expect("a digest")),
+            "{name}"
+        );
     }
 }
 
@@ -43,7 +46,10 @@ fn each_heartbeat_has_the_deadline_of_its_detector() {
         list(&replay(scenario).1, "heartbeats").iter().map(timeout).collect()
     };
     let fixed = timeouts(built_in("game"));
-    assert!(fixed.len() > 250 && fixed.iter().all(|timeout| (timeout - 2.5).abs() < 1e-6), "{fixed:?}");
+    assert!(
+        fixed.len() > 250 && fixed.iter().all(|timeout| (timeout - 2.5).abs() < 1e-6),
+        "{fixed:?}"
+    );
     let learned = timeouts(built_in("phi-learns"));
     assert!(learned.iter().any(|timeout| (timeout - learned[0]).abs() > 0.01), "{learned:?}");
 }
@@ -63,7 +69,11 @@ fn an_added_fault_leaves_the_past_as_it_was() {
         "kind='partition',isolate='n5',for='5s'",
     ] {
         let changed = built_in("game").set("faults.5", format!("{{{fault},at='30s'}}"));
-        assert_eq!(heartbeats(changed.clone(), 30.0), heartbeats(built_in("game"), 30.0), "{fault}");
+        assert_eq!(
+            heartbeats(changed.clone(), 30.0),
+            heartbeats(built_in("game"), 30.0),
+            "{fault}"
+        );
         assert_ne!(heartbeats(changed, 40.0), heartbeats(built_in("game"), 40.0), "{fault}");
     }
 }
@@ -74,9 +84,18 @@ fn why_explains_the_wrong_opinion_with_the_same_number() {
     assert_eq!(list(&recording, "wrong_opinions").len(), 3);
     for wrong in list(&recording, "wrong_opinions") {
         let wrong_opinion = Some(seconds(wrong, "number") as u32);
-        let why = answer(&Request::Why { scenario: built_in("game"), run: 0, wrong_opinion, crash: None }).0;
+        let why = answer(&Request::Why {
+            scenario: built_in("game"),
+            run: 0,
+            wrong_opinion,
+            crash: None,
+        })
+        .0;
         assert!(
-            why.answer.contains(&format!("considered {} dead", wrong["subject"].as_str().expect("a name"))),
+            why.answer.contains(&format!(
+                "considered {} dead",
+                wrong["subject"].as_str().expect("a name")
+            )),
             "{why}"
         );
     }
@@ -96,16 +115,24 @@ fn a_description_has_the_time_of_all_cells_of_a_sweep() {
     let describe = |scenario, axes| answer(&Request::Describe { scenario, axes }).1;
     let one = describe(built_in("gc-pauses"), Vec::new());
     let three = describe(built_in("gc-pauses"), vec![Assignment::new("seed", "1..3")]);
-    assert_eq!((&one["swept"], &three["swept"], &one["faults"]), (&json!([]), &json!(["seed"]), &json!(1)));
+    assert_eq!(
+        (&one["swept"], &three["swept"], &one["faults"]),
+        (&json!([]), &json!(["seed"]), &json!(1))
+    );
     assert!((seconds(&three, "time_s") / seconds(&one, "time_s") - 3.0).abs() < 1e-9);
-    assert_eq!(describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["swept"], json!([]));
+    assert_eq!(
+        describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["swept"],
+        json!([])
+    );
 }
 
 /// The verdicts of all nodes, each with the name of its node and whether it is wrong.
 fn verdicts(recording: &Value) -> Vec<(&str, bool)> {
     let nodes = list(recording, "nodes").iter();
-    let all = nodes.flat_map(|node| list(node, "verdicts").iter().map(move |verdict| (node, verdict)));
-    all.map(|(node, verdict)| (node["name"].as_str().expect("a name"), verdict["wrong"] == true)).collect()
+    let all =
+        nodes.flat_map(|node| list(node, "verdicts").iter().map(move |verdict| (node, verdict)));
+    all.map(|(node, verdict)| (node["name"].as_str().expect("a name"), verdict["wrong"] == true))
+        .collect()
 }
 
 #[test]
@@ -137,18 +164,27 @@ fn the_wrong_verdicts_are_the_false_positives() {
     ] {
         let recording = replay(scenario).1;
         let wrong = verdicts(&recording).into_iter().filter(|(_, is_wrong)| *is_wrong).count();
-        assert_eq!((wrong, seconds(&recording["metrics"], "false_positives")), (expected, expected as f64));
+        assert_eq!(
+            (wrong, seconds(&recording["metrics"], "false_positives")),
+            (expected, expected as f64)
+        );
     }
 }
 
 #[test]
 fn a_large_cluster_has_all_its_nodes_and_a_fair_sample_of_its_messages() {
     for kind in ["centralized", "pull", "gossip"] {
-        let large =
-            built_in("game").set("topology.kind", kind).set("cluster.nodes", 5000).set("duration", "20s");
+        let large = built_in("game")
+            .set("topology.kind", kind)
+            .set("cluster.nodes", 5000)
+            .set("duration", "20s");
         let recording = replay(large.set("detector.timeout", "10s").set("faults", "[]")).1;
-        assert_eq!(list(&recording, "nodes").iter().filter(|node| node["role"] == "member").count(), 5000);
-        let estimate = list(&recording, "messages").len() as f64 / seconds(&recording, "message_share");
+        assert_eq!(
+            list(&recording, "nodes").iter().filter(|node| node["role"] == "member").count(),
+            5000
+        );
+        let estimate =
+            list(&recording, "messages").len() as f64 / seconds(&recording, "message_share");
         let ratio = estimate / seconds(&recording["metrics"], "messages_sent");
         // The messages of the detailed nodes come on top of the sample.
         assert!((0.9..1.25).contains(&ratio), "{kind}: {ratio}");
@@ -160,7 +196,8 @@ fn a_large_cluster_has_all_its_nodes_and_a_fair_sample_of_its_messages() {
 fn a_coordinator_has_the_region_of_the_nodes_that_it_hears() {
     let recording = replay(built_in("hierarchical").set("topology.coordinators", 2)).1;
     let region_of = |name: &Value| {
-        &list(&recording, "nodes").iter().find(|node| node["name"] == *name).expect("it is listed")["region"]
+        &list(&recording, "nodes").iter().find(|node| node["name"] == *name).expect("it is listed")
+            ["region"]
     };
     assert_eq!(region_of(&json!("c-europe-1")), "europe");
     assert!(!list(&recording, "heartbeats").is_empty());
@@ -169,13 +206,18 @@ fn a_coordinator_has_the_region_of_the_nodes_that_it_hears() {
     }
 }
 
-/// Two of three nodes get 135 requests a second and serve 100, so their wait grows by 0.35 s each second.
+/// Two of three nodes get 135 requests a second and serve 100, so their wait grows by 0.35 s each
+/// second.
 #[test]
 fn the_wait_in_a_backlog_grows_with_the_excess_of_requests() {
-    let recording = answer(&Request::Replay { scenario: built_in("cascade"), window: Some([60.0, 70.0]) }).1;
+    let recording =
+        answer(&Request::Replay { scenario: built_in("cascade"), window: Some([60.0, 70.0]) }).1;
     let [paused, other] = [0, 1].map(|number| &list(&recording, "nodes")[number]);
     let (waits, removed) = (list(other, "waits"), seconds(&list(paused, "verdicts")[0], "from"));
     let (first, last) =
         (waits[0].as_f64().expect("a wait"), waits[waits.len() - 1].as_f64().expect("a wait"));
-    assert!(first == 0.0 && (last - 0.35 * (70.0 - removed)).abs() < 0.02, "{first} s, then {last} s");
+    assert!(
+        first == 0.0 && (last - 0.35 * (70.0 - removed)).abs() < 0.02,
+        "{first} s, then {last} s"
+    );
 }

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
 /// Twelve nodes of which one crashes, on a network that loses one of ten messages.
-const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\nreplications = 4\n\
-                     cluster.nodes = 12\ntopology = { kind = 'centralized', interval = '1s' }\n\
-                     detector = { kind = 'timeout', timeout = '2500ms' }\nnetwork.loss = 0.1\n\
-                     faults = [{ kind = 'crash', nodes = 'random:1', at = '2m' }]\n";
+const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\n\
+    replications = 4\n\
+    cluster.nodes = 12\ntopology = { kind = 'centralized', interval = '1s' }\n\
+    detector = { kind = 'timeout', timeout = '2500ms' }\nnetwork.loss = 0.1\n\
+    faults = [{ kind = 'crash', nodes = 'random:1', at = '2m' }]\n";
 
 /// A folder with the scenario `small.toml`, and the path of the scenario.
 fn folder_with_scenario(test: &str) -> (PathBuf, PathBuf) {
@@ -19,15 +20,23 @@ fn folder_with_scenario(test: &str) -> (PathBuf, PathBuf) {
     (folder, file)
 }
 
-/// Runs a command with `--out` and `--report`, and checks that `hbsim report` makes the same page from the folder.
+/// Runs a command with `--out` and `--report`, and checks that `hbsim report` makes the same page
+/// from the folder.
 fn report_of(folder: &Path, arguments: &[&str]) -> String {
-    let (out, report, again) = (folder.join("out"), folder.join("report.html"), folder.join("again.html"));
+    let (out, report, again) =
+        (folder.join("out"), folder.join("report.html"), folder.join("again.html"));
     let files = ["--quiet", "--replace", "--out", utf8(&out), "--report", utf8(&report)];
     hbsim_ok(&[arguments, &files].concat());
     let page = fs::read_to_string(&report).expect("the report");
     hbsim_ok(&["report", utf8(&out), "-o", utf8(&again)]);
-    assert!(page == fs::read_to_string(&again).expect("the report"), "{arguments:?}: `hbsim report` differs");
-    assert!(page == hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout, "{arguments:?}: `-o -` differs");
+    assert!(
+        page == fs::read_to_string(&again).expect("the report"),
+        "{arguments:?}: `hbsim report` differs"
+    );
+    assert!(
+        page == hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout,
+        "{arguments:?}: `-o -` differs"
+    );
     assert!(page.starts_with("<!doctype html>") && page.len() < 1_500_000, "{} bytes", page.len());
     for variable in ["finished_unix", "wall_s", "threads"] {
         assert!(!page.contains(variable), "{variable} differs from run to run");
@@ -40,7 +49,8 @@ fn report_of(folder: &Path, arguments: &[&str]) -> String {
 fn assert_in_order(page: &str, texts: &[&str]) {
     let mut rest = page;
     for text in texts {
-        let position = rest.find(text).unwrap_or_else(|| panic!("`{text}` is missing or in another place"));
+        let position =
+            rest.find(text).unwrap_or_else(|| panic!("`{text}` is missing or in another place"));
         rest = &rest[position + text.len()..];
     }
 }
@@ -75,7 +85,8 @@ fn report_of_a_run() {
 #[test]
 fn report_of_a_run_without_events() {
     let (folder, file) = folder_with_scenario("reports-no-events");
-    let page = report_of(&folder, &["run", utf8(&file), "--set", "faults=[]", "--set", "network.loss=0"]);
+    let page =
+        report_of(&folder, &["run", utf8(&file), "--set", "faults=[]", "--set", "network.loss=0"]);
     assert_in_order(&page, &["No false positives.", "no crash to detect", "node-days: less than "]);
 }
 
@@ -113,7 +124,8 @@ fn report_of_a_sweep() {
 fn report_of_a_merged_sweep_equals_that_of_the_whole_sweep() {
     let (folder, file) = folder_with_scenario("reports-merge");
     let sweep = ["sweep", utf8(&file), "--sweep", "detector.timeout=2s,3s,4s", "--quiet"];
-    let [whole, merged, parts] = ["whole.html", "merged.html", "parts"].map(|name| folder.join(name));
+    let [whole, merged, parts] =
+        ["whole.html", "merged.html", "parts"].map(|name| folder.join(name));
     hbsim_ok(&[&sweep[..], &["--report", utf8(&whole)]].concat());
     for shard in ["1/2", "2/2"] {
         hbsim_ok(&[&sweep[..], &["--shard", shard, "--out", utf8(&parts)]].concat());
@@ -131,7 +143,12 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &["A crash is detected on average after ", "<figure", "other against small", "All scenarios"],
+        &[
+            "A crash is detected on average after ",
+            "<figure",
+            "other against small",
+            "All scenarios",
+        ],
     );
     assert!(page.contains("later") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
@@ -140,8 +157,9 @@ fn report_of_a_comparison_or_of_several_results_folders() {
         out
     });
     let of_folders = hbsim_ok(&["report", utf8(&folders[0]), utf8(&folders[1]), "-o", "-"]).stdout;
-    let without_commands =
-        |page: &str| page.lines().filter(|line| !line.contains("hbsim ")).collect::<Vec<_>>().join("\n");
+    let without_commands = |page: &str| {
+        page.lines().filter(|line| !line.contains("hbsim ")).collect::<Vec<_>>().join("\n")
+    };
     assert_eq!(without_commands(&of_folders), without_commands(&page));
 }
 
@@ -170,7 +188,8 @@ fn report_of_a_search() {
     let with_causes = report_of(&folder, &["tune", utf8(&file), "--in", "zone"]);
     assert_in_order(&with_causes, &["survives a pause of", "Causes of false positives"]);
     let (out, report) = (folder.join("none"), folder.join("none.html"));
-    let impossible = ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
+    let impossible =
+        ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
     let page = fs::read_to_string(&report).expect("the report");
     assert_in_order(&page, &["No setting is shown to detect a crash"]);
@@ -179,21 +198,25 @@ fn report_of_a_search() {
 
 #[test]
 fn texts_of_a_scenario_are_escaped() {
-    const SCRIPT: &str = "</script><script>alert(1)</script><img src=x onerror=alert(2)>\" onload=\"alert(3)";
+    const SCRIPT: &str =
+        "</script><script>alert(1)</script><img src=x onerror=alert(2)>\" onload=\"alert(3)";
     let folder = scratch("reports-escaped");
     let text = format!(
-        "name = '''{SCRIPT}'''\nabout = '''{SCRIPT} <!-- {{{{ }}}} '''\nnotice = '''<b>{SCRIPT}</b>'''\n\
-         duration = '3m'\nreplications = 2\nnetwork.loss = 0.2\ncluster.regions = {{ a = 5, b = 5 }}\n\
+        "name = '''{SCRIPT}'''\nabout = '''{SCRIPT} <!-- {{{{ }}}} '''\n\
+         notice = '''<b>{SCRIPT}</b>'''\n\
+         duration = '3m'\nreplications = 2\nnetwork.loss = 0.2\n\
+         cluster.regions = {{ a = 5, b = 5 }}\n\
          topology = {{ kind = 'hierarchical', interval = '1s' }}\n\
          detector = {{ kind = 'timeout', timeout = '2500ms' }}\n\
          faults = [{{ kind = 'crash', nodes = 'n1', at = '2m' }}]\n"
     );
-    let files =
-        [("script", text.clone()), ("harmless", text.replace(SCRIPT, "harmless"))].map(|(name, text)| {
+    let files = [("script", text.clone()), ("harmless", text.replace(SCRIPT, "harmless"))].map(
+        |(name, text)| {
             let file = folder.join(format!("{name}.toml"));
             fs::write(&file, text).expect("the scenario can be written");
             file
-        });
+        },
+    );
     let report = folder.join("report.html");
     let [page, harmless] = files.each_ref().map(|file| {
         hbsim_ok(&["run", utf8(file), "--quiet", "--report", utf8(&report)]);
@@ -228,7 +251,11 @@ fn a_report_that_cannot_be_made_gives_an_error_and_no_file() {
         );
         assert!(output.stderr.contains(words), "{arguments:?}: {}", output.stderr);
         assert!(output.stderr.contains("\n  = ") || code == 3, "there is help: {}", output.stderr);
-        assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 2, "{arguments:?}");
+        assert_eq!(
+            fs::read_dir(&folder).expect("the folder can be read").count(),
+            2,
+            "{arguments:?}"
+        );
     };
     for (arguments, code, words) in [
         (["report", utf8(&missing), "-o", utf8(&report)], 2, "missing does not exist"),
@@ -280,7 +307,8 @@ fn a_report_with_many_crashes_and_wrong_opinions_is_smaller_than_1_mb() {
         "detector.misses=2",
         "faults=[{ kind = 'crash', nodes = 'all', every = '6m', for = '1m' }]",
     ];
-    let mut arguments = vec!["run", "first", "--replications", "2", "--quiet", "--report", utf8(&report)];
+    let mut arguments =
+        vec!["run", "first", "--replications", "2", "--quiet", "--report", utf8(&report)];
     sets.iter().for_each(|set| arguments.extend(["--set", set]));
     hbsim_ok(&arguments);
     let size = fs::metadata(&report).expect("the report").len();

@@ -41,7 +41,10 @@ fn with_a_quorum_the_smaller_side_of_a_partition_declares_nobody_dead() {
     let with_quorum = measure("split-brain", &["topology.quorum=3"], columns);
     assert_eq!([opinions, with_quorum[0]], [48.0; 2], "the opinions of the observers are the same");
     // Without a quorum, five and two nodes are declared dead. With a quorum, only the two.
-    assert!((false_downtime / with_quorum[1] - 2.5).abs() < 0.01, "{false_downtime} s {with_quorum:?}");
+    assert!(
+        (false_downtime / with_quorum[1] - 2.5).abs() < 0.01,
+        "{false_downtime} s {with_quorum:?}"
+    );
     assert!(split_brain > 220.0 && with_quorum[2] < 4.0, "{split_brain} s {with_quorum:?}");
 }
 
@@ -57,7 +60,10 @@ fn a_quorum_of_two_ignores_a_member_that_receives_nothing() {
     let columns = ["false_downtime_s", "wrong_opinions"];
     let [false_downtime, _] = measure("one-way", &["faults.0.direction=in"], columns);
     assert!(false_downtime > 4000.0, "{false_downtime} s");
-    assert_eq!(measure("one-way", &["faults.0.direction=in", "topology.quorum=2"], columns), [0.0, 76.0]);
+    assert_eq!(
+        measure("one-way", &["faults.0.direction=in", "topology.quorum=2"], columns),
+        [0.0, 76.0]
+    );
 }
 
 #[test]
@@ -92,8 +98,9 @@ fn phi_learns_to_wait_longer_where_more_heartbeats_are_lost() {
 
 #[test]
 fn a_longer_margin_helps_only_when_it_covers_another_heartbeat() {
-    let [below_1, above_1, below_2, above_2] = ["980ms", "1.1s", "1.98s", "2.1s"]
-        .map(|margin| measure("steps", &[&format!("detector.margin={margin}")], ["wrong_opinions"])[0]);
+    let [below_1, above_1, below_2, above_2] = ["980ms", "1.1s", "1.98s", "2.1s"].map(|margin| {
+        measure("steps", &[&format!("detector.margin={margin}")], ["wrong_opinions"])[0]
+    });
     assert!(above_1 * 50.0 < below_1, "{below_1} {above_1}");
     assert!(below_2 * 2.0 > above_1, "{above_1} {below_2}");
     assert!(above_2 * 20.0 < below_2, "{below_2} {above_2}");
@@ -103,7 +110,10 @@ fn a_longer_margin_helps_only_when_it_covers_another_heartbeat() {
 fn an_adaptive_timeout_becomes_long_in_a_noisy_network() {
     let [default, long_window, limited] = [&[][..], &["detector.window=30m"], &["detector.max=6s"]]
         .map(|sets| measure("adaptive", sets, ["detection_s_mean"])[0]);
-    assert!(default > 20.0 && long_window < 15.0 && limited < 5.0, "{default} s {long_window} s {limited} s");
+    assert!(
+        default > 20.0 && long_window < 15.0 && limited < 5.0,
+        "{default} s {long_window} s {limited} s"
+    );
 }
 
 #[test]
@@ -111,7 +121,10 @@ fn detectors_differ_widely_with_the_same_heartbeats() {
     let columns = ["detection_s_mean", "wrong_opinions", "messages_sent"];
     let [fast, many, sent] = measure("same-heartbeats/bertier", &[], columns);
     let [slow, few, also_sent] = measure("same-heartbeats/phi-exponential", &[], columns);
-    assert!(slow > 30.0 * fast && many > 10_000.0 * few.max(1.0), "{fast} s {many}, {slow} s {few}");
+    assert!(
+        slow > 30.0 * fast && many > 10_000.0 * few.max(1.0),
+        "{fast} s {many}, {slow} s {few}"
+    );
     assert_eq!(sent, also_sent);
 }
 
@@ -152,15 +165,20 @@ fn a_heartbeat_thread_hides_a_paused_application_but_not_a_paused_process() {
 
 #[test]
 fn each_longer_timeout_of_the_game_is_slower_and_less_often_wrong() {
-    for (timeout, false_positives, detection) in [("1.5s", 11.0, 0.8), ("2.5s", 3.0, 1.8), ("12s", 0.0, 11.3)]
+    for (timeout, false_positives, detection) in
+        [("1.5s", 11.0, 0.8), ("2.5s", 3.0, 1.8), ("12s", 0.0, 11.3)]
     {
         let set = format!("detector.timeout={timeout}");
         let table = CsvTable::parse(
             &hbsim_ok(&["run", "game", "--format", "csv", "--all-columns", "--set", &set]).stdout,
         );
-        let [count, mean] =
-            ["false_positives", "detection_s_mean"].map(|column| table.first().number(column).expect(column));
-        assert_eq!((count, (mean * 10.0).round() / 10.0), (false_positives, detection), "{timeout}");
+        let [count, mean] = ["false_positives", "detection_s_mean"]
+            .map(|column| table.first().number(column).expect(column));
+        assert_eq!(
+            (count, (mean * 10.0).round() / 10.0),
+            (false_positives, detection),
+            "{timeout}"
+        );
     }
 }
 
@@ -178,12 +196,14 @@ fn lifeguard_keeps_starved_nodes_from_evicting_healthy_ones() {
     assert!(without > 10 * with.max(1), "{with} and {without}");
 }
 
-/// Each fault hits one node once, in any phase. The figure is the share of runs with a false positive, derived by hand.
+/// Each fault hits one node once, in any phase. The figure is the share of runs with a false
+/// positive, derived by hand.
 #[test]
 fn connections_survive_what_their_rules_allow() {
     const STALL: &str = "kind='pause',scope='application'";
     for (preset, change, fault, seconds, share) in [
-        // A reply after the probe_timeout of 1 s counts. So the ping must come in the first 10 s of the fault.
+        // A reply after the probe_timeout of 1 s counts. So the ping must come in the first 10 s of
+        // the fault.
         ("websocket", "seed=1", STALL, 19.0, 0.0),
         ("websocket", "seed=1", STALL, 30.0, 0.5),
         ("redis-cluster", "seed=1", STALL, 14.0, 0.0),
@@ -192,7 +212,8 @@ fn connections_survive_what_their_rules_allow() {
         ("grpc-keepalive", "seed=1", STALL, 400.0, 0.0),
         ("worker-ttl", "seed=1", STALL, 46.0, 1.0),
         ("worker-ttl", "topology.sent_by=process", STALL, 46.0, 0.0),
-        // After a stall, pika reads first. After a pause, 80 to 110 s without a message can hold two checks 65 s apart.
+        // After a stall, pika reads first. After a pause, 80 to 110 s without a message can hold
+        // two checks 65 s apart.
         ("rabbitmq", "seed=1", STALL, 80.0, 0.0),
         ("rabbitmq", "seed=1", "kind='pause'", 80.0, 30.0 / 65.0),
         ("rabbitmq", "topology.on_resume=messages", "kind='pause'", 80.0, 0.0),
@@ -200,7 +221,9 @@ fn connections_survive_what_their_rules_allow() {
         const RUNS: u32 = 400;
         let built_in = built_in::find(preset).expect("a preset");
         let mut document = Document::parse(preset, built_in.text).expect("it is TOML");
-        let fault = format!("faults=[{{{fault},nodes='n0',at={{between=['11m','24m']}},for='{seconds}s'}}]");
+        let fault = format!(
+            "faults=[{{{fault},nodes='n0',at={{between=['11m','24m']}},for='{seconds}s'}}]"
+        );
         for set in ["cluster.nodes=3", "duration=35m", change, &fault] {
             document.set(set).expect(set);
         }
@@ -214,6 +237,9 @@ fn connections_survive_what_their_rules_allow() {
         };
         let found = (0..RUNS).filter(is_harmed).count() as f64 / f64::from(RUNS);
         let four_standard_errors = 4.0 * (share * (1.0 - share) / f64::from(RUNS)).sqrt();
-        assert!((found - share).abs() <= four_standard_errors, "{preset} {change} {fault}: {found}");
+        assert!(
+            (found - share).abs() <= four_standard_errors,
+            "{preset} {change} {fault}: {found}"
+        );
     }
 }

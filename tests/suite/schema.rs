@@ -7,9 +7,10 @@ fn the_schema_has_a_version_and_an_identifier() {
     let schema = hbsim_ok(&["schema"]).stdout;
     assert_eq!(schema, hbsim_ok(&["schema", "scenarios"]).stdout);
     assert!(!schema.contains("Not described yet."), "a key has no description");
-    for line in
-        ["\"$schema\": \"http://json-schema.org/draft-07/schema#\"", "\"$id\": \"urn:hbsim:scenario\""]
-    {
+    for line in [
+        "\"$schema\": \"http://json-schema.org/draft-07/schema#\"",
+        "\"$id\": \"urn:hbsim:scenario\"",
+    ] {
         assert!(schema.contains(line), "{line}");
     }
     assert!(schema.lines().all(|line| !line.ends_with(' ')));
@@ -17,7 +18,8 @@ fn the_schema_has_a_version_and_an_identifier() {
 
 #[test]
 fn descriptions_contain_the_values_and_the_default() {
-    let schema: serde_json::Value = serde_json::from_str(&hbsim_ok(&["schema"]).stdout).expect("JSON");
+    let schema: serde_json::Value =
+        serde_json::from_str(&hbsim_ok(&["schema"]).stdout).expect("JSON");
     for (table, key, words) in [
         ("TopologyConfig", "catch_up", "\"one\" or \"none\" or \"all\". Default: `\"one\"`."),
         ("TopologyConfig", "fanout", "- kind `gossip`: How many nodes"),
@@ -29,6 +31,9 @@ fn descriptions_contain_the_values_and_the_default() {
         ("FaultConfig", "drift", "Required."),
     ] {
         let description = schema["definitions"][table]["properties"][key]["description"].as_str();
-        assert!(description.is_some_and(|text| text.contains(words)), "{table}.{key}: {description:?}");
+        assert!(
+            description.is_some_and(|text| text.contains(words)),
+            "{table}.{key}: {description:?}"
+        );
     }
 }

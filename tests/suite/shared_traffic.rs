@@ -1,5 +1,5 @@
-//! Scenarios that differ only in their detector can share one simulation of the traffic. Each gets the same result as
-//! alone.
+//! Scenarios that differ only in their detector can share one simulation of the traffic. Each gets
+//! the same result as alone.
 //!
 //! This is possible if the topology sends the same messages whatever the detector declares.
 
@@ -20,23 +20,37 @@ const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'timeout', timeout = '8s'", ""),
     ("kind = 'timeout', timeout = '3s', at_deadline = 'late'", ""),
     (
-        "kind = 'timeout', timeout = '2s', check = { every = '1s' }, timestamp = 'noticed', at_deadline = 'late'",
+        "kind = 'timeout', timeout = '2s', check = { every = '1s' }, timestamp = 'noticed', \
+         at_deadline = 'late'",
         "",
     ),
     ("kind = 'misses', misses = 2", "confirm_after = '1s'"),
     ("kind = 'phi', threshold = 3", ""),
     ("kind = 'timeout', timeout = '3s', timestamp = 'sent'", ""),
     (
-        "kind = 'timeout', timeout = '2500ms', late_heartbeats = 'count', timestamp = 'sent', cutoff = '150ms'",
+        "kind = 'timeout', timeout = '2500ms', late_heartbeats = 'count', timestamp = 'sent', \
+         cutoff = '150ms'",
         "",
     ),
     ("kind = 'timeout', timeout = '2s', check = { every = '700ms' }", "confirm_after = '900ms'"),
-    ("kind = 'timeout', timeout = '2s', check = { every = '1s', phase = '300ms' }", "successes = 3"),
-    ("kind = 'timeout', timeout = '2s', check = { every = '1s' }, timestamp = 'noticed'", "probation = '4s'"),
+    (
+        "kind = 'timeout', timeout = '2s', check = { every = '1s', phase = '300ms' }",
+        "successes = 3",
+    ),
+    (
+        "kind = 'timeout', timeout = '2s', check = { every = '1s' }, timestamp = 'noticed'",
+        "probation = '4s'",
+    ),
     ("kind = 'timeout', timeout = '2s', check = { bucket = '2s' }", "local_pause_guard = '1s'"),
-    ("kind = 'misses', misses = 3, check = { bucket = '500ms' }", "successes = 2, probation = '2s'"),
+    (
+        "kind = 'misses', misses = 3, check = { bucket = '500ms' }",
+        "successes = 2, probation = '2s'",
+    ),
     ("kind = 'misses', misses = 3, count_by = 'ticks', phase = '200ms'", ""),
-    ("kind = 'timeout', timeout = '2500ms'", "limit = { rate = '6/m', burst = 2 }, confirm_after = '300ms'"),
+    (
+        "kind = 'timeout', timeout = '2500ms'",
+        "limit = { rate = '6/m', burst = 2 }, confirm_after = '300ms'",
+    ),
     (
         "kind = 'timeout', timeout = '2s', check = { every = '1s' }",
         "limit = { alarm = 0.4, alarm_rate = '2/m' }",
@@ -60,10 +74,13 @@ const DETECTORS: &[(&str, &str)] = &[
 const TOPOLOGIES: &[&str] = &[
     "kind = 'centralized'",
     "kind = 'centralized', monitors = 2, capacity = { per_message = '30ms', queue = 8 }",
-    "kind = 'centralized', acknowledge = true, schedule = 'fixed-delay', ack_timeout = '300ms', jitter = [-0.1, 0.2]",
+    "kind = 'centralized', acknowledge = true, schedule = 'fixed-delay', ack_timeout = '300ms', \
+     jitter = [-0.1, 0.2]",
     "kind = 'pull', probe_timeout = '400ms'",
-    "kind = 'pull', monitors = 3, redundancy = 'standby', answered_by = 'application', schedule = 'fixed-delay'",
-    "kind = 'pull', monitors = 2, catch_up = 'all', capacity = { per_message = '20ms', queue = 10 }",
+    "kind = 'pull', monitors = 3, redundancy = 'standby', answered_by = 'application', schedule = \
+     'fixed-delay'",
+    "kind = 'pull', monitors = 2, catch_up = 'all', capacity = { per_message = '20ms', queue = 10 \
+     }",
     "kind = 'peers', observers = 2",
     "kind = 'peers', observers = 'all', catch_up = 'none'",
     "kind = 'peers', observers = 3, observer_choice = 'random', direction = 'pull'",
@@ -172,17 +189,25 @@ impl Totals {
     fn compare(&mut self, name: &str, scenarios: &[Scenario]) {
         let group: Vec<&Scenario> = scenarios.iter().collect();
         assert!(scenarios.iter().all(|other| scenarios[0].shares_traffic_with(other)), "{name}");
-        let shared = run_together(&group, None, false, 1, &RunControl::default()).expect("nothing stops it");
+        let shared =
+            run_together(&group, None, false, 1, &RunControl::default()).expect("nothing stops it");
         assert_eq!(shared.len(), scenarios.len());
         for (scenario, shared) in scenarios.iter().zip(&shared) {
-            let alone: RunRecord = run_alone(scenario, 1, &RunControl::default()).expect("nothing stops it");
+            let alone: RunRecord =
+                run_alone(scenario, 1, &RunControl::default()).expect("nothing stops it");
             assert_eq!(shared.digest, alone.digest, "{name}: {:?}", scenario.detector);
-            assert_eq!(format!("{shared:?}"), format!("{alone:?}"), "{name}: {:?}", scenario.detector);
+            assert_eq!(
+                format!("{shared:?}"),
+                format!("{alone:?}"),
+                "{name}: {:?}",
+                scenario.detector
+            );
             self.runs += 1;
             self.detected += alone.detected();
             self.wrong_opinions += alone.outcome.wrong_opinions_total();
             self.wrong_opinions_ended += alone.outcome.wrong_opinions_ended;
-            for (sum, count) in self.by_cause.iter_mut().zip(alone.outcome.wrong_opinions_by_cause) {
+            for (sum, count) in self.by_cause.iter_mut().zip(alone.outcome.wrong_opinions_by_cause)
+            {
                 *sum += count;
             }
         }
@@ -197,11 +222,20 @@ fn shared_traffic_gives_the_same_results_for_every_topology() {
             || topology.contains("peers") && !topology.contains("pull");
         for conditions in CONDITIONS.iter().chain(has_channels.then_some(&CHANNELS)) {
             let text = format!(
-                "duration = '2m'\nwarmup = '10s'\ncluster.nodes = 10\ntopology = {{ {topology} }}\n{conditions}"
+                "duration = '2m'\nwarmup = '10s'\ncluster.nodes = 10\ntopology = {{ {topology} }}\n\
+                 {conditions}"
             );
-            let scenarios =
-                with_each_detector("test.toml", &text, || Path::new("."), &["topology.interval=1s"]);
-            assert!(scenarios.len() >= 10, "{topology}: {} detectors\n{conditions}", scenarios.len());
+            let scenarios = with_each_detector(
+                "test.toml",
+                &text,
+                || Path::new("."),
+                &["topology.interval=1s"],
+            );
+            assert!(
+                scenarios.len() >= 10,
+                "{topology}: {} detectors\n{conditions}",
+                scenarios.len()
+            );
             assert!(!scenarios[0].topology_properties().reacts_to_verdicts, "{topology}");
             totals.compare(topology, &scenarios);
         }
@@ -212,7 +246,10 @@ fn shared_traffic_gives_the_same_results_for_every_topology() {
         );
         assert!(totals.wrong_opinions > 100 && totals.wrong_opinions_ended > 100, "{topology}");
         for cause in [Cause::Loss, Cause::Latency, Cause::Partition, Cause::Pause] {
-            assert!(totals.by_cause[cause as usize] > 0, "{topology}: no wrong opinion by {cause:?}");
+            assert!(
+                totals.by_cause[cause as usize] > 0,
+                "{topology}: no wrong opinion by {cause:?}"
+            );
         }
     }
 }
@@ -223,7 +260,8 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     let mut groups: Vec<(String, Vec<Scenario>)> = Vec::new();
     for built_in in built_in::all_scenarios() {
         let files = || FileLoader::from(built_in.input_files());
-        let scenario = read_scenario(built_in.path, built_in.text, files(), &[]).expect("it is valid");
+        let scenario =
+            read_scenario(built_in.path, built_in.text, files(), &[]).expect("it is valid");
         // Large clusters take long.
         if scenario.cluster().members <= 300 {
             let short = ["duration=100s", "warmup=5s"];
@@ -237,7 +275,8 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
         if path.extension().is_some_and(|extension| extension == "toml") {
             let text = fs::read_to_string(&path).expect("the scenario can be read");
             let name = path.to_string_lossy().into_owned();
-            groups.push((name.clone(), with_each_detector(&name, &text, || all_keys.as_path(), &[])));
+            groups
+                .push((name.clone(), with_each_detector(&name, &text, || all_keys.as_path(), &[])));
         }
     }
     let mut by_topology: BTreeMap<&str, Totals> = BTreeMap::new();
@@ -247,7 +286,9 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
         {
             match verdicts_change_the_run(first) {
                 true => assert!(!first.shares_traffic_with(first), "{name}"),
-                false => by_topology.entry(first.topology.kind()).or_default().compare(name, scenarios),
+                false => {
+                    by_topology.entry(first.topology.kind()).or_default().compare(name, scenarios)
+                }
             }
         }
     }
@@ -258,11 +299,13 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     }
 }
 
-/// Whether a verdict restarts or fences a node, which then sends other messages, or moves requests behind which probes wait.
+/// Whether a verdict restarts or fences a node, which then sends other messages, or moves requests
+/// behind which probes wait.
 fn verdicts_change_the_run(scenario: &Scenario) -> bool {
     let keys: toml::Table =
         scenario.to_resolved_toml().expect("it can be written").parse().expect("it is TOML");
-    let has = |table: &str, key: &str| keys.get(table).is_some_and(|table| table.get(key).is_some());
+    let has =
+        |table: &str, key: &str| keys.get(table).is_some_and(|table| table.get(key).is_some());
     let probes_wait =
         has("clients", "backlog") && scenario.topology_properties().application_message.is_some();
     has("actions", "restart") || has("actions", "fence") || probes_wait
@@ -280,8 +323,11 @@ fn traffic_is_not_shared_if_nodes_react_to_the_detector() {
         ("kind = 'leader'", "kind = 'phi'"),
         ("kind = 'swim'", ""),
     ] {
-        let detector =
-            if detector.is_empty() { String::new() } else { format!("detector = {{ {detector} }}") };
+        let detector = if detector.is_empty() {
+            String::new()
+        } else {
+            format!("detector = {{ {detector} }}")
+        };
         let text = format!("cluster.nodes = 10\ntopology = {{ {topology} }}\n{detector}");
         let scenario = read_scenario("test.toml", &text, Path::new("."), &[]);
         let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));
@@ -291,7 +337,8 @@ fn traffic_is_not_shared_if_nodes_react_to_the_detector() {
 
 #[test]
 fn traffic_is_shared_only_if_nothing_but_detector_and_texts_differs() {
-    let text = "cluster.nodes = 10\ntopology.kind = \"centralized\"\ndetector = { kind = \"timeout\", timeout = \"3s\" }";
+    let text = "cluster.nodes = 10\ntopology.kind = \"centralized\"\n\
+        detector = { kind = \"timeout\", timeout = \"3s\" }";
     let with = |set: &str| {
         let scenario = read_scenario("test.toml", text, Path::new("."), &[set.to_owned()]);
         scenario.unwrap_or_else(|error| panic!("{error}"))

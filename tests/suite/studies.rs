@@ -2,8 +2,8 @@
 //!
 //! `results/README.md` contains the commands of the studies.
 //!
-//! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored` and read the
-//! diff.
+//! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release studies --
+//! --include-ignored` and read the diff.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -48,11 +48,15 @@ fn files_in(folder: &Path) -> Vec<String> {
             let path = entry.expect("the folder can be read").path();
             match path.is_dir() {
                 true => folders.push(path),
-                false => names.push(utf8(path.strip_prefix(folder).expect("the folder")).to_owned()),
+                false => {
+                    names.push(utf8(path.strip_prefix(folder).expect("the folder")).to_owned())
+                }
             }
         }
     }
-    names.retain(|name| !UNPUBLISHED.iter().any(|unpublished| Path::new(name).ends_with(unpublished)));
+    names.retain(|name| {
+        !UNPUBLISHED.iter().any(|unpublished| Path::new(name).ends_with(unpublished))
+    });
     names.retain(|name| !is_presentation(name));
     names.sort_unstable();
     names
@@ -67,8 +71,9 @@ fn difference_of_files(published: &Path, current: &Path) -> Option<String> {
 fn assert_none_outdated(outdated: &[String]) {
     assert!(
         outdated.is_empty(),
-        "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored. Then run \
-         results/plot.py, and check whether the texts in results/ are still correct",
+        "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- \
+         --include-ignored. Then run results/plot.py, and check whether the texts in results/ are \
+         still correct",
         outdated.join("\n")
     );
 }
@@ -92,7 +97,9 @@ fn studies_are_up_to_date() {
             }
         }
         outdated.extend(
-            files.iter().filter_map(|file| difference_of_files(&published.join(file), &current.join(file))),
+            files
+                .iter()
+                .filter_map(|file| difference_of_files(&published.join(file), &current.join(file))),
         );
         let deleted = files_in(&published).into_iter().filter(|file| !files.contains(file));
         outdated.extend(deleted.map(|file| format!("`{command}` does not write {file}")));

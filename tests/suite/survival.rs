@@ -1,7 +1,10 @@
-//! Sweeps survive signals, full disks and damaged files. No finished run is lost, and a resumed sweep gives the same files as
-//! an uninterrupted one.
+//! Sweeps survive signals, full disks and damaged files. No finished run is lost, and a resumed
+//! sweep gives the same files as an uninterrupted one.
 
-#![allow(clippy::print_stdout, reason = "some tests print how often and when the program was killed")]
+#![allow(
+    clippy::print_stdout,
+    reason = "some tests print how often and when the program was killed"
+)]
 
 mod chaos;
 mod concurrent_processes;
@@ -115,7 +118,8 @@ impl TestFolder {
     fn clear(&self) {
         for name in self.names().into_iter().filter(|name| name != "small.toml") {
             let path = self.path(&name);
-            let result = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+            let result =
+                if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
             result.unwrap_or_else(|error| panic!("{name}: {error}"));
         }
     }
@@ -146,9 +150,11 @@ fn files_in(folder: &Path) -> Files {
 }
 
 fn names_in(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let mut names: Vec<String> =
-        entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect();
+    let entries =
+        fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let mut names: Vec<String> = entries
+        .map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned())
+        .collect();
     names.sort_unstable();
     names
 }

@@ -8,7 +8,8 @@ use hbsim::internals::{Document, Sweep};
 
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, shows};
 
-/// The files in `tests/data/sweeps`, with the number of combinations before and after the condition `where`.
+/// The files in `tests/data/sweeps`, with the number of combinations before and after the condition
+/// `where`.
 const SWEEPS: [(&str, u64, usize); 4] = [
     ("all-ways-to-write", 72, 48),
     ("cases", 14, 12),
@@ -17,8 +18,8 @@ const SWEEPS: [(&str, u64, usize); 4] = [
 ];
 
 fn read_sweep(name: &str) -> (Document, Sweep) {
-    let text =
-        fs::read_to_string(project().join(format!("tests/data/sweeps/{name}.toml"))).expect("the sweep");
+    let text = fs::read_to_string(project().join(format!("tests/data/sweeps/{name}.toml")))
+        .expect("the sweep");
     let mut document = Document::parse(name, &text).expect("TOML");
     let sweep = Sweep::extract(&mut document, &[], &[]).unwrap_or_else(|error| panic!("{error}"));
     (document, sweep)
@@ -31,7 +32,11 @@ fn each_combination_is_a_valid_scenario_with_its_own_label() {
     for (name, all, selected) in SWEEPS {
         let (document, sweep) = read_sweep(name);
         let columns = sweep.columns();
-        assert_eq!(columns.iter().collect::<BTreeSet<_>>().len(), columns.len(), "{name}: {columns:?}");
+        assert_eq!(
+            columns.iter().collect::<BTreeSet<_>>().len(),
+            columns.len(),
+            "{name}: {columns:?}"
+        );
         assert_eq!(sweep.combinations(), all, "{name}");
         let mut labels = BTreeSet::new();
         for cell in sweep.cells(&document, &Path::new("no-such-folder").into()) {
@@ -73,10 +78,16 @@ fn a_sweep_has_a_column_for_each_key() {
 #[test]
 fn commands_for_one_scenario_reject_a_sweep() {
     let file = "tests/data/sweeps/faults.toml";
-    for arguments in [&["run"][..], &["why"], &["explain"], &["check"], &["compare"], &["show", "--resolved"]]
+    for arguments in
+        [&["run"][..], &["why"], &["explain"], &["check"], &["compare"], &["show", "--resolved"]]
     {
         let output = hbsim(&[arguments, &[file]].concat());
-        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}: {}", output.stderr);
+        assert_eq!(
+            (output.code, output.stdout.as_str()),
+            (Some(2), ""),
+            "{arguments:?}: {}",
+            output.stderr
+        );
         for words in [
             "faults.toml:10:2: this file is a sweep, but a single scenario is needed",
             "use hbsim sweep tests/data/sweeps/faults.toml",
@@ -102,13 +113,18 @@ fn a_sweep_warns_once_about_timeouts_that_are_too_short() {
         ("centralized", "detector.timeout=6s,9s", None),
     ] {
         let scenario = format!(
-            "duration = '5m'\ncluster.nodes = 4\ntopology.kind = '{topology}'\ndetector.kind = 'timeout'"
+            "duration = '5m'\ncluster.nodes = 4\ntopology.kind = '{topology}'\n\
+             detector.kind = 'timeout'"
         );
         let command = format!("sweep - --sweep topology.interval=1s,5s --sweep {options}");
         let output = hbsim_with_input(&scenario, &command.split(' ').collect::<Vec<_>>());
         let context = format!("{topology}, {options}: {}", output.stderr);
         assert_eq!(output.code, Some(0), "{context}");
-        assert_eq!(output.stderr.matches("too short").count(), usize::from(expected.is_some()), "{context}");
+        assert_eq!(
+            output.stderr.matches("too short").count(),
+            usize::from(expected.is_some()),
+            "{context}"
+        );
         assert!(output.stderr.contains(expected.unwrap_or_default()), "{context}");
     }
 }

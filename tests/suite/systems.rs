@@ -1,7 +1,8 @@
-//! The detection times of the presets in `scenarios/systems/`, compared with what the rules of each system
-//! imply.
+//! The detection times of the presets in `scenarios/systems/`, compared with what the rules of each
+//! system imply.
 //!
-//! The figures are in `tests/data/known-answers/systems-*.csv`. `SNAPSHOTS=overwrite` writes these files again.
+//! The figures are in `tests/data/known-answers/systems-*.csv`. `SNAPSHOTS=overwrite` writes these
+//! files again.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -16,8 +17,8 @@ use crate::program::project;
 
 /// How far the simulated mean may be from the known one.
 const TOLERANCE: f64 = 0.02;
-/// How far detection times may be beyond the known bounds, in seconds. Messages take 0.1 ms, and some systems
-/// need several.
+/// How far detection times may be beyond the known bounds, in seconds. Messages take 0.1 ms, and
+/// some systems need several.
 const LATENCY: f64 = 0.0011;
 
 /// Who must have detected the crash.
@@ -55,7 +56,13 @@ const PLATFORMS: &[Row] = &[
     ("kubernetes-liveness", &[], 40, Cluster, Bounds(21.0, 26.0, 31.0)),
     ("kubernetes-liveness", &["topology.probe_timeout=5s"], 40, Cluster, Bounds(25.0, 30.0, 35.0)),
     // Each probe waits for the last one, so three take 15 s.
-    ("kubernetes-liveness", &["timeoutSeconds=5", "periodSeconds=3"], 40, Cluster, Bounds(15.0, 16.5, 18.0)),
+    (
+        "kubernetes-liveness",
+        &["timeoutSeconds=5", "periodSeconds=3"],
+        40,
+        Cluster,
+        Bounds(15.0, 16.5, 18.0),
+    ),
     ("kubernetes-readiness", &[], 40, Cluster, Bounds(20.0, 25.0, 30.0)),
     (
         "kubernetes-readiness",
@@ -64,7 +71,8 @@ const PLATFORMS: &[Row] = &[
         Cluster,
         Bounds(5.0, 7.5, 10.0),
     ),
-    // The lease was renewed 1 s before. A candidate sees that, and later its expiry, each after a part of its 2 to 4.4 s.
+    // The lease was renewed 1 s before. A candidate sees that, and later its expiry, each after a
+    // part of its 2 to 4.4 s.
     ("kubernetes-leader-election", &[], 100, Cluster, Mean(17.4)),
     ("docker-swarm", &[], 40, Cluster, Bounds(9.0, 12.541_667, 16.5)),
     ("aws-target", &[], 40, Cluster, Bounds(35.0, 50.0, 65.0)),
@@ -133,8 +141,15 @@ const STORES: &[Row] = &[
     ("redis-sentinel", &[], 40, First, Bounds(30.075, 30.365, 31.15)),
     ("redis-sentinel", &[], 40, Cluster, Bounds(30.075, 30.615, 31.15)),
     ("cockroachdb", &[], 40, Cluster, Bounds(3.0, 4.5, 6.0)),
-    ("cockroachdb", &["topology.interval=4.5s", "detector.timeout=9s"], 40, Cluster, Bounds(4.5, 6.75, 9.0)),
-    // The second of ten reports. Each comes 20 s after a ping, and then with the next of its batches, 5.5 s apart.
+    (
+        "cockroachdb",
+        &["topology.interval=4.5s", "detector.timeout=9s"],
+        40,
+        Cluster,
+        Bounds(4.5, 6.75, 9.0),
+    ),
+    // The second of ten reports. Each comes 20 s after a ping, and then with the next of its
+    // batches, 5.5 s apart.
     ("ceph-osd", &[], 40, Cluster, Bounds(20.0, 22.55, 31.4)),
     ("ceph-osd", &["faults.0.connections=refused"], 20, Cluster, Bounds(0.0, 0.0002, 0.001)),
     // The later of two waits for a ping and for the exchange of opinions.
@@ -148,7 +163,8 @@ const NETWORKS: &[Row] = &[
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
     ("haproxy", &["fastinter=500"], 40, Cluster, Bounds(1.0, 2.0, 3.0)),
     ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
-    // A connection fails after inter, and a reply after the timeout of the check. A rare crash between the two takes 5 + 2 × 4 s.
+    // A connection fails after inter, and a reply after the timeout of the check. A rare crash
+    // between the two takes 5 + 2 × 4 s.
     (
         "haproxy-http",
         &["timeout check=5s", "faults.0.connections=time-out"],
@@ -197,16 +213,19 @@ fn scenario((name, settings, replications, ..): &Row) -> Scenario {
     let built_in = built_in::find(name).unwrap_or_else(|| panic!("there is no preset {name}"));
     let mut document =
         Document::parse(name, built_in.text).unwrap_or_else(|diagnostic| panic!("{diagnostic}"));
-    for setting in settings.iter().copied().chain([format!("replications={replications}").as_str()]) {
+    for setting in settings.iter().copied().chain([format!("replications={replications}").as_str()])
+    {
         document.set(setting).unwrap_or_else(|diagnostic| panic!("{diagnostic}"));
     }
-    Scenario::read(&document, built_in.input_files()).unwrap_or_else(|diagnostic| panic!("{diagnostic}"))
+    Scenario::read(&document, built_in.input_files())
+        .unwrap_or_else(|diagnostic| panic!("{diagnostic}"))
 }
 
 /// The crashes of each run.
 fn simulate(scenario: &Scenario) -> Vec<Vec<CrashRecord>> {
     let control = RunControl::default();
-    let run = |number| run_alone(scenario, number, &control).expect("nothing stops it").outcome.crashes;
+    let run =
+        |number| run_alone(scenario, number, &control).expect("nothing stops it").outcome.crashes;
     (0..scenario.replications).map(run).collect()
 }
 
@@ -233,12 +252,15 @@ struct Found {
 impl Found {
     fn of(runs: &[Vec<CrashRecord>], detection: Detection) -> Found {
         let times: Vec<Vec<f64>> = (runs.iter())
-            .map(|crashes| crashes.iter().filter_map(|crash| detection_time(crash, detection)).collect())
+            .map(|crashes| {
+                crashes.iter().filter_map(|crash| detection_time(crash, detection)).collect()
+            })
             .collect();
         let all = times.concat();
         let (count, replications) = (all.len() as f64, runs.len() as f64);
         let mean = all.iter().sum::<f64>() / count;
-        let differences = times.iter().map(|times| times.iter().map(|time| time - mean).sum::<f64>());
+        let differences =
+            times.iter().map(|times| times.iter().map(|time| time - mean).sum::<f64>());
         let squares: f64 = differences.map(|difference| difference * difference).sum();
         Found {
             min: all.iter().copied().fold(f64::INFINITY, f64::min),
@@ -281,7 +303,8 @@ impl Found {
     }
 }
 
-/// Compares each row with what is known and with `hbsim explain`, and the figures with the stored table.
+/// Compares each row with what is known and with `hbsim explain`, and the figures with the stored
+/// table.
 fn compare(table: &str, rows: &[Row]) {
     let mut lines = "preset,settings,detected_by,known_min_s,known_mean_s,known_max_s,min_s,mean_s,mean_95_s,max_s,crashes\n".to_owned();
     let mut wrong = String::new();
@@ -362,8 +385,16 @@ fn connections_and_workers() {
 fn slow_votes_can_be_split_unless_the_highest_node_is_the_only_candidate() {
     let rows: [(_, &[_], _); 5] = [
         ("mongodb", &["cluster.nodes=3", "network.latency={kind='constant',value='25ms'}"], true),
-        ("mongodb", &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=0s"], false),
-        ("mongodb", &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=50ms"], true),
+        (
+            "mongodb",
+            &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=0s"],
+            false,
+        ),
+        (
+            "mongodb",
+            &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=50ms"],
+            true,
+        ),
         ("zookeeper-quorum", &["conditions=rack"], false),
         ("zookeeper-quorum", &["conditions=rack", "topology.candidate=first"], true),
     ];
@@ -378,7 +409,8 @@ fn slow_votes_can_be_split_unless_the_highest_node_is_the_only_candidate() {
 fn a_crashed_follower_is_declared_dead_only_if_the_leader_evicts_followers() {
     const CRASH: &str = "faults=[{kind='crash',nodes='n0',at='30s'}]";
     let declared = |settings| {
-        let crashes = simulate(&scenario(&("etcd-raft", settings, 20, Cluster, Mean(0.0)))).concat();
+        let crashes =
+            simulate(&scenario(&("etcd-raft", settings, 20, Cluster, Mean(0.0)))).concat();
         crashes.iter().filter(|crash| crash.declared.is_some()).count()
     };
     assert_eq!(declared(&[CRASH, "topology.evict_followers=true"]), 20);
@@ -387,7 +419,8 @@ fn a_crashed_follower_is_declared_dead_only_if_the_leader_evicts_followers() {
 
 #[test]
 fn every_preset_is_compared() {
-    let compared = [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS, CONNECTIONS].concat();
+    let compared =
+        [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS, CONNECTIONS].concat();
     for file in fs::read_dir(project().join("scenarios/systems")).expect("there are presets") {
         let path = file.expect("the folder can be read").path();
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
@@ -395,20 +428,24 @@ fn every_preset_is_compared() {
     }
 }
 
-/// No product needs an operator after a partition. Half an hour is longer than any of their timeouts.
+/// No product needs an operator after a partition. Half an hour is longer than any of their
+/// timeouts.
 #[test]
 fn every_preset_recovers_from_a_long_partition() {
     for preset in built_in::all_scenarios().filter(|preset| preset.path.starts_with("systems/")) {
         for isolated in ["n0", "n0..n1"] {
             let mut document = Document::parse(preset.path, preset.text).expect("it is TOML");
-            let partition = format!("faults=[{{kind='partition',isolate='{isolated}',at='1m',for='30m'}}]");
+            let partition =
+                format!("faults=[{{kind='partition',isolate='{isolated}',at='1m',for='30m'}}]");
             for change in ["cluster.nodes=5", "warmup=40m", "duration=41m", &partition] {
                 document.set(change).expect(change);
             }
             let scenario = Scenario::read(&document, preset.input_files()).expect(preset.path);
             let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
-            let leaderless = run.outcome.leadership.map_or(0, |leadership| leadership.leaderless_nanos);
-            let harm = (run.outcome.false_downtime_nanos, run.outcome.wrong_opinion_nanos, leaderless);
+            let leaderless =
+                run.outcome.leadership.map_or(0, |leadership| leadership.leaderless_nanos);
+            let harm =
+                (run.outcome.false_downtime_nanos, run.outcome.wrong_opinion_nanos, leaderless);
             assert_eq!(harm, (0, 0, 0), "{} without {isolated}", preset.path);
         }
     }

@@ -1,16 +1,22 @@
-//! `hbsim explain --run`: no claim of theory disagrees with the simulation. `generated` tries random scenarios.
+//! `hbsim explain --run`: no claim of theory disagrees with the simulation. `generated` tries
+//! random scenarios.
 
 use crate::program::hbsim_with_input;
 
 /// A scenario with an interval of one second, in which `crashing` nodes crash.
 fn scenario(seed: u64, [topology, detector, latency, loss, crashing]: [&str; 5]) -> String {
-    let detector =
-        if topology.contains("swim") { String::new() } else { format!("detector = {{ {detector} }}") };
+    let detector = if topology.contains("swim") {
+        String::new()
+    } else {
+        format!("detector = {{ {detector} }}")
+    };
     format!(
         "seed = {seed}\nduration = '150s'\nwarmup = '20s'\nreplications = 30\n\
-         cluster.regions = {{ east = 4, west = 4 }}\ntopology = {{ {topology}, interval = '1s' }}\n{detector}\n\
+         cluster.regions = {{ east = 4, west = 4 }}\ntopology = {{ {topology}, interval = '1s' }}\n\
+         {detector}\n\
          network = {{ loss = {loss}, latency = {{ {latency} }} }}\n\
-         faults = [{{ kind = 'crash', nodes = '{crashing}', at = {{ between = ['40s', '100s'] }} }}]\n"
+         faults = [{{ kind = 'crash', nodes = '{crashing}', at = {{ between = ['40s', '100s'] }} \
+         }}]\n"
     )
 }
 
@@ -19,8 +25,8 @@ pub(crate) fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> us
     let (mut agreeing, mut disagreements) = (0, Vec::new());
     for text in scenarios {
         let output = hbsim_with_input(&text, &["explain", "-", "--run", "--format", "json"]);
-        let json: serde_json::Value =
-            serde_json::from_str(&output.stdout).unwrap_or_else(|_| panic!("{text}{}", output.stderr));
+        let json: serde_json::Value = serde_json::from_str(&output.stdout)
+            .unwrap_or_else(|_| panic!("{text}{}", output.stderr));
         for claim in json["claims"].as_array().expect("a list of claims") {
             match claim["agreement"].as_str().expect("a verdict") {
                 "agrees" => agreeing += 1,

@@ -29,11 +29,14 @@ fn the_trace_of_a_small_scenario_is_the_stored_one() {
 
 #[test]
 fn a_trace_contains_all_messages_and_wrong_opinions_of_the_run() {
-    for name in ["all-that-goes-wrong", "everybody-pauses", "tcp-by-default", "gossip-both-ways", "probing"] {
+    for name in
+        ["all-that-goes-wrong", "everybody-pauses", "tcp-by-default", "gossip-both-ways", "probing"]
+    {
         let scenario = format!("tests/data/all-keys/{name}.toml");
         let options = ["--set", "warmup=0s", "--replications", "1", "-q"];
-        let events =
-            parse_lines(&trace(&[&[&scenario[..], "--max-events", "10000000"][..], &options].concat()));
+        let events = parse_lines(&trace(
+            &[&[&scenario[..], "--max-events", "10000000"][..], &options].concat(),
+        ));
         let count = |steps: &[&str]| {
             let has_step = |event: &&Value| steps.iter().any(|step| event["step"] == *step);
             events.iter().filter(has_step).count() as f64
@@ -107,7 +110,11 @@ fn a_probe_that_begins_while_the_output_is_blocked_leaves_when_the_pause_ends() 
 fn a_trace_with_too_many_events_is_cut_with_a_note() {
     let trace = ["trace", TINY, "--max-events", "10"];
     let output = hbsim_ok(&trace);
-    assert!(output.stderr.starts_with("note: the trace contains the first 10 of "), "{}", output.stderr);
+    assert!(
+        output.stderr.starts_with("note: the trace contains the first 10 of "),
+        "{}",
+        output.stderr
+    );
     assert!(output.stderr.contains("--from and --until"), "{}", output.stderr);
     assert!(output.stderr.contains("--of"), "{}", output.stderr);
     assert!(output.stdout.contains("\"omitted_events\":"), "{}", output.stdout);
@@ -119,22 +126,31 @@ fn a_trace_with_too_many_events_is_cut_with_a_note() {
 fn the_note_suggests_only_options_that_help() {
     let file = scratch("trace-note").join("partition.toml");
     // At 60 s, half of the cluster has declared the other half dead.
-    let scenario = "duration = '70s'\ncluster.nodes = 30\ntopology = { kind = 'gossip', interval = '1s' }\n\
-                    detector = { kind = 'timeout', timeout = '5s' }\n\
-                    faults = [{ kind = 'partition', isolate = 'n0..n14', at = '20s' }]\n";
+    let scenario = "duration = '70s'\ncluster.nodes = 30\n\
+        topology = { kind = 'gossip', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '5s' }\n\
+        faults = [{ kind = 'partition', isolate = 'n0..n14', at = '20s' }]\n";
     fs::write(&file, scenario).expect("the scenario can be written");
-    for (until, limit, has_later_events, max_lines) in [("60s", "200", false, 102), ("61s", "10", true, 12)] {
-        let trace = ["trace", utf8(&file), "--from", "60s", "--until", until, "--max-events", limit];
+    for (until, limit, has_later_events, max_lines) in
+        [("60s", "200", false, 102), ("61s", "10", true, 12)]
+    {
+        let trace =
+            ["trace", utf8(&file), "--from", "60s", "--until", until, "--max-events", limit];
         let output = hbsim_ok(&trace);
         assert!(output.stdout.lines().count() <= max_lines, "{}", output.stdout);
-        for words in ["earlier events that describe the state", "--of or --among, or increase --max-events"] {
+        for words in
+            ["earlier events that describe the state", "--of or --among, or increase --max-events"]
+        {
             assert!(output.stderr.contains(words), "{}", output.stderr);
         }
         for words in ["the first ", "--from"] {
             assert_eq!(output.stderr.contains(words), has_later_events, "{}", output.stderr);
         }
         let first = &parse_lines(&output.stdout)[0];
-        assert!(first["omitted_earlier_events"].as_u64().is_some_and(|count| count > 200), "{first}");
+        assert!(
+            first["omitted_earlier_events"].as_u64().is_some_and(|count| count > 200),
+            "{first}"
+        );
     }
 }
 
@@ -145,27 +161,45 @@ fn invalid_arguments_are_rejected_with_help() {
         (&["--of", "n0,region:mars"], "there is no region `mars`", "the regions are end, über_a-b"),
         (&["--among", "each"], "can hold only names, ranges and regions", "each"),
         (&["--of", ""], "expected a set of nodes", "--of \"n1\""),
-        (&["--from", "17s"], "--from 17s is after the end of the run at 16s", "use an earlier time"),
-        (&["--from", "9s", "--until", "8s"], "--until 8s is before --from 9s", "write the earlier time"),
+        (
+            &["--from", "17s"],
+            "--from 17s is after the end of the run at 16s",
+            "use an earlier time",
+        ),
+        (
+            &["--from", "9s", "--until", "8s"],
+            "--until 8s is before --from 9s",
+            "write the earlier time",
+        ),
         (&["--run", "1"], "there is no run 1", "--replications"),
         (&["--from", "soon"], "invalid value 'soon'", "--from"),
         (&["--of", "n0", "--among", "n1"], "cannot be used with", "--among"),
         (&["--max-events", "0"], "invalid value '0'", "--max-events"),
     ] {
         let output = hbsim(&[&["trace", TINY], arguments].concat());
-        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}: {}", output.stderr);
+        assert_eq!(
+            (output.code, output.stdout.as_str()),
+            (Some(2), ""),
+            "{arguments:?}: {}",
+            output.stderr
+        );
         for words in [reason, help] {
             assert!(output.stderr.contains(words), "{arguments:?}: {}", output.stderr);
         }
         let summary = format!("1 error in {}; nothing was run", arguments[0]);
-        assert!(output.stderr.contains(&summary) || !output.stderr.contains("1 error"), "{}", output.stderr);
+        assert!(
+            output.stderr.contains(&summary) || !output.stderr.contains("1 error"),
+            "{}",
+            output.stderr
+        );
     }
 }
 
 #[test]
 fn out_writes_a_complete_file_or_none() {
     let folder = scratch("trace-file");
-    let [file, in_missing_folder] = ["trace.json", "missing/trace.json"].map(|name| folder.join(name));
+    let [file, in_missing_folder] =
+        ["trace.json", "missing/trace.json"].map(|name| folder.join(name));
     for _ in 0..2 {
         assert_eq!(trace(&[TINY, "--out", utf8(&file)]), "");
         assert_eq!(fs::read_to_string(&file).expect("the file"), trace(&[TINY]));

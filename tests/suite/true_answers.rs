@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::program::hbsim_with_input;
 
-const MONITOR: &str =
-    "topology = { kind = 'centralized', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '5s' }";
+const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }\n\
+    detector = { kind = 'timeout', timeout = '5s' }";
 /// Conditions of its own, so that `tune` spends no time on the built-in ones.
 const QUIET: &str = "tests/data/no-rare-faults.toml";
 const CRASHES: &str = "{ kind = 'crash', nodes = 'random:10', at = { between = ['2m', '8m'] } }";
@@ -31,8 +31,9 @@ fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() 
         "{ kind = 'pause', nodes = 'm0', every = '30s', for = '3s', on_resume = 'messages' }",
         "{ kind = 'slow', nodes = 'm0', at = '0s', added_delay = '40ms' }",
     ] {
-        let scenario =
-            format!("replications = 100\ncluster.nodes = 20\n{MONITOR}\nfaults = [{CRASHES}, {fault}]");
+        let scenario = format!(
+            "replications = 100\ncluster.nodes = 20\n{MONITOR}\nfaults = [{CRASHES}, {fault}]"
+        );
         assert_same_detection_time(&scenario, "-", "");
     }
 }
@@ -48,27 +49,32 @@ fn the_detection_time_of_tune_includes_the_wait_for_an_alarm_that_leaves_raise()
     assert_same_detection_time(&scenario, "-", "");
 }
 
-/// In the long term, the timeout is 2.56 s + 2 s, and the last heartbeat can be 2 s old. After 100 heartbeats, the first estimate
-/// still adds about 3 s.
+/// In the long term, the timeout is 2.56 s + 2 s, and the last heartbeat can be 2 s old. After 100
+/// heartbeats, the first estimate still adds about 3 s.
 #[test]
 fn a_node_survives_no_more_than_when_phi_has_forgotten_its_first_estimate() {
     let scenario = "cluster.nodes = 4\ntopology = { kind = 'centralized', interval = '2s' }\n\
         detector = { kind = 'phi', first_estimate = '6s', acceptable_pause = '2s' }";
-    let survived = number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
+    let survived =
+        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
     assert!((1.0..=2.56).contains(&survived), "{survived} s");
 }
 
-/// The tail of this latency makes the timeout grow for minutes. A node that restarts begins again with 2 s.
+/// The tail of this latency makes the timeout grow for minutes. A node that restarts begins again
+/// with 2 s.
 #[test]
 fn the_detection_time_of_tune_is_that_of_observers_that_have_finished_learning() {
-    let scenario = "replications = 400\nwarmup = '3m'\nduration = '5m'\ncluster.nodes = 2\ntopology.kind = 'pairs'\n\
-        detector = { kind = 'percentile', timeout = '2s', max = '9s', hold = '20s', window = '30s' }\n\
+    let scenario = "replications = 400\nwarmup = '3m'\nduration = '5m'\ncluster.nodes = 2\n\
+        topology.kind = 'pairs'\n\
+        detector = { kind = 'percentile', timeout = '2s', max = '9s', hold = '20s', window = '30s' \
+        }\n\
         network.latency = { kind = 'exponential', mean = '10ms' }\n\
         faults = [{ kind = 'crash', nodes = 'n0', at = { between = ['3m', '4m'] } }]";
     assert_same_detection_time(scenario, "-", "");
 }
 
-/// HDFS checks its nodes every 200 s here. Crashes that share a phase of this check all take the same time.
+/// HDFS checks its nodes every 200 s here. Crashes that share a phase of this check all take the
+/// same time.
 #[test]
 fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
     let options = "--nodes 200 --set dfs.namenode.heartbeat.recheck-interval=200000";
@@ -82,7 +88,8 @@ fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
 fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
     let review = json(text, &format!("tune {name} --in {QUIET} {options}"))["current"].clone();
     let run = json(text, &format!("run {name} --in {QUIET} {options}"));
-    let (promised, counted) = (number(&review["detection"]["value"]), number(&run[0]["detection_s_p99"]));
+    let (promised, counted) =
+        (number(&review["detection"]["value"]), number(&run[0]["detection_s_p99"]));
     assert!(
         (promised / counted - 1.0).abs() < 0.05,
         "{promised} s, but {counted} s in plain runs of {name}\n{text}"
@@ -92,9 +99,14 @@ fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
 
 #[test]
 fn tune_meets_no_goal_if_some_failures_are_never_detected() {
-    let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '5s' }";
+    let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\n\
+        detector = { kind = 'timeout', timeout = '5s' }";
     for (text, command, reason) in [
-        ("", "tune hung-node --over detector.misses=3", "100 % of the hung nodes are never detected"),
+        (
+            "",
+            "tune hung-node --over detector.misses=3",
+            "100 % of the hung nodes are never detected",
+        ),
         (pairs, "tune - --over detector.timeout=5s", "of the crashes are never detected"),
     ] {
         let arguments = format!("{command} --in {QUIET} --detect 10s");
@@ -115,11 +127,13 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
     let result = json("", &format!("tune etcd-raft --nodes 3 --in {QUIET} {latency} {settings}"));
     let answer = result["answer"].as_str().expect("a text");
     assert!(
-        answer.starts_with("Your settings do not work") && answer.contains("there is no leader for"),
+        answer.starts_with("Your settings do not work")
+            && answer.contains("there is no leader for"),
         "{answer}"
     );
     assert!(
-        result["recommendation"].is_null() && number(&result["current"]["survives_outage_s"]) == 0.0,
+        result["recommendation"].is_null()
+            && number(&result["current"]["survives_outage_s"]) == 0.0,
         "{result}"
     );
 }
@@ -128,13 +142,17 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
 #[test]
 fn the_rate_includes_a_fault_that_follows_itself() {
     let scenario = "duration = '12h'\nreplications = 20\ncluster.nodes = 60\n\
-        topology = { kind = 'centralized', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '7.5s' }\n\
-        faults = [{ kind = 'partition', isolate = 'each', mtbf = '10m', for = { kind = 'uniform', min = '2s', max = '3.95s' } }]";
-    let per_month =
-        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"]);
+        topology = { kind = 'centralized', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '7.5s' }\n\
+        faults = [{ kind = 'partition', isolate = 'each', mtbf = '10m', for = { kind = 'uniform', \
+        min = '2s', max = '3.95s' } }]";
+    let per_month = number(
+        &json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"],
+    );
     let run = &json(scenario, &format!("run - --in {QUIET}"))[0];
     // These are ten days.
-    let [low, high] = ["false_positives_low", "false_positives_high"].map(|end| 3.0 * number(&run[end]));
+    let [low, high] =
+        ["false_positives_low", "false_positives_high"].map(|end| 3.0 * number(&run[end]));
     assert!(
         low > 0.0 && (low..3.0 * high).contains(&per_month),
         "at most {per_month}, but counted {low} to {high}"
@@ -145,27 +163,42 @@ fn the_rate_includes_a_fault_that_follows_itself() {
 #[test]
 fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
     let scenario = "duration = '1h'\nreplications = 5\ncluster.nodes = 16\n\
-        topology = { kind = 'swim', probe_timeout = '200ms', gossip_to_dead = '1h' }\nnetwork = { loss = 0.01, transport = 'tcp' }\n\
-        faults = [{ kind = 'replay', nodes = 'n1..n3', period = '1m', events = [{ kind = 'outage', at = '8s', for = '4s' }] }]";
-    let limit =
-        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"]);
-    let counted =
-        number(&json(scenario, &format!("run - --in {QUIET}"))[0]["false_positives_low"]) * 30.0 * 24.0 / 5.0;
-    assert!(counted > 0.0 && limit > counted, "at most {limit} a month, but counted at least {counted}");
+        topology = { kind = 'swim', probe_timeout = '200ms', gossip_to_dead = '1h' }\n\
+        network = { loss = 0.01, transport = 'tcp' }\n\
+        faults = [{ kind = 'replay', nodes = 'n1..n3', period = '1m', events = [{ kind = 'outage', \
+        at = '8s', for = '4s' }] }]";
+    let limit = number(
+        &json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"],
+    );
+    let counted = number(&json(scenario, &format!("run - --in {QUIET}"))[0]["false_positives_low"])
+        * 30.0
+        * 24.0
+        / 5.0;
+    assert!(
+        counted > 0.0 && limit > counted,
+        "at most {limit} a month, but counted at least {counted}"
+    );
 }
 
-/// The followers notice that the leader was gone only when it is back. The fault hits the leader in a third of the runs.
+/// The followers notice that the leader was gone only when it is back. The fault hits the leader in
+/// a third of the runs.
 #[test]
 fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detection_time() {
     let scenario = "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '4500ms' }\n\
-        topology = { kind = 'leader', interval = '1s', election_timeout = ['3s', '6s'], pre_vote = true, candidate = 'highest' }\n\
-        faults = [{ kind = 'crash', nodes = 'random:1', mtbf = '10m', for = { kind = 'uniform', min = '300ms', max = '1400ms' } },\
-                  { kind = 'slow', nodes = 'n2', at = '0s', added_delay = '20ms' }]";
+        topology = { kind = 'leader', interval = '1s', election_timeout = ['3s', '6s'], pre_vote = \
+        true, candidate = 'highest' }\n\
+        faults = [{ kind = 'crash', nodes = 'random:1', mtbf = '10m', for = { kind = 'uniform', \
+        min = '300ms', max = '1400ms' } },{ kind = 'slow', nodes = 'n2', at = '0s', added_delay = \
+        '20ms' }]";
     let review = &json(scenario, &format!("tune - --in {QUIET} --set duration=1s"))["current"];
-    let run = &json(scenario, &format!("run - --in {QUIET} --set duration=1h --replications 48"))[0];
+    let run =
+        &json(scenario, &format!("run - --in {QUIET} --set duration=1h --replications 48"))[0];
     let (limit, counted) =
         (number(&review["false_positives"]["high"]), 30.0 * number(&run["false_positives_low"]));
-    assert!(counted > 0.0 && limit > counted, "at most {limit} a month, but counted at least {counted}");
+    assert!(
+        counted > 0.0 && limit > counted,
+        "at most {limit} a month, but counted at least {counted}"
+    );
     assert!(number(&review["detection"]["value"]).is_finite(), "{review}");
 }
 
@@ -187,10 +220,11 @@ fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
         ),
     ] {
         let loss = format!("--set network.loss={loss}");
-        let rate = &json(keys, &format!("tune - {loss} --in {QUIET}"))["current"]["false_positives"];
+        let rate =
+            &json(keys, &format!("tune - {loss} --in {QUIET}"))["current"]["false_positives"];
         let run = &json(keys, &format!("run - {loss} --set duration={days}d --replications 1"))[0];
-        let [low, high] =
-            ["false_positives_low", "false_positives_high"].map(|end| 30.0 / days * number(&run[end]));
+        let [low, high] = ["false_positives_low", "false_positives_high"]
+            .map(|end| 30.0 / days * number(&run[end]));
         assert!(
             low > 0.0
                 && number(&rate["high"]) > low
@@ -202,8 +236,10 @@ fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
 
 #[test]
 fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
-    let scenario = "duration = '1m'\ncluster.nodes = 300\ntopology = { kind = 'gossip', follow = 'sample' }\n\
-        detector = { kind = 'timeout', timeout = '20s' }\nnetwork.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
+    let scenario = "duration = '1m'\ncluster.nodes = 300\n\
+        topology = { kind = 'gossip', follow = 'sample' }\n\
+        detector = { kind = 'timeout', timeout = '20s' }\n\
+        network.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
     assert_eq!(json(scenario, "run - --replications 3")[0]["false_positives"], 3);
 }
 
@@ -220,12 +256,19 @@ fn an_answer_says_what_makes_its_figures_meaningless() {
             "Restarts or fencing keep the nodes down for 90 %",
         ),
         (
-            "clients.rate = '10/s'\nfaults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
+            "clients.rate = '10/s'\n\
+             faults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
             "No request fails in these runs, but they are too short for the crash in faults.0.",
         ),
     ] {
-        let output = hbsim_with_input(&format!("cluster.nodes = 10\n{MONITOR}\n{keys}"), &["run", "-"]);
-        assert!(output.stdout.replace('\n', " ").starts_with(expected), "{}{}", output.stdout, output.stderr);
+        let output =
+            hbsim_with_input(&format!("cluster.nodes = 10\n{MONITOR}\n{keys}"), &["run", "-"]);
+        assert!(
+            output.stdout.replace('\n', " ").starts_with(expected),
+            "{}{}",
+            output.stdout,
+            output.stderr
+        );
     }
 }
 
@@ -233,26 +276,32 @@ fn an_answer_says_what_makes_its_figures_meaningless() {
 fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
     let own_detector = "--set detector={kind='timeout',timeout='9s'}";
     let result = json("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
-    assert!(result["answer"].as_str().is_some_and(|text| text.starts_with("Use a timeout of 4")), "{result}");
+    assert!(
+        result["answer"].as_str().is_some_and(|text| text.starts_with("Use a timeout of 4")),
+        "{result}"
+    );
 }
 
 #[test]
 fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
     let scenario = "cluster.nodes = 4\ntopology = { kind = 'lease', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '3s' }\nnetwork.latency = { kind = 'constant', value = '0s' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        network.latency = { kind = 'constant', value = '0s' }\n\
         faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
     let run = json(scenario, "run - --replications 1 --all-columns");
     assert_eq!(number(&run[0]["two_leaders_s"]), 0.0, "{run}");
 }
 
-/// The sampler takes failures at fixed times for examples. But this standby is deaf, so each takeover causes false positives.
+/// The sampler takes failures at fixed times for examples. But this standby is deaf, so each
+/// takeover causes false positives.
 #[test]
 fn a_count_that_contradicts_the_sampled_rate_replaces_it() {
     let scenario = |every: &str| {
         format!(
             "conditions = 'rack'\nduration = '10m'\nreplications = 20\ncluster.nodes = 10\n\
              topology = {{ kind = 'centralized', monitors = 2, redundancy = 'standby' }}\n\
-             detector = {{ kind = 'timeout', timeout = '5s' }}\nnetwork.links = [{{ from = 'n0', to = 'm1', loss = 1.0 }}]\n\
+             detector = {{ kind = 'timeout', timeout = '5s' }}\n\
+             network.links = [{{ from = 'n0', to = 'm1', loss = 1.0 }}]\n\
              faults = [{{ kind = 'crash', nodes = 'm0', at = '40s', {every} for = '30s' }}]"
         )
     };
@@ -264,32 +313,39 @@ fn a_count_that_contradicts_the_sampled_rate_replaces_it() {
     );
     // A single crash has no rate.
     let once = hbsim_with_input(&scenario(""), &["run", "-"]).stdout;
-    assert!(once.replace('\n', " ").contains("The rate leaves out the crash in faults.0"), "{once}");
+    assert!(
+        once.replace('\n', " ").contains("The rate leaves out the crash in faults.0"),
+        "{once}"
+    );
 }
 
 #[test]
 fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
-    let lease =
-        "topology = { kind = 'lease', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '5s' }";
+    let lease = "topology = { kind = 'lease', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '5s' }";
     let pairs = "topology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '3s' }";
     let fencing = "clients.rate = '10/s'\nactions = { fail_over = {}, fence = {} }\n\
-        faults = [{ kind = 'partition', groups = ['n0', 'n1'], at = '1m', for = '10s' }]\ntopology.phase = 'aligned'";
+        faults = [{ kind = 'partition', groups = ['n0', 'n1'], at = '1m', for = '10s' }]\n\
+        topology.phase = 'aligned'";
     for (scenario, expected) in [
         (
             format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\nfaults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
+                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
+                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
             ),
             "The runs end too soon after a crash to detect it.",
         ),
         (
             format!(
-                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\nfaults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
+                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
+                 faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
             ),
             "unknown: use a longer duration",
         ),
         (
             format!(
-                "cluster.nodes = 3\nreplications = 1\n{lease}\nfaults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
+                "cluster.nodes = 3\nreplications = 1\n{lease}\n\
+                 faults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
             ),
             "After the first election, the cluster always has a leader.",
         ),
@@ -307,10 +363,17 @@ fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
 
 #[test]
 fn a_key_that_other_settings_make_useless_gets_a_warning() {
-    let lease = "cluster.nodes = 3\ntopology.kind = 'lease'\ndetector = { kind = 'timeout', timeout = '5s' }";
+    let lease = "cluster.nodes = 3\ntopology.kind = 'lease'\n\
+        detector = { kind = 'timeout', timeout = '5s' }";
     for (keys, key) in [
-        ("network = { transport = 'tcp', on_disconnect = 'suspect' }", "`on_disconnect` has no effect"),
-        ("clients = { rate = '1/s', async_replication = true }", "`async_replication` has no effect"),
+        (
+            "network = { transport = 'tcp', on_disconnect = 'suspect' }",
+            "`on_disconnect` has no effect",
+        ),
+        (
+            "clients = { rate = '1/s', async_replication = true }",
+            "`async_replication` has no effect",
+        ),
         ("verdict.successes = 2", "`successes` have no effect"),
     ] {
         let output = hbsim_with_input(&format!("{lease}\n{keys}"), &["check", "-"]);
@@ -328,20 +391,29 @@ fn a_partition_from_which_swim_does_not_heal_gets_a_warning() {
              faults = [{{ kind = 'partition', isolate = 'n0..n2', at = '1m', for = '{length}' }}]"
         );
         let output = hbsim_with_input(&scenario, &["check", "-"]);
-        assert_eq!(output.stderr.contains("stay split for good"), is_warned, "{scenario}\n{}", output.stderr);
+        assert_eq!(
+            output.stderr.contains("stay split for good"),
+            is_warned,
+            "{scenario}\n{}",
+            output.stderr
+        );
     }
 }
 
-/// The monitor is isolated for 8 s. It would declare all nodes dead after 5 s, and is only replaced after 10 s.
+/// The monitor is isolated for 8 s. It would declare all nodes dead after 5 s, and is only replaced
+/// after 10 s.
 #[test]
 fn a_monitor_exits_even_if_it_could_be_replaced_later() {
     let scenario = format!(
-        "cluster.nodes = 4\n{MONITOR}\nfaults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
+        "cluster.nodes = 4\n{MONITOR}\n\
+         faults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
     );
     let false_positives = |options: &str| {
         number(
-            &json(&scenario, &format!("run - --replications 1 --set topology.replaced_after=10s {options}"))
-                [0]["false_positives"],
+            &json(
+                &scenario,
+                &format!("run - --replications 1 --set topology.replaced_after=10s {options}"),
+            )[0]["false_positives"],
         )
     };
     assert_eq!([false_positives(""), false_positives("--set topology.exits_after=3s")], [4.0, 0.0]);
@@ -349,11 +421,19 @@ fn a_monitor_exits_even_if_it_could_be_replaced_later() {
 
 #[test]
 fn two_spellings_of_one_setting_get_the_same_advice() {
-    let [by_parameter, by_key] = ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
-        let result = json("", &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"));
-        assert_eq!(result["recommendation"]["misses"], serde_json::json!([]), "{setting}: {result}");
-        (result["answer"].clone(), number(&result["recommendation"]["detection"]["value"]))
-    });
+    let [by_parameter, by_key] =
+        ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
+            let result = json(
+                "",
+                &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"),
+            );
+            assert_eq!(
+                result["recommendation"]["misses"],
+                serde_json::json!([]),
+                "{setting}: {result}"
+            );
+            (result["answer"].clone(), number(&result["recommendation"]["detection"]["value"]))
+        });
     assert!(
         by_parameter.0 == by_key.0 && (by_parameter.1 / by_key.1 - 1.0).abs() < 0.2,
         "{by_parameter:?} {by_key:?}"
@@ -362,8 +442,9 @@ fn two_spellings_of_one_setting_get_the_same_advice() {
 
 #[test]
 fn one_node_of_many_that_is_always_marked_down_is_a_cluster_that_does_not_work() {
-    let scenario =
-        format!("cluster.nodes = 100\n{MONITOR}\nnetwork.links = [{{ from = 'n7', to = 'm0', loss = 1.0 }}]");
+    let scenario = format!(
+        "cluster.nodes = 100\n{MONITOR}\nnetwork.links = [{{ from = 'n7', to = 'm0', loss = 1.0 }}]"
+    );
     let result = json(&scenario, &format!("tune - --in {QUIET}"));
     assert!(
         result["answer"].as_str().is_some_and(|text| text.starts_with("Your settings do not work")),
@@ -378,12 +459,14 @@ fn the_estimate_of_check_and_the_memory_limit_include_fault_sampling() {
         &["check", "memberlist-lan", "--nodes", "1000", "--in", "zone", "--replications", "1"],
     );
     assert!(
-        output.stdout.contains("with fault sampling") && !output.stdout.contains("less than a second"),
+        output.stdout.contains("with fault sampling")
+            && !output.stdout.contains("less than a second"),
         "{}",
         output.stdout
     );
     // One run lasts a second, but a trial must wait for the timeout.
-    let absurd = "duration = '1s'\ncluster.nodes = 3\ntopology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '1h' }\n\
+    let absurd = "duration = '1s'\ncluster.nodes = 3\ntopology.kind = 'centralized'\n\
+        detector = { kind = 'timeout', timeout = '1h' }\n\
         faults = [{ kind = 'pause', nodes = 'each', mtbf = '1ms', for = '1ms' }]";
     let output = hbsim_with_input(absurd, &["run", "-", "--in", "zone", "--memory", "1GB"]);
     assert!(output.code == Some(2) && output.stderr.contains("of memory"), "{}", output.stderr);
@@ -403,17 +486,21 @@ fn a_shard_that_its_budget_has_stopped_says_so() {
 /// All runs have the pause at the same times, so their count says little about its rate.
 #[test]
 fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_too_rarely() {
-    for (timing, per_month) in [("at = '310s', every = '310s'", 8361.0), ("at = '2m', every = '30d'", 1.0)] {
+    for (timing, per_month) in
+        [("at = '310s', every = '310s'", 8361.0), ("at = '2m', every = '30d'", 1.0)]
+    {
         let scenario = format!(
             "duration = '10m'\nreplications = 200\ncluster.nodes = 2\n{MONITOR}\n\
-             conditions = {{ name = 'own', faults = [{{ name = 'pauses', kind = 'pause', nodes = 'n0', {timing}, for = '10s' }}] }}"
+             conditions = {{ name = 'own', faults = [{{ name = 'pauses', kind = 'pause', nodes = \
+             'n0', {timing}, for = '10s' }}] }}"
         );
         let found = number(&json(&scenario, "run -")[0]["false_positives_per_month"]);
         assert!((found / per_month - 1.0).abs() < 0.1, "{timing}: {found}");
     }
 }
 
-/// Its first level of bad luck counts only two false positives. They once gave 21 a month, and 0.9 with half the timeout.
+/// Its first level of bad luck counts only two false positives. They once gave 21 a month, and 0.9
+/// with half the timeout.
 #[test]
 fn a_long_timeout_is_not_blamed_for_chance_losses_that_were_hardly_counted() {
     let run = json("", "run cassandra --nodes 6 --in busy --set phi_convict_threshold=16");

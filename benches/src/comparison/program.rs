@@ -70,7 +70,12 @@ impl Program {
         Ok(Run { user_s: measured.user_s, peak_bytes: measured.peak_bytes, figures })
     }
 
-    pub fn agrees(&self, workload: &Workload, figures: &[Option<f64>], expected: &[Expected]) -> bool {
+    pub fn agrees(
+        &self,
+        workload: &Workload,
+        figures: &[Option<f64>],
+        expected: &[Expected],
+    ) -> bool {
         let slack = |column: &Option<Column>| match self {
             Self::Hbsim(_) => column.as_ref().map_or(0.0, |column| column.slack),
             _ => 0.0,
@@ -86,7 +91,8 @@ impl Program {
             Self::Hbsim(path) => {
                 let mut command = Command::new(path);
                 command.arg("run").arg(folder().join(workload.hbsim.file));
-                let mut settings = vec![format!("cluster.nodes={nodes}"), format!("duration={seconds}s")];
+                let mut settings =
+                    vec![format!("cluster.nodes={nodes}"), format!("duration={seconds}s")];
                 settings.extend((workload.hbsim.settings)(size));
                 for setting in settings {
                     command.args(["--set", &setting]);
@@ -101,7 +107,9 @@ impl Program {
             }
             Self::Python { python, script } => {
                 let mut command = Command::new(python);
-                command.arg(folder().join(script.file)).args([nodes.to_string(), seconds.to_string()]);
+                command
+                    .arg(folder().join(script.file))
+                    .args([nodes.to_string(), seconds.to_string()]);
                 command
             }
         };
@@ -124,7 +132,8 @@ impl Program {
                 }
                 _ => figure.key,
             };
-            let value = row.get(key).ok_or_else(|| format!("{} does not print {key}", self.name()))?;
+            let value =
+                row.get(key).ok_or_else(|| format!("{} does not print {key}", self.name()))?;
             // `null` is the mean of no values.
             figures.push(Some(value.as_f64().unwrap_or(f64::NAN)));
         }

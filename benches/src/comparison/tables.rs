@@ -9,12 +9,16 @@ pub fn print_head_of_check(workload: &Workload) {
     println!("|---|---|---|---|{}", "---|".repeat(heads.len()));
 }
 
-pub fn print_figures(workload: &Workload, size: Size, program: &str, figures: &[Option<f64>], agrees: bool) {
-    let cells = workload
-        .figures
-        .iter()
-        .zip(figures)
-        .map(|(of, figure)| figure.map_or("–".into(), |value| format!("{value:.*}", of.decimals)));
+pub fn print_figures(
+    workload: &Workload,
+    size: Size,
+    program: &str,
+    figures: &[Option<f64>],
+    agrees: bool,
+) {
+    let cells = workload.figures.iter().zip(figures).map(|(of, figure)| {
+        figure.map_or("–".into(), |value| format!("{value:.*}", of.decimals))
+    });
     print_row_of_check(size, program, cells, if agrees { "agrees" } else { "DISAGREES" });
 }
 
@@ -31,9 +35,19 @@ pub fn print_expected(workload: &Workload, size: Size, expected: &[Expected]) {
     print_row_of_check(size, "*expected*", cells, "");
 }
 
-fn print_row_of_check(size: Size, program: &str, cells: impl Iterator<Item = String>, verdict: &str) {
+fn print_row_of_check(
+    size: Size,
+    program: &str,
+    cells: impl Iterator<Item = String>,
+    verdict: &str,
+) {
     let cells: Vec<String> = cells.collect();
-    println!("| {} | {} | {program} | {} | {verdict} |", size.nodes, size.seconds, cells.join(" | "));
+    println!(
+        "| {} | {} | {program} | {} | {verdict} |",
+        size.nodes,
+        size.seconds,
+        cells.join(" | ")
+    );
 }
 
 pub fn print_costs(workload: &Workload, programs: &[Program], sizes: &[Size], costs: &Costs) {
@@ -60,8 +74,11 @@ pub fn print_costs(workload: &Workload, programs: &[Program], sizes: &[Size], co
 
 /// Prints the targets for which everything was measured.
 pub fn print_targets(workload: &Workload, costs: &Costs) {
-    let lines: Vec<String> =
-        workload.targets.iter().filter_map(|target| line_of_target(target, workload, costs)).collect();
+    let lines: Vec<String> = workload
+        .targets
+        .iter()
+        .filter_map(|target| line_of_target(target, workload, costs))
+        .collect();
     println!("\n## {}: targets\n", workload.title);
     if lines.is_empty() {
         println!("There is no target for these sizes.");

@@ -11,7 +11,8 @@ pub trait Clock: SimTime + Copy + 'static {
     fn nanos(self) -> u64;
 }
 
-/// The clock of the examples of desque: a float with an order. It is exact for times far below 2⁵³ nanoseconds.
+/// The clock of the examples of desque: a float with an order. It is exact for times far below 2⁵³
+/// nanoseconds.
 #[derive(Copy, Clone, Debug, PartialEq)]
 pub struct Float(f64);
 

@@ -22,18 +22,18 @@ pub fn expected(size: Size) -> Vec<Expected> {
     let crash_deviation = (CRASHES_UNTIL_S - CRASHES_FROM_S) as f64 * uniform;
     let rounds = nodes * size.seconds as f64 - crashes * (size.seconds as f64 - crash_mean);
 
-    // The last heartbeat was sent half an interval before the crash, on average, to three nodes. The first of them that
-    // receives it also detects the crash first.
+    // The last heartbeat was sent half an interval before the crash, on average, to three nodes.
+    // The first of them that receives it also detects the crash first.
     let first_arrival = in_seconds(MEDIAN_LATENCY) * libm::exp(SIGMA * LEAST_OF_THREE);
     let first_s = in_seconds(TIMEOUT) - interval / 2.0 + first_arrival;
     let all_s = first_s + spread_s(nodes);
-    // The random parts are the phase of the crash, and the start and the end of the spread, each about as uncertain as a
-    // Gumbel variable.
+    // The random parts are the phase of the crash, and the start and the end of the spread, each
+    // about as uncertain as a Gumbel variable.
     let first_deviation = uniform * interval / crashes.sqrt();
     let end_deviation = GUMBEL_DEVIATION * interval / fanout;
-    let all_deviation = (uniform * uniform * interval * interval + 2.0 * end_deviation * end_deviation)
-        .sqrt()
-        / crashes.sqrt();
+    let all_deviation =
+        (uniform * uniform * interval * interval + 2.0 * end_deviation * end_deviation).sqrt()
+            / crashes.sqrt();
     vec![
         Expected::about(
             rounds / interval * fanout,
@@ -51,9 +51,10 @@ pub fn expected(size: Size) -> Vec<Expected> {
 
 /// The time in which a counter spreads from the first receivers to the last node.
 ///
-/// The number of nodes that have it grows like exp(λt), where λ solves the Euler–Lotka equation: every node sends `FANOUT`
-/// messages per interval, which arrive after the latency. When nearly all nodes have it, the others receive `FANOUT`
-/// messages per interval, so their number falls like exp(−FANOUT t).
+/// The number of nodes that have it grows like exp(λt), where λ solves the Euler–Lotka equation:
+/// every node sends `FANOUT` messages per interval, which arrive after the latency. When nearly all
+/// nodes have it, the others receive `FANOUT` messages per interval, so their number falls like
+/// exp(−FANOUT t).
 fn spread_s(nodes: f64) -> f64 {
     let rate = FANOUT as f64 / in_seconds(INTERVAL);
     let mut growth = rate;

@@ -1,6 +1,8 @@
-//! W2 on desque: one event type for each kind of event, a shared state, and the clock of the examples.
+//! W2 on desque: one event type for each kind of event, a shared state, and the clock of the
+//! examples.
 //!
-//! There are two versions, because most of the work is the merge of the tables, and its code matters more than the engine.
+//! There are two versions, because most of the work is the merge of the tables, and its code
+//! matters more than the engine.
 
 use std::rc::Rc;
 

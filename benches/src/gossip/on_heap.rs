@@ -39,7 +39,9 @@ pub fn run(plan: &Plan) -> Value {
                 }
                 queue.push(now + INTERVAL, Event::Heartbeat(node));
             }
-            Event::Arrival { to, table } if alive[to as usize] => nodes[to as usize].merge(&table, now),
+            Event::Arrival { to, table } if alive[to as usize] => {
+                nodes[to as usize].merge(&table, now)
+            }
             Event::Check(node) if alive[node as usize] => {
                 let next = nodes[node as usize].check(now, &mut scorer);
                 queue.push(next, Event::Check(node));

@@ -16,8 +16,8 @@ pub const TIMEOUT: u64 = 10 * SECOND;
 /// The number of nodes that receive a table in each round.
 pub const FANOUT: usize = 3;
 pub const CRASHES: u32 = 5;
-/// The period of the crashes, in seconds: late enough for all counters to have increased everywhere, and early enough for
-/// all nodes to detect the last crash.
+/// The period of the crashes, in seconds: late enough for all counters to have increased
+/// everywhere, and early enough for all nodes to detect the last crash.
 pub const CRASHES_FROM_S: u64 = 20;
 pub const CRASHES_UNTIL_S: u64 = 100;
 
@@ -25,7 +25,8 @@ pub fn plan(size: Size) -> Plan {
     Plan::draw(size, CRASHES, CRASHES_FROM_S * SECOND..CRASHES_UNTIL_S * SECOND)
 }
 
-/// The state of a node: the highest known heartbeat counter of each node, and when it last increased.
+/// The state of a node: the highest known heartbeat counter of each node, and when it last
+/// increased.
 pub struct Node {
     number: u32,
     counters: Vec<u32>,
@@ -55,7 +56,8 @@ impl Node {
 
     /// Merges by maximum, with a plain loop.
     pub fn merge(&mut self, table: &[u32], now: u64) {
-        for ((mine, increased_at), &theirs) in self.counters.iter_mut().zip(&mut self.increased_at).zip(table)
+        for ((mine, increased_at), &theirs) in
+            self.counters.iter_mut().zip(&mut self.increased_at).zip(table)
         {
             if *mine < theirs {
                 *mine = theirs;
@@ -66,15 +68,16 @@ impl Node {
 
     /// Merges by maximum, in a form that the compiler can vectorise: it always stores the values.
     pub fn merge_vectorised(&mut self, table: &[u32], now: u64) {
-        for ((mine, increased_at), &theirs) in self.counters.iter_mut().zip(&mut self.increased_at).zip(table)
+        for ((mine, increased_at), &theirs) in
+            self.counters.iter_mut().zip(&mut self.increased_at).zip(table)
         {
             *increased_at = if *mine < theirs { now } else { *increased_at };
             *mine = theirs.max(*mine);
         }
     }
 
-    /// Checks all nodes and returns the time of the next check, which is the earliest deadline. One pending check is enough,
-    /// because deadlines never become earlier.
+    /// Checks all nodes and returns the time of the next check, which is the earliest deadline. One
+    /// pending check is enough, because deadlines never become earlier.
     pub fn check(&mut self, now: u64, scorer: &mut Scorer) -> u64 {
         let mut next = now + TIMEOUT;
         for (subject, (increased_at, declared_dead)) in
@@ -103,7 +106,12 @@ pub struct Network {
 
 impl Network {
     pub fn new(plan: &Plan) -> Self {
-        Self { nodes: plan.nodes() as u32, rng: generator(), latency: Latency::default(), messages: 0 }
+        Self {
+            nodes: plan.nodes() as u32,
+            rng: generator(),
+            latency: Latency::default(),
+            messages: 0,
+        }
     }
 
     /// The receivers of a table with their latencies.

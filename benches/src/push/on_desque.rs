@@ -1,7 +1,8 @@
 //! W1 on desque: one event type for each kind of event, and a shared state.
 //!
-//! There are two versions, because the type of the clock matters. The examples wrap a float. Integers are faster in small
-//! clusters and slower in large ones, where correct branch prediction hides the latency of memory.
+//! There are two versions, because the type of the clock matters. The examples wrap a float.
+//! Integers are faster in small clusters and slower in large ones, where correct branch prediction
+//! hides the latency of memory.
 
 use desque::SimState;
 use desque::serial::{OkEvent, Simulation};

@@ -11,20 +11,22 @@ pub fn expected(size: Size) -> Vec<Expected> {
     let rounds = size.seconds as f64 / in_seconds(INTERVAL);
     let probes = nodes * rounds;
 
-    // Events after the end of the run are missing: later messages of the same probe, and indirect probes whose timeout is
-    // still pending.
+    // Events after the end of the run are missing: later messages of the same probe, and indirect
+    // probes whose timeout is still pending.
     let latency_s = Latency::mean_s() / in_seconds(INTERVAL);
     let probe_timeout = in_seconds(PROBE_TIMEOUT) / in_seconds(INTERVAL);
     let answered = arrives * arrives;
     let unanswered = 1.0 - answered;
     let acks = nodes * (rounds - latency_s) * arrives;
     let indirect_rounds = nodes * (rounds - probe_timeout) * unanswered;
-    // An indirect probe consists of the request, the ping of the helper, its ack and the relay. Each is sent if all previous
-    // ones arrive, one latency later.
+    // An indirect probe consists of the request, the ping of the helper, its ack and the relay.
+    // Each is sent if all previous ones arrive, one latency later.
     let legs = [(0.0, 1.0), (1.0, arrives), (2.0, answered), (3.0, answered * arrives)];
     let indirect_messages: f64 = legs
         .iter()
-        .map(|(leg, sent)| nodes * (rounds - probe_timeout - leg * latency_s) * unanswered * helpers * sent)
+        .map(|(leg, sent)| {
+            nodes * (rounds - probe_timeout - leg * latency_s) * unanswered * helpers * sent
+        })
         .sum();
     let per_indirect_round: f64 = legs.iter().map(|(_, sent)| helpers * sent).sum();
 

@@ -1,4 +1,5 @@
-//! W3 on desque: one event type for each kind of event, a shared state, and the clock of the examples.
+//! W3 on desque: one event type for each kind of event, a shared state, and the clock of the
+//! examples.
 
 use desque::SimState;
 use desque::serial::{OkEvent, Simulation};
@@ -69,7 +70,8 @@ fn send(sim: &mut Simulation<Cluster, Float>, message: Message, now: u64) {
 }
 
 pub fn run(plan: &Plan) -> Value {
-    let cluster = Cluster { horizon: plan.horizon, nodes: Node::all(plan), network: Network::new(plan) };
+    let cluster =
+        Cluster { horizon: plan.horizon, nodes: Node::all(plan), network: Network::new(plan) };
     let mut sim = Simulation::new(cluster, Float::from_nanos(0));
     for (node, &phase) in (0..).zip(&plan.phases) {
         schedule(&mut sim, Round(node), phase);

@@ -30,7 +30,9 @@ pub fn run(plan: &Plan) -> Value {
                 queue.push(now + INTERVAL, Event::Round(node));
             }
             Event::ProbeTimeout(node) => {
-                for request in nodes[node as usize].on_probe_timeout(&mut network).into_iter().flatten() {
+                for request in
+                    nodes[node as usize].on_probe_timeout(&mut network).into_iter().flatten()
+                {
                     send(request, now, &mut network, &mut queue);
                 }
             }

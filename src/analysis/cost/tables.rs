@@ -1,7 +1,9 @@
-//! The cost of a detector where members pass the heartbeats of all others on in tables, as in gossip.
+//! The cost of a detector where members pass the heartbeats of all others on in tables, as in
+//! gossip.
 //!
-//! The time between two heartbeats of a member is random then. With a short timeout, observers often suspect living members,
-//! and these wrong opinions are most of the work. The numbers here were measured with 20 to 1000 members.
+//! The time between two heartbeats of a member is random then. With a short timeout, observers
+//! often suspect living members, and these wrong opinions are most of the work. The numbers here
+//! were measured with 20 to 1000 members.
 
 use crate::base::units::time::Span;
 use crate::model::detectors::SteadyHeartbeats;
@@ -37,7 +39,8 @@ impl TableCost {
         let detector = scenario.detector.kind.implementation();
         // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
         let loss = libm::exp(-0.8 * tables);
-        let heartbeats = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
+        let heartbeats =
+            SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
         let silence = detector.time_to_suspicion(&heartbeats).map(|silence| silence.min);
         let wrong_opinions =
             pair_intervals * silence.map_or(0.0, |min| wrong_opinions(tables, min, interval));

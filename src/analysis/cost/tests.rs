@@ -36,8 +36,8 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
             || scenario.topology_properties().detects_failures_itself()
             || scenario.network.can_lose_messages()
         {
-            // The estimate is for runs without faults. Faults cause retransmissions, more verdicts and, with a
-            // partition, a second leader.
+            // The estimate is for runs without faults. Faults cause retransmissions, more verdicts
+            // and, with a partition, a second leader.
             scenario.network.default.loss = 0.0;
             scenario.faults.clear();
         }
@@ -45,9 +45,12 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
         let run = simulate(&scenario);
         let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
         // The steps of backlogs cost as much as events, but the engine does not count them.
-        let steps = scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration));
-        let events = run.events as f64 / (estimate.events - f64::from(scenario.cluster().members) * steps);
-        // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections come on top.
+        let steps =
+            scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration));
+        let events =
+            run.events as f64 / (estimate.events - f64::from(scenario.cluster().members) * steps);
+        // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections
+        // come on top.
         assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.path);
         assert!((0.35..=1.05).contains(&events), "{}: {events} of the events", built_in.path);
     }
@@ -56,8 +59,8 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
-    let text =
-        "duration = \"3m\"\ncluster.nodes = 80\ntopology.kind = \"gossip\"\ntopology.interval = \"2s\"";
+    let text = "duration = \"3m\"\ncluster.nodes = 80\ntopology.kind = \"gossip\"\n\
+        topology.interval = \"2s\"";
     for (topology, detector) in [
         ("fanout = 1", "kind = \"timeout\", timeout = \"2s\""),
         ("fanout = 1", "kind = \"timeout\", timeout = \"5s\""),
@@ -72,7 +75,10 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
         let scenario = scenario("gossip", &text, &[]);
         let run = simulate(&scenario);
         let ratio = run.events as f64 / RunCost::of(&scenario).events;
-        assert!((0.5..2.0).contains(&ratio), "{topology}, {detector}: {ratio} of the estimated events");
+        assert!(
+            (0.5..2.0).contains(&ratio),
+            "{topology}, {detector}: {ratio} of the estimated events"
+        );
     }
 }
 
@@ -109,7 +115,11 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
         (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e8, None),
         // With a latency of one hour, each node has 3600 messages in flight.
         (
-            &["network.latency={kind=\"constant\",value=\"1h\"}", "duration=2h", "cluster.nodes=10000"][..],
+            &[
+                "network.latency={kind=\"constant\",value=\"1h\"}",
+                "duration=2h",
+                "cluster.nodes=10000",
+            ][..],
             1e9,
             Some("need about 1.6 GB"),
         ),
@@ -131,26 +141,38 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
 fn optional_state_is_counted_only_where_settings_need_it() {
     let plain = "cluster = { nodes = 100000 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
-    let estimate =
-        |sets: &[&str], by_second| RunCost::with_detector_cost(&scenario("plain", plain, sets), by_second).0;
-    let more = |sets: &[&str]| (estimate(sets, false).memory_bytes - estimate(&[], false).memory_bytes) / 1e5;
-    for (set, bytes) in
-        [("network.loss=0.1", 40.0), ("verdict.successes=2", 16.0), ("detector.check={every=\"1s\"}", 8.0)]
-    {
+    let estimate = |sets: &[&str], by_second| {
+        RunCost::with_detector_cost(&scenario("plain", plain, sets), by_second).0
+    };
+    let more = |sets: &[&str]| {
+        (estimate(sets, false).memory_bytes - estimate(&[], false).memory_bytes) / 1e5
+    };
+    for (set, bytes) in [
+        ("network.loss=0.1", 40.0),
+        ("verdict.successes=2", 16.0),
+        ("detector.check={every=\"1s\"}", 8.0),
+    ] {
         assert!((more(&[set]) - bytes).abs() < 0.1, "{set}: {} bytes for each node", more(&[set]));
     }
     for kind in ["centralized", "gossip"] {
         let set = format!("topology.kind={kind}");
         let sets = [set.as_str(), "cluster.nodes=1000"];
-        let second = (estimate(&sets, true).memory_bytes - estimate(&sets, false).memory_bytes) / 600.0;
+        let second =
+            (estimate(&sets, true).memory_bytes - estimate(&sets, false).memory_bytes) / 600.0;
         let kinds = scenario("plain", plain, &sets).topology.message_kinds().len();
-        assert!((second - (24.0 + 8.0 * kinds as f64)).abs() < 0.01, "{kind}: {second} bytes a second");
+        assert!(
+            (second - (24.0 + 8.0 * kinds as f64)).abs() < 0.01,
+            "{kind}: {second} bytes a second"
+        );
     }
     let crashes = "faults=[{ kind = \"crash\", nodes = \"random:100\", at = \"1m\" }]";
     let small = "topology={ kind = \"gossip\" }";
     let opinions = estimate(&[small, "cluster.nodes=1000", crashes], false).memory_bytes
         - estimate(&[small, "cluster.nodes=1000"], false).memory_bytes;
-    assert!(opinions > 100.0 * 1000.0 * 100.0, "a thousand opinions of each crashed node: {opinions}");
+    assert!(
+        opinions > 100.0 * 1000.0 * 100.0,
+        "a thousand opinions of each crashed node: {opinions}"
+    );
 }
 
 #[test]
@@ -172,7 +194,10 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
         let work = |estimate: &RunCost| (estimate.messages, estimate.events, estimate.kept_bytes);
         assert_eq!(work(&estimate), work(&crash), "{other_fault}");
         let lists = estimate.memory_bytes - crash.memory_bytes;
-        assert!((lists / 1000.0 - 40.0).abs() < 0.1, "{other_fault}: {lists} bytes for missing messages");
+        assert!(
+            (lists / 1000.0 - 40.0).abs() < 0.1,
+            "{other_fault}: {lists} bytes for missing messages"
+        );
     }
     let one = estimate("kind = \"pause\", nodes = \"n0\"").memory_bytes;
     for (affects_observers, faults) in [
@@ -189,14 +214,19 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
 fn a_group_needs_the_traffic_once_and_each_detector() {
     let plain = "cluster = { nodes = 200 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
-    let with_timeout = |timeout: u32| scenario("plain", plain, &[&format!("detector.timeout={timeout}s")]);
+    let with_timeout =
+        |timeout: u32| scenario("plain", plain, &[&format!("detector.timeout={timeout}s")]);
     let scenarios: Vec<Scenario> = (3..19).map(with_timeout).collect();
     let together = |scenarios: &[Scenario]| *Plan::of_scenarios(scenarios.to_vec(), false).cost(0);
     let alone = |scenario| RunCost::of(scenario);
     assert_eq!(together(&scenarios[..1]), alone(&scenarios[0]));
     let all = together(&scenarios);
-    let sum = |field: fn(&RunCost) -> f64| scenarios.iter().map(|one| field(&alone(one))).sum::<f64>();
-    assert_eq!((all.messages, all.kept_bytes), (alone(&scenarios[0]).messages, sum(|one| one.kept_bytes)));
+    let sum =
+        |field: fn(&RunCost) -> f64| scenarios.iter().map(|one| field(&alone(one))).sum::<f64>();
+    assert_eq!(
+        (all.messages, all.kept_bytes),
+        (alone(&scenarios[0]).messages, sum(|one| one.kept_bytes))
+    );
     assert!(
         all.memory_bytes > alone(&scenarios[0]).memory_bytes + 15.0 * 200.0 * 40.0
             && all.memory_bytes < sum(|one| one.memory_bytes)
@@ -217,9 +247,13 @@ fn fewer_runs_are_parallel_where_memory_is_short() {
 
 #[test]
 fn byte_counts_are_formatted_with_a_unit() {
-    for (bytes, text) in
-        [(0.0, "0 bytes"), (999.0, "999 bytes"), (1_000.0, "1.0 KB"), (2.5e9, "2.5 GB"), (1.2e14, "120 TB")]
-    {
+    for (bytes, text) in [
+        (0.0, "0 bytes"),
+        (999.0, "999 bytes"),
+        (1_000.0, "1.0 KB"),
+        (2.5e9, "2.5 GB"),
+        (1.2e14, "120 TB"),
+    ] {
         assert_eq!(format_bytes(bytes), text);
     }
 }

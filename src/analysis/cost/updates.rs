@@ -1,4 +1,5 @@
-//! The time that SWIM needs for its updates. Each suspicion is told to all members, so with faults the cost is quadratic.
+//! The time that SWIM needs for its updates. Each suspicion is told to all members, so with faults
+//! the cost is quadratic.
 //!
 //! The numbers were measured with 1000 to 5000 members.
 
@@ -7,10 +8,12 @@ use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
 
-/// The time in which one member learns and passes on that another is suspected, dead, and alive again. It is
-/// 2.5 µs if there are few suspicions, and 5.5 µs if they are so many that members gossip all the time.
+/// The time in which one member learns and passes on that another is suspected, dead, and alive
+/// again. It is 2.5 µs if there are few suspicions, and 5.5 µs if they are so many that members
+/// gossip all the time.
 const SECONDS_PER_SUSPICION: f64 = 4e-6;
-/// A member that is cut off suspects others, and is suspected itself. That costs about as much as this many suspicions.
+/// A member that is cut off suspects others, and is suspected itself. That costs about as much as
+/// this many suspicions.
 const SUSPICIONS_PER_CUT_OFF_MEMBER: f64 = 6.0;
 
 /// The time in one run. It is zero for other topologies.
@@ -24,7 +27,8 @@ pub(super) fn update_seconds(scenario: &Scenario) -> f64 {
 
 fn suspicions(scenario: &Scenario, fault: &FaultConfig) -> f64 {
     // It begins and ends at each of its nodes.
-    let affected = fault.implementation().expected_events(&scenario.cluster(), scenario.duration) / 2.0;
+    let affected =
+        fault.implementation().expected_events(&scenario.cluster(), scenario.duration) / 2.0;
     let lengths = fault.disturbance_timing().and_then(|timing| timing.duration());
     let outlasts_probe =
         lengths.map_or(1.0, |lengths| lengths.tail(scenario.heartbeat_timing().interval.seconds()));

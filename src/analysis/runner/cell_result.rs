@@ -1,4 +1,5 @@
-//! Collects the finished runs of a cell. The result does not depend on the order in which they finished.
+//! Collects the finished runs of a cell. The result does not depend on the order in which they
+//! finished.
 
 use super::{Journal, Plan, PrecisionGoal};
 use crate::base::error::Error;
@@ -16,8 +17,9 @@ pub(crate) struct CellResult {
 }
 
 impl CellResult {
-    /// Reads the runs of a cell: as many as the scenario asks for, then round after round until the precision goal is
-    /// met. Further runs, which were simulated for other cells of the group, are ignored.
+    /// Reads the runs of a cell: as many as the scenario asks for, then round after round until the
+    /// precision goal is met. Further runs, which were simulated for other cells of the group, are
+    /// ignored.
     pub(crate) fn read(
         plan: &Plan,
         cell: u32,
@@ -36,9 +38,9 @@ impl CellResult {
                 record.drop_details();
                 records.push(record);
             }
-            match precision
-                .and_then(|precision| precision.next_round(wanted).filter(|_| !precision.is_met(&records)))
-            {
+            match precision.and_then(|precision| {
+                precision.next_round(wanted).filter(|_| !precision.is_met(&records))
+            }) {
                 Some(next) => wanted = next,
                 None => return Ok(CellResult { scenario, records, needs_more_runs: false }),
             }

@@ -1,5 +1,5 @@
-//! Simulates the runs of a plan on several threads and stores them in a journal. They are read back in the order of the plan,
-//! so the results do not depend on the number of threads.
+//! Simulates the runs of a plan on several threads and stores them in a journal. They are read back
+//! in the order of the plan, so the results do not depend on the number of threads.
 
 use std::collections::BTreeMap;
 use std::panic::resume_unwind;
@@ -24,8 +24,8 @@ pub(crate) struct Runner<'a> {
     pub precision: Option<PrecisionGoal>,
     /// The number of threads.
     pub threads: usize,
-    /// Whether to simulate the first run of all groups, then the second, and so on. So all cells have results if the
-    /// execution is stopped early.
+    /// Whether to simulate the first run of all groups, then the second, and so on. So all cells
+    /// have results if the execution is stopped early.
     pub by_run: bool,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
@@ -61,8 +61,8 @@ impl Runner<'_> {
         }
     }
 
-    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the journal then contains the
-    /// details, too.
+    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the
+    /// journal then contains the details, too.
     pub(crate) fn run(
         &self,
         journal: &mut Journal,
@@ -113,14 +113,20 @@ impl Runner<'_> {
         SharedState { plan: self.plan, journal, sinks, units, delivered: 0, early, error: None }
     }
 
-    /// The units of a group that are not finished. With a precision goal, this can be repeated: each round doubles the number
-    /// of runs.
-    pub(crate) fn missing_units(&self, group: u32, journal: &mut Journal) -> Result<Vec<WorkUnit>, Error> {
+    /// The units of a group that are not finished. With a precision goal, this can be repeated:
+    /// each round doubles the number of runs.
+    pub(crate) fn missing_units(
+        &self,
+        group: u32,
+        journal: &mut Journal,
+    ) -> Result<Vec<WorkUnit>, Error> {
         let plan = self.plan;
         let missing = |replications: u32, journal: &Journal| -> Vec<WorkUnit> {
             let units = (0..replications).map(|run| WorkUnit { group, run });
             let is_finished = |unit: &WorkUnit| {
-                plan.cells_in_group(group).iter().all(|cell| journal.contains(plan.run_id(*cell, unit.run)))
+                plan.cells_in_group(group)
+                    .iter()
+                    .all(|cell| journal.contains(plan.run_id(*cell, unit.run)))
             };
             let is_ours = |unit: &WorkUnit| {
                 plan.shard_of(*unit, self.shard.count, self.precision.is_some()) == self.shard
@@ -146,7 +152,8 @@ impl Runner<'_> {
     /// Whether a cell of the group is not precise enough.
     fn needs_more_runs(&self, group: u32, journal: &mut Journal) -> Result<bool, Error> {
         for cell in self.plan.cells_in_group(group) {
-            if CellResult::read(self.plan, *cell, self.precision.as_ref(), journal)?.needs_more_runs {
+            if CellResult::read(self.plan, *cell, self.precision.as_ref(), journal)?.needs_more_runs
+            {
                 return Ok(true);
             }
         }
@@ -187,14 +194,23 @@ impl Runner<'_> {
             let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>();
             *current_group = Some((unit.group, read?));
         }
-        let scenarios: Vec<&Scenario> = current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
+        let scenarios: Vec<&Scenario> =
+            current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
         let control = control.with_work(self.work(unit.group));
-        let records =
-            run_together(&scenarios, self.detector, self.plan.counts_by_second(), unit.run, &control);
+        let records = run_together(
+            &scenarios,
+            self.detector,
+            self.plan.counts_by_second(),
+            unit.run,
+            &control,
+        );
         let mut records = records.ok_or_else(Error::interrupted)?;
         if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
             let rates = sample_together(&scenarios, Metric::FalsePositives, &control)?;
-            records.iter_mut().zip(rates).for_each(|(record, rate)| record.long_term = Some(Box::new(rate)));
+            records
+                .iter_mut()
+                .zip(rates)
+                .for_each(|(record, rate)| record.long_term = Some(Box::new(rate)));
         }
         Ok(records)
     }
@@ -225,7 +241,9 @@ impl SharedState<'_, '_> {
             let id = self.plan.run_id(0, self.delivered);
             let mut record = match self.early.remove(&self.delivered) {
                 Some(record) => record,
-                None if self.journal.contains(id) => self.journal.record(id, &self.plan.scenario(0)?)?,
+                None if self.journal.contains(id) => {
+                    self.journal.record(id, &self.plan.scenario(0)?)?
+                }
                 None => break,
             };
             self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
@@ -251,7 +269,8 @@ impl Drop for StopOnPanic<'_> {
     }
 }
 
-/// Does the same work on several threads. If the system does not allow so many, on as many as it allows.
+/// Does the same work on several threads. If the system does not allow so many, on as many as it
+/// allows.
 pub(crate) fn on_threads(threads: usize, work: impl Fn() + Sync) {
     std::thread::scope(|scope| {
         let start = |_| std::thread::Builder::new().spawn_scoped(scope, &work).ok();

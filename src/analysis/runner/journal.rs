@@ -1,7 +1,8 @@
 //! Stores the records of finished runs, so that no simulation has to be repeated.
 //!
-//! A journal starts with a line of text and a [`JournalHeader`]. Each finished run adds a block with a checksum. If a process
-//! is killed while it writes a block, only this block is lost. Damaged blocks are never used.
+//! A journal starts with a line of text and a [`JournalHeader`]. Each finished run adds a block
+//! with a checksum. If a process is killed while it writes a block, only this block is lost.
+//! Damaged blocks are never used.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -31,7 +32,8 @@ pub struct RunId {
     pub run: u32,
 }
 
-/// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are kept in memory.
+/// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are
+/// kept in memory.
 pub struct Journal {
     storage: Box<dyn Storage>,
     /// The file; `None` for a journal in memory.
@@ -40,7 +42,8 @@ pub struct Journal {
     runs: BTreeMap<RunId, u64>,
     /// The position for the next block.
     end: u64,
-    /// The checksum of the header. It is part of all other checksums, so that blocks of another file never match.
+    /// The checksum of the header. It is part of all other checksums, so that blocks of another
+    /// file never match.
     seed: u32,
     /// The number of unusable bytes at the end of the file.
     lost_bytes: u64,
@@ -57,7 +60,8 @@ impl<T: Read + Write + Seek + Send> Storage for T {}
 
 /// Says what the runs of a journal belong to. It is in the first block, together with the shard.
 pub trait JournalHeader: Serialize + DeserializeOwned {
-    /// Describes the first difference from the header of another file, such as `--seed 1 there, 2 here`.
+    /// Describes the first difference from the header of another file, such as
+    /// `--seed 1 there, 2 here`.
     fn difference(&self, there: &Self) -> Option<String>;
 }
 
@@ -77,8 +81,8 @@ impl Journal {
         }
     }
 
-    /// Creates a file, or continues it. Returns `None` if another process is writing it, and an error if it belongs to another
-    /// experiment or shard.
+    /// Creates a file, or continues it. Returns `None` if another process is writing it, and an
+    /// error if it belongs to another experiment or shard.
     pub(crate) fn open(
         path: &Path,
         experiment: &impl JournalHeader,
@@ -108,23 +112,26 @@ impl Journal {
         };
         if let Some(other) = other {
             let text = format!("cannot resume {}, because it {other}", shown(path));
-            return Err(
-                Error::invalid(text).with_help("use another folder, or delete the file to start again")
-            );
+            return Err(Error::invalid(text)
+                .with_help("use another folder, or delete the file to start again"));
         }
         handle.set_len(journal.end).map_err(failed)?;
         journal.is_writer = true;
         Ok(Some(journal))
     }
 
-    /// Opens a file to read it. `None` if it has no runs yet, because a process was killed when it started.
+    /// Opens a file to read it. `None` if it has no runs yet, because a process was killed when it
+    /// started.
     pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
         let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
         Journal::scan(file, path)
     }
 
     /// Finds all undamaged runs in a file. `None` if the file ends before the header does.
-    fn scan<H: JournalHeader>(file: File, path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
+    fn scan<H: JournalHeader>(
+        file: File,
+        path: &Path,
+    ) -> Result<Option<(H, Shard, Journal)>, Error> {
         let failed = |error| files::file_error("read", path, &error);
         let invalid = |reason: &str| Error::invalid(format!("{} {reason}", shown(path)));
         let length = file.metadata().map_err(failed)?.len();
@@ -157,8 +164,16 @@ impl Journal {
         drop(reader);
         let (storage, path, lost_bytes) =
             (Box::new(file), Some(path.to_path_buf()), length.saturating_sub(end));
-        let journal =
-            Journal { storage, path, runs, end, seed, lost_bytes, is_writer: false, has_foreign_runs: true };
+        let journal = Journal {
+            storage,
+            path,
+            runs,
+            end,
+            seed,
+            lost_bytes,
+            is_writer: false,
+            has_foreign_runs: true,
+        };
         Ok(Some((header, shard, journal)))
     }
 
@@ -182,22 +197,25 @@ impl Journal {
         self.runs.contains_key(&id)
     }
 
-    /// The number of bytes at the end of the file that were incomplete or damaged when it was opened.
+    /// The number of bytes at the end of the file that were incomplete or damaged when it was
+    /// opened.
     pub fn lost_bytes(&self) -> u64 {
         self.lost_bytes
     }
 
     /// Adds a finished run, or another result that takes long to simulate.
     pub(crate) fn add(&mut self, id: RunId, record: &impl Serialize) -> Result<(), Error> {
-        let content =
-            postcard::to_stdvec(&(id, record)).map_err(|error| io::Error::other(error.to_string()))?;
+        let content = postcard::to_stdvec(&(id, record))
+            .map_err(|error| io::Error::other(error.to_string()))?;
         self.add_content(id, &content)
     }
 
     fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
         let block = encode_block(content, self.seed).0;
-        let written =
-            self.storage.seek(SeekFrom::Start(self.end)).and_then(|_| self.storage.write_all(&block));
+        let written = self
+            .storage
+            .seek(SeekFrom::Start(self.end))
+            .and_then(|_| self.storage.write_all(&block));
         written.map_err(|error| self.error("write", &error))?;
         self.runs.insert(id, self.end);
         self.end += block.len() as u64;
@@ -206,20 +224,27 @@ impl Journal {
 
     /// Reads the record of a run of this scenario.
     pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
-        if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?) {
+        if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
+        {
             record.traffic.kinds = scenario.topology.message_kinds();
-            if !self.has_foreign_runs || record.number == id.run && is_plausible(&record, scenario) {
+            if !self.has_foreign_runs || record.number == id.run && is_plausible(&record, scenario)
+            {
                 return Ok(record);
             }
         }
         let name = self.path().map_or("a part file".to_owned(), shown);
-        let reason =
-            format!("{name} is damaged: run {} of cell {} has impossible results", id.run, id.combination);
+        let reason = format!(
+            "{name} is damaged: run {} of cell {} has impossible results",
+            id.run, id.combination
+        );
         Err(Error::invalid(reason).with_help("delete it, and run the simulation again"))
     }
 
     /// Reads a result that is not a run; `None` if there is none.
-    pub(crate) fn other_result<T: DeserializeOwned>(&mut self, id: RunId) -> Result<Option<T>, Error> {
+    pub(crate) fn other_result<T: DeserializeOwned>(
+        &mut self,
+        id: RunId,
+    ) -> Result<Option<T>, Error> {
         if !self.contains(id) {
             return Ok(None);
         }
@@ -234,7 +259,8 @@ impl Journal {
         Ok(content.map_err(|error| self.error("read", &error))?)
     }
 
-    /// Adds all runs of another file of the same experiment. Returns an error if a run has other results there.
+    /// Adds all runs of another file of the same experiment. Returns an error if a run has other
+    /// results there.
     pub(crate) fn import(&mut self, other: &mut Journal) -> Result<(), Error> {
         self.has_foreign_runs = true;
         for id in other.runs().collect::<Vec<_>>() {
@@ -254,7 +280,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Writes a file with all runs in order, so that it does not depend on which run finished first.
+    /// Writes a file with all runs in order, so that it does not depend on which run finished
+    /// first.
     pub(crate) fn write_in_order(
         &mut self,
         experiment: &impl JournalHeader,
@@ -281,7 +308,8 @@ impl Journal {
 }
 
 impl Drop for Journal {
-    /// Deletes a file without runs. This happens while it is still locked, so that a waiting process does not use it.
+    /// Deletes a file without runs. This happens while it is still locked, so that a waiting
+    /// process does not use it.
     fn drop(&mut self) {
         if let (Some(path), true, true) = (&self.path, self.is_writer, self.runs.is_empty()) {
             files::delete(path);
@@ -306,7 +334,8 @@ fn first_line() -> String {
 /// The first line and the header, and the checksum of the header.
 fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u8>, u32), Error> {
     let header = (experiment, shard);
-    let content = postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
+    let content =
+        postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
     let (block, checksum) = encode_block(&content, 0);
     Ok(([first_line().as_bytes(), &block].concat(), checksum))
 }

@@ -3,12 +3,14 @@
 use std::fs;
 use std::path::Path;
 
-/// The memory in bytes that this process can still use. A container, a batch system or `ulimit -v` can limit it.
+/// The memory in bytes that this process can still use. A container, a batch system or `ulimit -v`
+/// can limit it.
 pub(crate) fn available_memory() -> f64 {
     available_memory_in(Path::new("/"))
 }
 
-/// The names of the files in a control group: the limit, the usage, and the part of it that is only a cache.
+/// The names of the files in a control group: the limit, the usage, and the part of it that is only
+/// a cache.
 const GROUP_FILES: [[&str; 3]; 2] = [
     ["memory.max", "memory.current", "inactive_file"],
     ["memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"],
@@ -18,7 +20,8 @@ fn available_memory_in(root: &Path) -> f64 {
     // Without these files, assume a small machine.
     const FALLBACK: f64 = 4e9;
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
-    let mut available = vec![number_after("MemAvailable:", &read("proc/meminfo")).map(|kib| kib * 1024.0)];
+    let mut available =
+        vec![number_after("MemAvailable:", &read("proc/meminfo")).map(|kib| kib * 1024.0)];
     let address_space = number_after("Max address space", &read("proc/self/limits"));
     let used = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0) * 1024.0;
     available.push(address_space.map(|limit| limit - used));
@@ -35,7 +38,8 @@ fn available_memory_in(root: &Path) -> f64 {
         // The limits of all groups above count, too.
         for group in Path::new(path.trim_start_matches('/')).ancestors() {
             let read = |name| read(&format!("{folder}/{}/{name}", group.display()));
-            let [limit, used] = [names[0], names[1]].map(|name| read(name).trim().parse::<f64>().ok());
+            let [limit, used] =
+                [names[0], names[1]].map(|name| read(name).trim().parse::<f64>().ok());
             let cache = number_after(names[2], &read("memory.stat")).unwrap_or(0.0);
             available.push(limit.zip(used).map(|(limit, used)| limit - used + cache));
         }
@@ -59,7 +63,8 @@ mod tests {
         let root = folder.path();
         let write = |path: &str, text: &str| {
             let path = root.join(path);
-            fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be created");
+            fs::create_dir_all(path.parent().expect("a folder"))
+                .expect("the folder can be created");
             fs::write(path, text).expect("the file can be written");
         };
         assert_eq!(available_memory_in(root), 4e9, "nothing is known");

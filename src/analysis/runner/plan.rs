@@ -31,7 +31,8 @@ pub(crate) struct Plan {
 /// Where the scenarios come from.
 enum CellSource {
     Scenarios(Vec<Scenario>),
-    /// The scenarios are read again when needed, so that a sweep of 100,000 cells needs little memory.
+    /// The scenarios are read again when needed, so that a sweep of 100,000 cells needs little
+    /// memory.
     Sweep {
         base: Document,
         input_files: InputFiles,
@@ -57,7 +58,8 @@ struct PlannedCell {
     has_too_short_timeout: bool,
 }
 
-/// Cells that differ only in failure detection, so one simulation of the traffic serves all of them.
+/// Cells that differ only in failure detection, so one simulation of the traffic serves all of
+/// them.
 #[derive(Clone, Debug)]
 struct TrafficGroup {
     /// The range of its cells in [`Plan::grouped_cells`].
@@ -97,14 +99,20 @@ impl Plan {
         Plan::numbered_from(0, scenarios, by_second)
     }
 
-    /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported before the first run.
-    pub(crate) fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
+    /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported
+    /// before the first run.
+    pub(crate) fn of_sweep(
+        base: Document,
+        input_files: InputFiles,
+        sweep: Sweep,
+    ) -> Result<Plan, Error> {
         let cells = read_all_cells(&base, &input_files, &sweep)?;
         sweep.cells(&base, &input_files).check_filters(!cells.is_empty())?;
         Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
     }
 
-    /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs apart from earlier ones.
+    /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
+    /// apart from earlier ones.
     pub(crate) fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
         Plan::numbered_from(first, scenarios, false)
     }
@@ -112,7 +120,8 @@ impl Plan {
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, by_second: bool) -> Plan {
         let may_share = scenarios.len() > 1;
         let cells = (first..).zip(&scenarios);
-        let cells = cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
+        let cells =
+            cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
         let cells = cells.collect();
         Plan { by_second, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
     }
@@ -122,9 +131,11 @@ impl Plan {
         let traffic = |cell: &u32| summaries[*cell as usize].traffic;
         let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
         by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
-        // Order the groups by their first cells, so that the results appear roughly in the order of the cells.
+        // Order the groups by their first cells, so that the results appear roughly in the order of
+        // the cells.
         let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
-        let mut groups: Vec<&[u32]> = same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
+        let mut groups: Vec<&[u32]> =
+            same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
         groups.sort_unstable_by_key(|cells| cells[0]);
         let planned = |summary: &CellSummary| PlannedCell {
             combination: summary.combination,
@@ -132,7 +143,8 @@ impl Plan {
             has_too_short_timeout: summary.has_too_short_timeout,
         };
         let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
-        let (mut planned_groups, mut grouped_cells) = (Vec::new(), Vec::with_capacity(summaries.len()));
+        let (mut planned_groups, mut grouped_cells) =
+            (Vec::new(), Vec::with_capacity(summaries.len()));
         for (number, group) in (0..).zip(groups) {
             group.iter().for_each(|cell| cells[*cell as usize].group = number);
             let first = &summaries[group[0] as usize];
@@ -149,7 +161,8 @@ impl Plan {
             grouped_cells.extend(group);
         }
         let mut names = BTreeSet::new();
-        let mut files: Vec<InputFile> = summaries.into_iter().flat_map(|summary| summary.files).collect();
+        let mut files: Vec<InputFile> =
+            summaries.into_iter().flat_map(|summary| summary.files).collect();
         files.retain(|file| names.insert(file.name.clone()));
         if let CellSource::Sweep { input_files, .. } = &mut source {
             // A file that changes during the sweep has no effect.
@@ -238,9 +251,11 @@ impl Plan {
         &self.groups[group as usize].cost
     }
 
-    /// The estimated time for all runs of a group and for its fault sampling, which takes one of the threads.
+    /// The estimated time for all runs of a group and for its fault sampling, which takes one of
+    /// the threads.
     pub(crate) fn seconds(&self, group: u32, threads: usize) -> f64 {
-        let TrafficGroup { cost, replications, sampling_seconds, .. } = &self.groups[group as usize];
+        let TrafficGroup { cost, replications, sampling_seconds, .. } =
+            &self.groups[group as usize];
         let all = cost.seconds(*replications, threads) + sampling_seconds / threads as f64;
         all.max(cost.seconds(1, 1) + sampling_seconds)
     }
@@ -250,8 +265,8 @@ impl Plan {
         self.by_second
     }
 
-    /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a group are in one
-    /// shard, because their number depends on their results.
+    /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a
+    /// group are in one shard, because their number depends on their results.
     pub(crate) fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
         let WorkUnit { group, run } = unit;
         let index = match keep_groups_together {
@@ -296,7 +311,8 @@ fn read_cell(
     Ok(scenario.map(|scenario| CellSummary::of(combination as u32, &scenario, may_share, false)))
 }
 
-/// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order of the sweep.
+/// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order
+/// of the sweep.
 fn read_all_cells(
     base: &Document,
     input_files: &InputFiles,
@@ -311,8 +327,8 @@ fn read_all_cells(
                 return;
             }
             let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
-            let cells =
-                combinations.filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
+            let cells = combinations
+                .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
             let cells: Result<Vec<CellSummary>, Error> = cells.collect();
             failed.fetch_or(cells.is_err(), Ordering::Relaxed);
             lock(&steps).insert(first, cells);

@@ -1,4 +1,5 @@
-//! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim wrote the record.
+//! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim
+//! wrote the record.
 
 use crate::base::units::time::Time;
 use crate::engine::outcome::message_counts::MessageCounts;
@@ -11,22 +12,29 @@ use crate::model::scenario::Scenario;
 /// No run has as many events. Sums of smaller counts do not overflow.
 const MAX_COUNT: u64 = 1 << 44;
 
-/// Whether a run of this scenario can have this record. Metrics and reports rely on everything that is checked here.
+/// Whether a run of this scenario can have this record. Metrics and reports rely on everything that
+/// is checked here.
 pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
     let (nodes, outcome) = (scenario.cluster().nodes(), &record.outcome);
-    let pairs =
-        outcome.wrong_opinions.iter().flat_map(|opinion| [opinion.pair.observer, opinion.pair.subject]);
+    let pairs = outcome
+        .wrong_opinions
+        .iter()
+        .flat_map(|opinion| [opinion.pair.observer, opinion.pair.subject]);
     record.nodes == f64::from(nodes)
         && record.counted_s == (scenario.duration - scenario.warmup).seconds()
         && outcome.end == Time::ZERO + scenario.duration
-        && outcome.crashes.iter().map(|crash| crash.node).chain(pairs).all(|NodeId(node)| node < nodes)
+        && outcome
+            .crashes
+            .iter()
+            .map(|crash| crash.node)
+            .chain(pairs)
+            .all(|NodeId(node)| node < nodes)
         && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
         && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
         && has_plausible_counts(outcome)
-        && record
-            .long_term
-            .as_ref()
-            .is_none_or(|rate| [0.0, rate.per_s.low, rate.per_s.value, rate.per_s.high, 1e18].is_sorted())
+        && record.long_term.as_ref().is_none_or(|rate| {
+            [0.0, rate.per_s.low, rate.per_s.value, rate.per_s.high, 1e18].is_sorted()
+        })
         && outcome.sample.is_none_or(|sample| {
             [sample.followed, sample.largest_weight]
                 .iter()
@@ -61,9 +69,11 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
         && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
         && are_counts(&[leadership.elections, leadership.unnecessary_elections])
         && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
-        && outcome.leaves_and_joins.is_none_or(|LeavesAndJoins { leaves, known, known_to_all, joins }| {
-            are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
-        })
+        && outcome.leaves_and_joins.is_none_or(
+            |LeavesAndJoins { leaves, known, known_to_all, joins }| {
+                are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
+            },
+        )
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()
 }

@@ -5,16 +5,17 @@ use std::fmt;
 use crate::base::config::{closest_match, written_as_text};
 use crate::model::metrics::{Estimates, Metric, RunRecord};
 
-/// How precise the results of each cell must be. It is parsed from a text such as `5%` or `5%, at most 200 runs`.
+/// How precise the results of each cell must be. It is parsed from a text such as `5%` or
+/// `5%, at most 200 runs`.
 ///
-/// Runs are added in rounds, and each round doubles their number. Whether a cell needs another round depends only on its
-/// own results.
+/// Runs are added in rounds, and each round doubles their number. Whether a cell needs another
+/// round depends only on its own results.
 #[derive(Clone, Copy)]
 pub struct PrecisionGoal {
     /// The maximum half-width of the 95 % interval, in percent of the estimate.
     percent: f64,
-    /// The metric that must be precise. By default the mean detection time or, without crashes, the number of wrong
-    /// opinions.
+    /// The metric that must be precise. By default the mean detection time or, without crashes, the
+    /// number of wrong opinions.
     metric: Option<Metric>,
     /// The maximum number of runs of a cell.
     max_runs: u32,
@@ -28,12 +29,14 @@ impl PrecisionGoal {
     fn read(text: &str) -> Result<PrecisionGoal, String> {
         let wrong = || {
             format!(
-                "`{text}` is not a precision; write 5%, 5% of wrong_opinions_per_pair_day, or 5%, at most 200 runs"
+                "`{text}` is not a precision; write 5%, 5% of wrong_opinions_per_pair_day, or 5%, \
+                 at most 200 runs"
             )
         };
         let (goal, max_runs) = match text.split_once(',') {
             Some((goal, max)) => {
-                let max = max.trim().strip_prefix("at most ").map(|max| max.trim_end_matches(" runs"));
+                let max =
+                    max.trim().strip_prefix("at most ").map(|max| max.trim_end_matches(" runs"));
                 let max = max.and_then(|max| max.trim().parse().ok()).filter(|max: &u32| *max > 0);
                 (goal, max.ok_or_else(wrong)?)
             }
@@ -43,8 +46,10 @@ impl PrecisionGoal {
             Some((share, metric)) => (share, Some(metric.trim())),
             None => (goal, None),
         };
-        let percent = share.trim().strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
-        let percent = percent.filter(|percent| *percent > 0.0 && *percent < 100.0).ok_or_else(wrong)?;
+        let percent =
+            share.trim().strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
+        let percent =
+            percent.filter(|percent| *percent > 0.0 && *percent < 100.0).ok_or_else(wrong)?;
         let metric = metric.map(estimated_metric).transpose()?;
         Ok(PrecisionGoal { percent, metric, max_runs })
     }
@@ -54,15 +59,19 @@ impl PrecisionGoal {
         (done < self.max_runs).then(|| done.saturating_mul(2).min(self.max_runs))
     }
 
-    /// Whether these runs are precise enough. An estimate of zero or infinity always is: no number of runs makes its
-    /// interval relatively small. Neither do runs change a rate from fault sampling.
+    /// Whether these runs are precise enough. An estimate of zero or infinity always is: no number
+    /// of runs makes its interval relatively small. Neither do runs change a rate from fault
+    /// sampling.
     pub(crate) fn is_met(&self, records: &[RunRecord]) -> bool {
         let crashes = records.iter().any(|record| !record.outcome.crashes.is_empty());
         let default = if crashes { Metric::DetectedMean } else { Metric::WrongOpinions };
 
         let metric = self.metric.unwrap_or(default);
         let Some(estimate) = Estimates::of(records).get(metric) else { return true };
-        if metric.sampled(records).is_some() || estimate.value == 0.0 || estimate.value.is_infinite() {
+        if metric.sampled(records).is_some()
+            || estimate.value == 0.0
+            || estimate.value.is_infinite()
+        {
             return true;
         }
         estimate.interval.is_some_and(|interval| {
@@ -117,7 +126,10 @@ mod tests {
         ] {
             let precision = PrecisionGoal::read(text).map(|precision| precision.to_string());
             assert_eq!(precision.as_deref(), Ok(expected));
-            assert_eq!(PrecisionGoal::read(expected).map(|goal| goal.to_string()).as_deref(), Ok(expected));
+            assert_eq!(
+                PrecisionGoal::read(expected).map(|goal| goal.to_string()).as_deref(),
+                Ok(expected)
+            );
         }
         for (text, message) in [
             ("5", "is not a precision"),

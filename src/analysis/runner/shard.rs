@@ -31,7 +31,8 @@ written_as_text!(Shard);
 
 impl Shard {
     fn read(text: &str) -> Result<Shard, String> {
-        let numbers = text.split_once('/').map(|(number, count)| (parse_digits(number), parse_digits(count)));
+        let numbers =
+            text.split_once('/').map(|(number, count)| (parse_digits(number), parse_digits(count)));
         let Some((Some(number), Some(count))) = numbers else {
             return Err("write a shard as number/count, for example 3/16".to_owned());
         };
@@ -40,7 +41,9 @@ impl Shard {
             (_, count) if count > MAX_SHARDS => {
                 Err(format!("{count} shards are too many; the maximum is {MAX_SHARDS}"))
             }
-            (0, count) => Err(format!("shards are counted from 1: the first of {count} is 1/{count}")),
+            (0, count) => {
+                Err(format!("shards are counted from 1: the first of {count} is 1/{count}"))
+            }
             (number, count) if number > count => {
                 Err(format!("there are only {count} shards: the last is {count}/{count}"))
             }

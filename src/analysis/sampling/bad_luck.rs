@@ -1,9 +1,10 @@
-//! Makes lost packets, late packets and harmless faults likelier: each probability p becomes p to a power between 0 and 1.
-//! The random timers of a protocol, such as its jitter, stay as they are.
+//! Makes lost packets, late packets and harmless faults likelier: each probability p becomes p to a
+//! power between 0 and 1. The random timers of a protocol, such as its jitter, stay as they are.
 //!
-//! A false positive needs several of them at once, and their probabilities multiply. So the product is raised to the same
-//! power, and the likeliest coincidence stays the likeliest. A common factor would not do that: it would favour many lost
-//! packets over one late packet, although the late one may be what happens in reality.
+//! A false positive needs several of them at once, and their probabilities multiply. So the product
+//! is raised to the same power, and the likeliest coincidence stays the likeliest. A common factor
+//! would not do that: it would favour many lost packets over one late packet, although the late one
+//! may be what happens in reality.
 
 use std::sync::Arc;
 
@@ -31,7 +32,10 @@ impl BadLuck {
         BadLuck {
             power: 1.0,
             has_random_partners: tables > 0.0 && scenario.cluster().members > 2,
-            latencies: network.link_models().map(|link| LongerLatency::of(link.latency, 1.0)).collect(),
+            latencies: network
+                .link_models()
+                .map(|link| LongerLatency::of(link.latency, 1.0))
+                .collect(),
         }
     }
 
@@ -47,9 +51,11 @@ impl BadLuck {
 
     /// The network of the scenario with more lost and late packets.
     pub(super) fn in_network<'a>(&'a self, mut network: Network<'a>) -> Network<'a> {
-        // A round misses a node with a probability of about exp(-fanout). Keeping this share of the messages raises that, too.
+        // A round misses a node with a probability of about exp(-fanout). Keeping this share of the
+        // messages raises that, too.
         let kept = if self.has_random_partners { self.power } else { 1.0 };
-        // TCP would send a lost message again, and stall. That is nothing like a partner that was not chosen.
+        // TCP would send a lost message again, and stall. That is nothing like a partner that was
+        // not chosen.
         network.omitted_before_tcp = 1.0 - kept;
         for (link, latency) in network.link_models().zip(&self.latencies) {
             let kept = if link.transport == Transport::Udp { kept } else { 1.0 };
@@ -81,12 +87,17 @@ impl BadLuck {
             match event {
                 FaultEvent::Begin { effect: FaultEffect::Degradation(degradation), .. } => {
                     let loss = self.raised(degradation.loss);
-                    *degradation = Arc::new(Degradation { loss, ..Degradation::clone(degradation) });
+                    *degradation =
+                        Arc::new(Degradation { loss, ..Degradation::clone(degradation) });
                 }
                 FaultEvent::Begin { effect: FaultEffect::SlowProcessing(delay), .. } => {
-                    let known = changed.iter().position(|[original, _]| Arc::ptr_eq(original, delay));
+                    let known =
+                        changed.iter().position(|[original, _]| Arc::ptr_eq(original, delay));
                     let position = known.unwrap_or_else(|| {
-                        changed.push([delay.clone(), Arc::new(LongerLatency::of(&**delay, self.power))]);
+                        changed.push([
+                            delay.clone(),
+                            Arc::new(LongerLatency::of(&**delay, self.power)),
+                        ]);
                         changed.len() - 1
                     });
                     *delay = changed[position][1].clone();
@@ -99,7 +110,8 @@ impl BadLuck {
 
 /// A latency whose probability to exceed any time is raised to a power.
 ///
-/// The quantiles of a mixture take microseconds. So they are kept in a table, in equal steps of the logarithm of their odds.
+/// The quantiles of a mixture take microseconds. So they are kept in a table, in equal steps of the
+/// logarithm of their odds.
 #[derive(Debug)]
 struct LongerLatency {
     quantiles: Vec<f64>,
@@ -107,7 +119,8 @@ struct LongerLatency {
 }
 
 impl LongerLatency {
-    /// The table begins with the fastest thousandth. It ends where floating-point numbers cannot tell a share from 1.
+    /// The table begins with the fastest thousandth. It ends where floating-point numbers cannot
+    /// tell a share from 1.
     const FIRST_LOG_ODDS: f64 = -7.0;
     const STEP: f64 = 1.0 / 3.0;
     const STEPS: usize = 123;
@@ -142,7 +155,8 @@ impl Latency for LongerLatency {
 
     fn quantile(&self, share: f64) -> f64 {
         let log_odds = libm::log(libm::expm1(-libm::log1p(-share) / self.power));
-        let position = ((log_odds - Self::FIRST_LOG_ODDS) / Self::STEP).clamp(0.0, Self::STEPS as f64);
+        let position =
+            ((log_odds - Self::FIRST_LOG_ODDS) / Self::STEP).clamp(0.0, Self::STEPS as f64);
         let step = (position as usize).min(Self::STEPS - 1);
         let (below, above) = (self.quantiles[step], self.quantiles[step + 1]);
         below + (position - step as f64) * (above - below)

@@ -22,16 +22,20 @@ const FREQUENT_SHARE: f64 = 0.1;
 pub(super) const COINCIDING_FAULTS: &str = "short faults that meet each other or lost heartbeats";
 /// The mean of a class is calculated from this many of its lengths.
 const LENGTHS_FOR_MEAN: u32 = 16;
-/// Lengths up to this share of the longest harmless one have their own class. They rarely matter, even in coincidences.
+/// Lengths up to this share of the longest harmless one have their own class. They rarely matter,
+/// even in coincidences.
 const CLEARLY_HARMLESS: f64 = 0.7;
 /// Up to this many times the longest harmless length, the effect changes fast.
 const NEARLY_HARMLESS: f64 = 3.0;
-/// No class ends below this share of an interval. Shorter faults hit at most one heartbeat, and rarely.
+/// No class ends below this share of an interval. Shorter faults hit at most one heartbeat, and
+/// rarely.
 const SHORTEST_CLASS: f64 = 0.25;
-/// After this many reaction times, all silent nodes have been declared dead. A longer fault adds only work.
+/// After this many reaction times, all silent nodes have been declared dead. A longer fault adds
+/// only work.
 const REACTIONS_TO_LOSE_ALL: f64 = 3.0;
 
-/// How finely harmful lengths are divided. Coarse classes give the same rate with fewer runs, but a wider interval.
+/// How finely harmful lengths are divided. Coarse classes give the same rate with fewer runs, but a
+/// wider interval.
 #[derive(Clone, Copy)]
 struct Resolution {
     /// The ends of the first classes are powers of 2, with exponents that are multiples of this.
@@ -51,14 +55,16 @@ pub(super) struct FaultClass {
     pub rate: f64,
     pub content: Content,
     pub key: RunKey,
-    /// Whether its faults are shorter than one that was survived. Otherwise the next trial may always be harmful.
+    /// Whether its faults are shorter than one that was survived. Otherwise the next trial may
+    /// always be harmful.
     pub is_survived: bool,
     pub results: Results,
 }
 
 /// What a class consists of.
 pub(super) enum Content {
-    /// Stretches of this length without harmful faults. A frequent one may cause `unseen` false positives at once.
+    /// Stretches of this length without harmful faults. A frequent one may cause `unseen` false
+    /// positives at once.
     OrdinaryTime { time: OrdinaryTime, length: f64, unseen: f64 },
     /// Occurrences of the fault at this position in the scenario.
     Faults { fault: usize, members: Members },
@@ -99,7 +105,8 @@ pub(super) struct Results {
     /// The mean effect of a trial in each run.
     means: Vec<f64>,
     trials: usize,
-    /// The sum of the shares of their time in which the cluster was out of service, if they are ordinary time.
+    /// The sum of the shares of their time in which the cluster was out of service, if they are
+    /// ordinary time.
     shares_lost: f64,
     /// Their estimated CPU time.
     cost: f64,
@@ -147,7 +154,8 @@ impl FaultClass {
             Content::OrdinaryTime { .. } => {
                 let (counts, runs) = (&self.results.means, self.runs() as f64);
                 let mean = counts.iter().sum::<f64>() / runs;
-                (counts.iter().map(|count| (count - mean) * (count - mean)).sum::<f64>() / (runs * mean))
+                (counts.iter().map(|count| (count - mean) * (count - mean)).sum::<f64>()
+                    / (runs * mean))
                     .max(1.0)
             }
             Content::Faults { .. } => self.results.means.iter().copied().fold(1.0, f64::max),
@@ -171,20 +179,26 @@ impl FaultClass {
 
     /// How much higher its part of the rate can be, because a log shows only a few of its events.
     pub(super) fn uncertainty_of_log(&self) -> f64 {
-        let Content::Faults { members: Members::Logged(series), .. } = &self.content else { return 0.0 };
+        let Content::Faults { members: Members::Logged(series), .. } = &self.content else {
+            return 0.0;
+        };
         let count = Bounds::from(Some(statistics::count(&[series.count() as u64])));
         self.samples().value() * (count.high / count.value - 1.0)
     }
 }
 
 impl FaultSampler<'_> {
-    /// Whether the fault at this position returns so soon that the cluster may not recover in between.
+    /// Whether the fault at this position returns so soon that the cluster may not recover in
+    /// between.
     ///
-    /// A log of the conditions never is: its events are a sample of what can happen, and need not keep their order.
+    /// A log of the conditions never is: its events are a sample of what can happen, and need not
+    /// keep their order.
     fn is_frequent(&self, position: usize) -> bool {
         let fault = &self.scenario.faults[position];
         let length = match fault.recurring_timing() {
-            Some(timing) => timing.duration().map_or(0.0, |lengths| lengths.quantile(1.0 - FREQUENT_SHARE)),
+            Some(timing) => {
+                timing.duration().map_or(0.0, |lengths| lengths.quantile(1.0 - FREQUENT_SHARE))
+            }
             None if position < self.scenario.own_faults().len() => f64::INFINITY,
             None => return false,
         };
@@ -209,15 +223,25 @@ impl FaultSampler<'_> {
 
     fn has_fixed_times(&self, position: usize) -> bool {
         let is_own = position < self.scenario.own_faults().len();
-        self.scenario.faults[position].recurring_timing().map_or(is_own, |timing| !timing.is_random())
+        self.scenario.faults[position]
+            .recurring_timing()
+            .map_or(is_own, |timing| !timing.is_random())
     }
 
     /// The time with the faults at these positions, and with the harmless classes of all others.
     pub(super) fn ordinary_time(&self, frequent: &[usize], classes: &[FaultClass]) -> OrdinaryTime {
         let harmless = |class: &FaultClass| match &class.content {
-            Content::Faults { fault, members } if class.is_harmless() && !frequent.contains(fault) => {
-                let rest = if self.has_fixed_times(*fault) { self.trials.spacing.reaction } else { 0.0 };
-                Some(HarmlessFaults { fault: *fault, rate: class.rate, members: members.clone(), rest })
+            Content::Faults { fault, members }
+                if class.is_harmless() && !frequent.contains(fault) =>
+            {
+                let rest =
+                    if self.has_fixed_times(*fault) { self.trials.spacing.reaction } else { 0.0 };
+                Some(HarmlessFaults {
+                    fault: *fault,
+                    rate: class.rate,
+                    members: members.clone(),
+                    rest,
+                })
             }
             _ => None,
         };
@@ -242,23 +266,30 @@ impl FaultSampler<'_> {
             frequent.iter().map(|position| self.scenario.fault_name(*position)).collect();
         names.extend((!time.harmless.is_empty()).then(|| COINCIDING_FAULTS.to_owned()));
         names.push(
-            if is_overloaded(self.scenario) { "an overloaded monitor" } else { "lost or late heartbeats" }
-                .to_owned(),
+            if is_overloaded(self.scenario) {
+                "an overloaded monitor"
+            } else {
+                "lost or late heartbeats"
+            }
+            .to_owned(),
         );
         // Faults that return at fixed times must be in it as often as in the long term.
         let period = time.period();
         let length = if period > 0.0 { (length / period).ceil() * period } else { length };
-        let mut key = frequent
-            .iter()
-            .fold(RunKey::COMMON.with(length.to_bits()), |key, position| key.with(*position as u64));
-        // The runs may lack the rare long fault of a monitor that makes it declare all members dead.
+        let mut key =
+            frequent.iter().fold(RunKey::COMMON.with(length.to_bits()), |key, position| {
+                key.with(*position as u64)
+            });
+        // The runs may lack the rare long fault of a monitor that makes it declare all members
+        // dead.
         let cluster = self.scenario.cluster();
         let can_surprise = |fault: &FaultConfig| {
             let lengths = fault.recurring_timing().and_then(FaultTiming::duration);
             fault.implementation().affects_observers(&cluster)
                 && lengths.is_some_and(|lengths| lengths.quantile(1.0) > lengths.quantile(0.0))
         };
-        let unseen = if time.frequent.iter().any(can_surprise) { f64::from(cluster.members) } else { 1.0 };
+        let unseen =
+            if time.frequent.iter().any(can_surprise) { f64::from(cluster.members) } else { 1.0 };
         // Which faults are harmless depends on the timeout.
         if !classes.is_empty() {
             key = key.with(1);
@@ -276,8 +307,8 @@ impl FaultSampler<'_> {
 
     /// The classes of all faults that recur, except those at the positions `counted`.
     ///
-    /// Faults are left out if they would add less than `negligible`, even with a false positive for each node. The second
-    /// result is that rate for all of them.
+    /// Faults are left out if they would add less than `negligible`, even with a false positive for
+    /// each node. The second result is that rate for all of them.
     pub(super) fn fault_classes(
         &mut self,
         counted: &[usize],
@@ -292,16 +323,21 @@ impl FaultSampler<'_> {
             {
                 classes.extend(self.log_classes(position, log)?);
             }
-            let Some(recurrence) = fault.recurrence(scenario.cluster(), scenario.seed) else { continue };
+            let Some(recurrence) = fault.recurrence(scenario.cluster(), scenario.seed) else {
+                continue;
+            };
             for exposure in Exposure::by_role(&recurrence.effect, &recurrence.targets, scenario) {
                 let at_most = nodes * exposure.count() as f64 / recurrence.period.seconds();
                 let is_negligible = at_most < negligible && !exposure.harms_repeatedly();
-                // Runs are shared by the position of their exposure, so it must not depend on what is left out.
+                // Runs are shared by the position of their exposure, so it must not depend on what
+                // is left out.
                 let exposure = self.position_of(exposure);
                 match (is_counted, is_negligible) {
                     (true, _) => (),
                     (false, true) => left_out += at_most,
-                    (false, false) => classes.extend(self.length_classes(position, &recurrence, exposure)?),
+                    (false, false) => {
+                        classes.extend(self.length_classes(position, &recurrence, exposure)?)
+                    }
                 }
             }
         }
@@ -323,17 +359,20 @@ impl FaultSampler<'_> {
         recurrence: &Recurrence,
         exposure: usize,
     ) -> Result<Vec<FaultClass>, Error> {
-        let (lengths, silences_many) = (&recurrence.lengths, self.exposures[exposure].silences_many());
+        let (lengths, silences_many) =
+            (&recurrence.lengths, self.exposures[exposure].silences_many());
         let longest = self.stall_limit(exposure).unwrap_or(0.0)
             + if silences_many {
                 REACTIONS_TO_LOSE_ALL * self.trials.spacing.reaction
             } else {
                 self.longest_trial()
             };
-        // A long failure is rightly detected, but a short one may only be when it is over. So no length of these is sure.
-        let is_short_failure =
-            self.scenario.faults[fault].stops_nodes() && lengths.quantile(0.5) < self.trials.spacing.reaction;
-        let survived = if is_short_failure { 0.0 } else { self.sure_share() * self.survived(exposure)? };
+        // A long failure is rightly detected, but a short one may only be when it is over. So no
+        // length of these is sure.
+        let is_short_failure = self.scenario.faults[fault].stops_nodes()
+            && lengths.quantile(0.5) < self.trials.spacing.reaction;
+        let survived =
+            if is_short_failure { 0.0 } else { self.sure_share() * self.survived(exposure)? };
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
         let edges = edges(
             lengths,
@@ -341,19 +380,28 @@ impl FaultSampler<'_> {
             MinMax { min: self.scenario.time_scale().gap * SHORTEST_CLASS, max: longest },
             if self.is_slow() || silences_many || self.effort.proof == 0.0 { COARSE } else { FINE },
         );
-        // A shorter fault of a member does no more harm, so the trials that found what is survived can stand for it.
+        // A shorter fault of a member does no more harm, so the trials that found what is survived
+        // can stand for it.
         let is_proven = self.is_slow()
             && self.effort.proof > 0.0
             && self.exposures[exposure].role == Some(NodeRole::Member);
         let class = |ends: &[f64]| {
             let range = MinMax { min: ends[0], max: ends[1] };
-            let parts =
-                [fault as u64, exposure as u64, range.min.to_bits(), range.max.to_bits(), longest.to_bits()];
+            let parts = [
+                fault as u64,
+                exposure as u64,
+                range.min.to_bits(),
+                range.max.to_bits(),
+                longest.to_bits(),
+            ];
             let mut key = parts.into_iter().fold(RunKey::COMMON, RunKey::with);
             key.is_common = range.min > survived;
             let exposure = self.exposures[exposure].clone();
-            let pieces =
-                if exposure.harms_repeatedly() { pieces_within(lengths, range, longest) } else { 1.0 };
+            let pieces = if exposure.harms_repeatedly() {
+                pieces_within(lengths, range, longest)
+            } else {
+                1.0
+            };
             FaultClass {
                 name: self.scenario.fault_name(fault),
                 rate: rate * share_within(lengths, range) * pieces,
@@ -372,7 +420,8 @@ impl FaultSampler<'_> {
         Ok(edges.windows(2).map(class).filter(|class| class.rate > 0.0).collect())
     }
 
-    /// Simulates further runs of a class. The metric `has_background` if it grows without rare faults, too.
+    /// Simulates further runs of a class. The metric `has_background` if it grows without rare
+    /// faults, too.
     pub(super) fn add_runs(
         &mut self,
         class: &mut FaultClass,
@@ -390,7 +439,11 @@ impl FaultSampler<'_> {
                 Content::Faults { members, .. } => {
                     let trials = self.draw(members, self.trials.random(key));
                     (
-                        self.trials.mean_effect(key, &trials, has_background || class.is_survived)?,
+                        self.trials.mean_effect(
+                            key,
+                            &trials,
+                            has_background || class.is_survived,
+                        )?,
                         trials.len(),
                     )
                 }
@@ -404,17 +457,20 @@ impl FaultSampler<'_> {
 
     /// The trials of one run. They have different targets, and are spread evenly over the class.
     fn draw(&self, members: &Members, mut random: Random) -> Vec<Trial> {
-        let is_one_enough = matches!(members, Members::Drawn { exposure, .. } if exposure.silences_many());
+        let is_one_enough =
+            matches!(members, Members::Drawn { exposure, .. } if exposure.silences_many());
         let count = if is_one_enough { 1 } else { self.trials.per_run(members.targets()) };
         let first = random.below(members.targets() as u32) as usize;
         (0..count)
-            .map(|number| members.trial(first + number, (number as f64 + random.fraction()) / count as f64))
+            .map(|number| {
+                members.trial(first + number, (number as f64 + random.fraction()) / count as f64)
+            })
             .collect()
     }
 }
 
-/// The lengths between the classes. Just above what is `survived`, the effect changes most, so the classes are narrow.
-/// Later their ends grow fourfold. The last class has the whole tail.
+/// The lengths between the classes. Just above what is `survived`, the effect changes most, so the
+/// classes are narrow. Later their ends grow fourfold. The last class has the whole tail.
 fn edges(
     lengths: &LatencyDistribution,
     survived: f64,
@@ -444,10 +500,11 @@ fn share_within(lengths: &LatencyDistribution, range: MinMax) -> f64 {
     lengths.tail(range.min) - if range.max.is_finite() { lengths.tail(range.max) } else { 0.0 }
 }
 
-/// How many faults of at most the length `longest` last as long as one within a range, on average. One that never ends
-/// counts as one, because somebody repairs it.
+/// How many faults of at most the length `longest` last as long as one within a range, on average.
+/// One that never ends counts as one, because somebody repairs it.
 fn pieces_within(lengths: &LatencyDistribution, range: MinMax, longest: f64) -> f64 {
-    let levels = (0..LENGTHS_FOR_MEAN).map(|part| (f64::from(part) + 0.5) / f64::from(LENGTHS_FOR_MEAN));
+    let levels =
+        (0..LENGTHS_FOR_MEAN).map(|part| (f64::from(part) + 0.5) / f64::from(LENGTHS_FOR_MEAN));
     let drawn = levels.map(|level| length_within(lengths, range, level));
     let (whole, cut) =
         drawn.fold((0.0, 0.0), |(whole, cut), length| (whole + length, cut + length.min(longest)));

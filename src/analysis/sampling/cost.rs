@@ -6,8 +6,9 @@ use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
 use crate::model::scenario::Scenario;
 
-/// The fewest runs and reaction times that the search for harmless lengths and the first trials take, for each fault that is
-/// rare. These are rough: a search and a proof for each role, and two runs for each of about six classes.
+/// The fewest runs and reaction times that the search for harmless lengths and the first trials
+/// take, for each fault that is rare. These are rough: a search and a proof for each role, and two
+/// runs for each of about six classes.
 const RUNS_PER_FAULT: f64 = 25.0;
 const REACTIONS_PER_FAULT: f64 = 150.0;
 
@@ -30,18 +31,25 @@ impl SamplingCost {
         let sampler = FaultSampler::new(scenario, Effort::FULL, &control);
         let (spacing, frequent) = (sampler.trials.spacing, sampler.frequent_faults());
         let ordinary = sampler.ordinary_time(&frequent, &[]);
-        // A stretch begins within a period of the frequent faults, and its length is rounded up to one.
-        let stretch = spacing.warmup + spacing.reaction + sampler.ordinary_length() + 2.0 * ordinary.period();
+        // A stretch begins within a period of the frequent faults, and its length is rounded up to
+        // one.
+        let stretch =
+            spacing.warmup + spacing.reaction + sampler.ordinary_length() + 2.0 * ordinary.period();
         let recurring = scenario.faults.iter().filter(|fault| fault.period().is_some()).count();
         let per_fault = RUNS_PER_FAULT * spacing.warmup + REACTIONS_PER_FAULT * spacing.reaction;
         let trials = (recurring - frequent.len()) as f64 * per_fault;
 
         let with = |faults, seconds| {
-            RunCost::of(&Scenario { faults, duration: Span::from_seconds(seconds), ..scenario.clone() })
+            RunCost::of(&Scenario {
+                faults,
+                duration: Span::from_seconds(seconds),
+                ..scenario.clone()
+            })
         };
         let (of_stretch, of_trials) =
             (with(ordinary.frequent, stretch), with(Vec::new(), trials.max(stretch)));
-        let first_look = FIRST_ORDINARY_RUNS as f64 * of_stretch.seconds(1, 1) + of_trials.seconds(1, 1);
+        let first_look =
+            FIRST_ORDINARY_RUNS as f64 * of_stretch.seconds(1, 1) + of_trials.seconds(1, 1);
         let extrapolation = Effort::FULL.for_extrapolation(first_look);
         // Most rates need the extension, because the faults that matter are long and rare.
         let seconds = first_look + extrapolation + Effort::FULL.extended(first_look);

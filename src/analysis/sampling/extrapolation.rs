@@ -1,9 +1,10 @@
 //! The rate of false positives by coincidences that are too rare to count.
 //!
-//! The engine simulates the ordinary time with so much [bad luck](super::bad_luck) that it can count them, and then with less
-//! and less. The logarithm of the rate falls in a nearly straight line with the power of the probabilities. That line is
-//! continued to the power 1, which is reality. With much bad luck, false positives get in each other's way and the line
-//! is too flat, which is the safe side. It can also be too steep: see `HIDDEN_FALL`.
+//! The engine simulates the ordinary time with so much [bad luck](super::bad_luck) that it can
+//! count them, and then with less and less. The logarithm of the rate falls in a nearly straight
+//! line with the power of the probabilities. That line is continued to the power 1, which is
+//! reality. With much bad luck, false positives get in each other's way and the line is too flat,
+//! which is the safe side. It can also be too steep: see `HIDDEN_FALL`.
 
 use super::ORDINARY_LENGTH;
 use super::bad_luck::BadLuck;
@@ -17,35 +18,43 @@ use crate::model::detectors::{DetectorKind, timeout::Timeout};
 use crate::model::metrics::Metric;
 use crate::model::scenario::Scenario;
 
-/// The first level turns a packet loss of 0.01 % into 10 %. Usual timeouts can count their false positives there.
+/// The first level turns a packet loss of 0.01 % into 10 %. Usual timeouts can count their false
+/// positives there.
 const FIRST_POWER: f64 = 0.25;
-/// This power turns that loss into more than half. If even that causes no false positive, the search ends.
+/// This power turns that loss into more than half. If even that causes no false positive, the
+/// search ends.
 const LOWEST_POWER: f64 = 1.0 / 16.0;
-/// The first level gets this share of the effort. Each level at which the cluster works doubles that, so that seven fit.
+/// The first level gets this share of the effort. Each level at which the cluster works doubles
+/// that, so that seven fit.
 const FIRST_SHARE: f64 = 1.0 / 128.0;
 /// A search for levels that can count gives up after this many.
 const MAX_LEVELS: usize = 24;
-/// A level has up to this many runs. They show how bursty the counts are, and each starts with a healthy cluster.
+/// A level has up to this many runs. They show how bursty the counts are, and each starts with a
+/// healthy cluster.
 const MAX_RUNS: u32 = 8;
 /// It has fewer if their warm-up would take more than this share of the time.
 const MAX_SHARE_UNMEASURED: f64 = 0.25;
-/// A level is chosen for this many false positives. More would be more precise, but further from reality.
+/// A level is chosen for this many false positives. More would be more precise, but further from
+/// reality.
 const AIMED_COUNT: f64 = 60.0;
 /// With fewer, a level only shows that the rate is low.
 const ENOUGH_TO_COUNT: f64 = 5.0;
 /// The line goes through the levels nearest to reality, until their rates differ by this factor.
 const FITTED_RANGE: f64 = 30.0;
-/// The second level aims at this share of the rate with the worst luck at most, and each further one at half of that. So
-/// the levels differ, even where their time could count more than the cluster has time to recover from.
+/// The second level aims at this share of the rate with the worst luck at most, and each further
+/// one at half of that. So the levels differ, even where their time could count more than the
+/// cluster has time to recover from.
 const FIRST_SHARE_OF_WORST: f64 = 0.25;
 /// Three short outages in a row are a false positive in about this share of their phases.
 const SHARE_IN_PHASE: f64 = 0.1;
-/// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer losses, but also a rare
-/// phase, are hardly seen with bad luck. Without it they can be the most frequent ones.
+/// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer
+/// losses, but also a rare phase, are hardly seen with bad luck. Without it they can be the most
+/// frequent ones.
 const HIDDEN_FALL: f64 = 0.15;
 /// A cluster that is out of service for more of the time has hardly a node left to lose.
 const SHARE_LOST_IF_BROKEN: f64 = 0.8;
-/// A run that is out of service for this share of its time, without a false positive, has lost nodes in its warm-up.
+/// A run that is out of service for this share of its time, without a false positive, has lost
+/// nodes in its warm-up.
 const LOST_BEFORE: f64 = 0.1;
 /// If a cluster is out of service even above this power, bad luck is not the reason.
 const NEARLY_REAL: f64 = 0.9;
@@ -73,7 +82,11 @@ pub(super) struct Aim {
 
 impl Aim {
     fn cpu_time_for(&self, rate: Bounds) -> f64 {
-        if rate.high >= self.decisive && rate.value < self.countable { self.at_most } else { self.usual }
+        if rate.high >= self.decisive && rate.value < self.countable {
+            self.at_most
+        } else {
+            self.usual
+        }
     }
 }
 
@@ -88,7 +101,8 @@ pub(super) fn extrapolate(
     let mut ladder = Ladder::new(&scenario, ordinary, trials.control());
     let extrapolated = ladder.climb(aim)?;
     trials.add_spent(ladder.trials.spent());
-    let (Some(mut rate), Some(lossier)) = (extrapolated, with_highest_likely_loss(&scenario)) else {
+    let (Some(mut rate), Some(lossier)) = (extrapolated, with_highest_likely_loss(&scenario))
+    else {
         return Ok(extrapolated);
     };
     let Some(cautious) = extrapolate(&lossier, ordinary, aim, trials)? else { return Ok(None) };
@@ -96,11 +110,13 @@ pub(super) fn extrapolate(
     Ok(Some(rate))
 }
 
-/// A detector that learns would get used to bad luck, and seem safer than it is. So it keeps its shortest timeout.
+/// A detector that learns would get used to bad luck, and seem safer than it is. So it keeps its
+/// shortest timeout.
 fn without_learning(scenario: &Scenario) -> Option<Scenario> {
     let (mut fixed, detector) = (scenario.clone(), scenario.detector.kind.implementation());
     if detector.learns() {
-        let timeout = detector.shortest_time_to_suspicion(scenario.heartbeat_timing().interval)?.min;
+        let timeout =
+            detector.shortest_time_to_suspicion(scenario.heartbeat_timing().interval)?.min;
         fixed.detector.kind = DetectorKind::Timeout(Timeout { timeout });
     }
     Some(fixed)
@@ -112,7 +128,8 @@ fn with_highest_likely_loss(scenario: &Scenario) -> Option<Scenario> {
     let (conditions, loss) = (lossier.conditions.as_mut()?, &mut lossier.network.default.loss);
     let losses = conditions.single_losses.take().filter(|_| conditions.loss == *loss)?;
     // The packet loss stands for one loss more than the log has.
-    let factor = Bounds::from(Some(statistics::count(&[losses.into()]))).high / f64::from(losses + 1);
+    let factor =
+        Bounds::from(Some(statistics::count(&[losses.into()]))).high / f64::from(losses + 1);
     *loss = (*loss * factor).min(1.0);
     Some(lossier)
 }
@@ -152,7 +169,11 @@ impl Level {
 }
 
 impl<'a> Ladder<'a> {
-    fn new(scenario: &'a Scenario, ordinary: &'a OrdinaryTime, control: &'a RunControl) -> Ladder<'a> {
+    fn new(
+        scenario: &'a Scenario,
+        ordinary: &'a OrdinaryTime,
+        control: &'a RunControl,
+    ) -> Ladder<'a> {
         let trials = Trials::new(vec![scenario], Metric::FalsePositives, control);
         Ladder {
             trials,
@@ -183,8 +204,10 @@ impl<'a> Ladder<'a> {
             }) {
                 break;
             }
-            // A few false positives would leave the line at the worst luck, which can be far too flat. More are cheap here.
-            let is_repeated = count.is_some_and(|count| count > 0.0) && self.count() < ENOUGH_TO_COUNT;
+            // A few false positives would leave the line at the worst luck, which can be far too
+            // flat. More are cheap here.
+            let is_repeated =
+                count.is_some_and(|count| count > 0.0) && self.count() < ENOUGH_TO_COUNT;
             if !is_repeated {
                 power = self.next_power(cpu_time, highest_share);
                 highest_share /= 2.0;
@@ -200,10 +223,14 @@ impl<'a> Ladder<'a> {
         self.levels.iter().map(Level::count).sum()
     }
 
-    /// Whether it is known how much bad luck causes false positives. A run without any says too little about the slope.
+    /// Whether it is known how much bad luck causes false positives. A run without any says too
+    /// little about the slope.
     fn has_found_limit(&self) -> bool {
         self.broken_at > 0.0
-            || self.levels.iter().any(|level| level.count() >= ENOUGH_TO_COUNT || level.power <= LOWEST_POWER)
+            || self
+                .levels
+                .iter()
+                .any(|level| level.count() >= ENOUGH_TO_COUNT || level.power <= LOWEST_POWER)
     }
 
     /// The CPU time of a simulated second with the current luck.
@@ -222,7 +249,11 @@ impl<'a> Ladder<'a> {
         let time = cpu_time / (self.slowdown * self.expected_cost());
         let unmeasured = self.unmeasured();
         let runs = ((time / unmeasured * MAX_SHARE_UNMEASURED) as u32).clamp(1, MAX_RUNS);
-        (runs, (time / f64::from(runs) - unmeasured).max(ORDINARY_LENGTH.min * self.trials.spacing.reaction))
+        (
+            runs,
+            (time / f64::from(runs) - unmeasured)
+                .max(ORDINARY_LENGTH.min * self.trials.spacing.reaction),
+        )
     }
 
     /// Returns its false positives; `None` if the cluster does not work with so much bad luck.
@@ -246,7 +277,8 @@ impl<'a> Ladder<'a> {
         }
         let expected = f64::from(runs) * (self.unmeasured() + length) * self.expected_cost();
         self.slowdown = (self.trials.spent() - spent) / expected;
-        let in_service = level.runs.iter().map(|run| run.time).sum::<f64>() / (f64::from(runs) * length);
+        let in_service =
+            level.runs.iter().map(|run| run.time).sum::<f64>() / (f64::from(runs) * length);
         if in_service < 1.0 - SHARE_LOST_IF_BROKEN {
             self.broken_at = self.broken_at.max(power);
             return Ok(None);
@@ -257,7 +289,8 @@ impl<'a> Ladder<'a> {
         Ok(Some(count))
     }
 
-    /// The line through the levels nearest to reality. As long as they show no slope, it begins at the worst luck.
+    /// The line through the levels nearest to reality. As long as they show no slope, it begins at
+    /// the worst luck.
     fn trend(&self) -> Trend {
         let (mut counts, mut lowest_rate, mut spans_range) = (Vec::new(), None, false);
         for level in &self.levels {
@@ -279,13 +312,19 @@ impl<'a> Ladder<'a> {
     /// The nodes that can be lost. A leader may be the only one that is watched.
     fn watched_nodes(&self) -> f64 {
         let scenario = self.trials.scenario();
-        if scenario.topology_properties().elects_leader { 1.0 } else { scenario.cluster().members.into() }
+        if scenario.topology_properties().elects_leader {
+            1.0
+        } else {
+            scenario.cluster().members.into()
+        }
     }
 
-    /// If everything goes wrong that can, each node is lost in the time that the cluster needs to react. But the line may
-    /// begin lower, because its coincidences must also happen in the right phase.
+    /// If everything goes wrong that can, each node is lost in the time that the cluster needs to
+    /// react. But the line may begin lower, because its coincidences must also happen in the right
+    /// phase.
     fn with_worst_luck(&self) -> CountAt {
-        let (count, nodes) = (2.0 * ENOUGH_TO_COUNT, (SHARE_IN_PHASE * self.watched_nodes()).max(1.0));
+        let (count, nodes) =
+            (2.0 * ENOUGH_TO_COUNT, (SHARE_IN_PHASE * self.watched_nodes()).max(1.0));
         CountAt { position: 0.0, count, time: count * self.trials.spacing.reaction / nodes }
     }
 
@@ -299,7 +338,8 @@ impl<'a> Ladder<'a> {
         })
     }
 
-    /// The power at which this CPU time is expected to count enough. It is never far from those that were tried.
+    /// The power at which this CPU time is expected to count enough. It is never far from those
+    /// that were tried.
     fn next_power(&self, cpu_time: f64, highest_share: f64) -> f64 {
         let (Some(highest), Some(lowest)) = (self.levels.first(), self.levels.last()) else {
             return (2.0 * self.broken_at).min(self.broken_at.midpoint(1.0));

@@ -1,4 +1,5 @@
-//! The classes of a log. Events that follow each other closely stay together, because a flapping link is worse than chance.
+//! The classes of a log. Events that follow each other closely stay together, because a flapping
+//! link is worse than chance.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -43,7 +44,8 @@ impl LogSeries {
             let (target, effect) = event.effect_on(self.nodes[node % self.nodes()], self.cluster);
             // Each second of packet loss or latency is another chance for a false positive.
             let is_silence = matches!(event.kind, ReplayKind::Pause | ReplayKind::Outage);
-            let length = event.r#for.seconds().min(if is_silence { self.longest } else { f64::INFINITY });
+            let length =
+                event.r#for.seconds().min(if is_silence { self.longest } else { f64::INFINITY });
             TrialEvent { start: event.at.seconds(), length, target, effect }
         };
         self.series[((level * self.count() as f64) as usize).min(self.count() - 1)]
@@ -54,7 +56,11 @@ impl LogSeries {
 }
 
 impl FaultSampler<'_> {
-    pub(super) fn log_classes(&mut self, fault: usize, log: &Replay) -> Result<Vec<FaultClass>, Error> {
+    pub(super) fn log_classes(
+        &mut self,
+        fault: usize,
+        log: &Replay,
+    ) -> Result<Vec<FaultClass>, Error> {
         let cluster = self.scenario.cluster();
         let nodes: Rc<[_]> = log.nodes(cluster, RandomStreams::new(self.scenario.seed, 0)).into();
         let only_members = nodes.iter().all(|node| cluster.is_member(*node));
@@ -70,16 +76,22 @@ impl FaultSampler<'_> {
             ReplayKind::Loss => event.loss.unwrap_or_default(),
         };
         let worst = |series: &[ReplayEvent]| {
-            let worst = series.iter().max_by(|one, other| severity(one).total_cmp(&severity(other)));
+            let worst =
+                series.iter().max_by(|one, other| severity(one).total_cmp(&severity(other)));
             worst.expect("a series has events").clone()
         };
         let mut similar: BTreeMap<_, Vec<Vec<ReplayEvent>>> = BTreeMap::new();
-        for series in
-            series_of(log, self.scenario.time_scale().timeout, LONGEST_SERIES * self.trials.spacing.reaction)
-        {
+        for series in series_of(
+            log,
+            self.scenario.time_scale().timeout,
+            LONGEST_SERIES * self.trials.spacing.reaction,
+        ) {
             let event = worst(&series);
             let size = libm::log2(event.length()).ceil() as i32;
-            similar.entry((event.kind.word(), size, severity(&event) <= 1.0)).or_default().push(series);
+            similar
+                .entry((event.kind.word(), size, severity(&event) <= 1.0))
+                .or_default()
+                .push(series);
         }
         let rate = nodes.len() as f64 / log.period.seconds();
         let mut classes = Vec::new();
@@ -109,7 +121,8 @@ impl FaultSampler<'_> {
     }
 }
 
-/// Divides a log where it is quiet for longer than `timeout`. Parts above `longest` are divided at their longest quiet time.
+/// Divides a log where it is quiet for longer than `timeout`. Parts above `longest` are divided at
+/// their longest quiet time.
 fn series_of(log: &Replay, timeout: f64, longest: f64) -> Vec<Vec<ReplayEvent>> {
     let mut events = log.events.clone();
     events.sort_by_key(|event| event.at);
@@ -127,7 +140,9 @@ fn series_of(log: &Replay, timeout: f64, longest: f64) -> Vec<Vec<ReplayEvent>> 
             undivided.extend([&part[position..], &part[..position]]);
         } else {
             series.push(
-                part.iter().map(|event| ReplayEvent { at: event.at - first.at, ..event.clone() }).collect(),
+                part.iter()
+                    .map(|event| ReplayEvent { at: event.at - first.at, ..event.clone() })
+                    .collect(),
             );
         }
     }

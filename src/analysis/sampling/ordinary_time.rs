@@ -1,4 +1,5 @@
-//! The time between harmful faults: with latency, packet loss, frequent faults, and faults that are harmless by themselves.
+//! The time between harmful faults: with latency, packet loss, frequent faults, and faults that are
+//! harmless by themselves.
 
 use std::collections::BTreeMap;
 
@@ -58,12 +59,14 @@ impl OrdinaryTime {
         let mut random = trials.random(key);
         let first_starts =
             self.frequent.iter().filter_map(|fault| Some(fault.recurring_timing()?.latest_start()));
-        let start = first_starts.max().map_or(0.0, Span::seconds) + random.fraction() * self.period();
+        let start =
+            first_starts.max().map_or(0.0, Span::seconds) + random.fraction() * self.period();
         let disturbed_from = start + trials.spacing.warmup;
         // The silences that end in the measured time begin before it.
         let warmup = disturbed_from + trials.spacing.reaction;
         let gap = trials.scenario().time_scale().gap;
-        let mut background = self.harmless_events(trials.spacing.reaction + length, luck, gap, &mut random);
+        let mut background =
+            self.harmless_events(trials.spacing.reaction + length, luck, gap, &mut random);
         background.iter_mut().for_each(|event| event.start += disturbed_from);
         let (frequent, background, end) = (&self.frequent[..], &background[..], warmup + length);
         trials.observe(key, 0, &Schedule { trials: &[], frequent, background, luck, warmup, end })
@@ -86,7 +89,12 @@ impl OrdinaryTime {
                     break;
                 }
                 let target = random.below(faults.members.targets() as u32) as usize;
-                occurrences.push((time, faults, target, faults.members.trial(target, random.fraction())));
+                occurrences.push((
+                    time,
+                    faults,
+                    target,
+                    faults.members.trial(target, random.fraction()),
+                ));
             }
         }
         sort_by_number(&mut occurrences, |(time, ..)| *time);

@@ -19,20 +19,25 @@ const MIN_TRIALS: usize = 4;
 /// Phases that trials should hit this often are missed by all of them in only 2 % of the cases.
 const EXPECTED_HITS: f64 = 4.0;
 
-/// The search begins at this share of the length that the timeout should survive, but not below this share of an interval.
+/// The search begins at this share of the length that the timeout should survive, but not below
+/// this share of an interval.
 const FIRST_SHARE: f64 = 0.7;
 const SHORTEST_SHARE: f64 = 0.125;
 /// A longer fault of a member is worse, so the search can skip steps.
 const STRIDE_FOR_MEMBERS: i32 = 4;
-/// The proof of a length gets this share of the effort: there are about 4 exposures, and 8 lengths for each.
+/// The proof of a length gets this share of the effort: there are about 4 exposures, and 8 lengths
+/// for each.
 const SHARE_OF_PROOF: f64 = 1.0 / 32.0;
-/// A proof has at least this many trials for each second of effort. With more than the maximum, the margin is below a step.
+/// A proof has at least this many trials for each second of effort. With more than the maximum, the
+/// margin is below a step.
 const MIN_TRIALS_PER_SECOND: f64 = 64.0;
 const MAX_TRIALS: f64 = 256.0;
-/// A detector can need this many reaction times to learn, before every trial. Then a proof has few, and a wide margin.
+/// A detector can need this many reaction times to learn, before every trial. Then a proof has few,
+/// and a wide margin.
 const SLOW_LEARNING: f64 = 64.0;
 const TRIALS_AFTER_SLOW_LEARNING: usize = 8;
-/// In SWIM, outages of three quarters of the survived length were still harmful in 1 % of the trials.
+/// In SWIM, outages of three quarters of the survived length were still harmful in 1 % of the
+/// trials.
 const SURE_SHARE_WITH_REFUTATION: f64 = 0.5;
 
 fn length_at(step: i32) -> f64 {
@@ -50,17 +55,24 @@ fn rounded_down(length: f64) -> f64 {
 }
 
 impl FaultSampler<'_> {
-    /// The longest stall, pause and outage that any single node may have, if no packet is lost by chance.
+    /// The longest stall, pause and outage that any single node may have, if no packet is lost by
+    /// chance.
     pub(crate) fn survival(&mut self) -> Result<Survival, Error> {
         let [stall, pause, outage] =
             Disturbance::ALL.map(|kind| self.survived_by(kind, |_| true).map(rounded_down));
         Ok(Survival { stall: stall?, pause: pause?, outage: outage? })
     }
 
-    /// Whether every node survives one kind of disturbance, or else all, for this long. That is much faster to find out.
-    pub(crate) fn survives(&mut self, kind: Option<Disturbance>, length: f64) -> Result<bool, Error> {
+    /// Whether every node survives one kind of disturbance, or else all, for this long. That is
+    /// much faster to find out.
+    pub(crate) fn survives(
+        &mut self,
+        kind: Option<Disturbance>,
+        length: f64,
+    ) -> Result<bool, Error> {
         let mut exposures = Vec::from_iter(0..Exposure::disturbances(self.scenario).len());
-        exposures.retain(|exposure| kind.is_none() || self.exposures[*exposure].disturbance() == kind);
+        exposures
+            .retain(|exposure| kind.is_none() || self.exposures[*exposure].disturbance() == kind);
         for trials in [1, self.trials_of_proof()] {
             for &exposure in &exposures {
                 let is_harmful = match self.stall_limit(exposure) {
@@ -94,7 +106,8 @@ impl FaultSampler<'_> {
     pub(super) fn survived(&mut self, exposure: usize) -> Result<f64, Error> {
         if let Some(limit) = self.stall_limit(exposure) {
             // Nothing in the engine notices a shorter stall, and trials of minutes would take long.
-            self.survived.insert(exposure, (Span::from_seconds(limit) - Span::NANOSECOND).seconds());
+            self.survived
+                .insert(exposure, (Span::from_seconds(limit) - Span::NANOSECOND).seconds());
         } else if self.effort.proof == 0.0 {
             let scale = self.scenario.time_scale();
             self.survived.insert(exposure, (scale.timeout - scale.gap).max(0.0));
@@ -110,8 +123,9 @@ impl FaultSampler<'_> {
 
     /// The share of a survived length below which a fault needs no further trials.
     ///
-    /// If a refutation spreads by chance, harm begins gradually. A fault that dozens of trials have survived can still cause a
-    /// false positive in one of a hundred, and that matters if it is frequent.
+    /// If a refutation spreads by chance, harm begins gradually. A fault that dozens of trials have
+    /// survived can still cause a false positive in one of a hundred, and that matters if it is
+    /// frequent.
     pub(super) fn sure_share(&self) -> f64 {
         match self.scenario.topology_model().detection {
             DetectionModel::Probes { .. } => SURE_SHARE_WITH_REFUTATION,
@@ -129,13 +143,14 @@ impl FaultSampler<'_> {
         affordable.clamp(MIN_TRIALS_PER_SECOND * self.effort.proof, MAX_TRIALS) as usize
     }
 
-    /// Tries longer and longer faults. A bisection would not do: a monitor that is replaced in a long pause may do harm
-    /// only after a shorter one.
+    /// Tries longer and longer faults. A bisection would not do: a monitor that is replaced in a
+    /// long pause may do harm only after a shorter one.
     fn first_harmful_step(&mut self, exposure: usize) -> Result<Option<i32>, Error> {
         let (scale, reaction) = (self.scenario.time_scale(), self.trials.spacing.reaction);
         let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
         let stride = if is_member { STRIDE_FOR_MEMBERS } else { 1 };
-        let mut step = step_below(FIRST_SHARE * (scale.timeout - scale.gap).max(SHORTEST_SHARE * scale.gap));
+        let mut step =
+            step_below(FIRST_SHARE * (scale.timeout - scale.gap).max(SHORTEST_SHARE * scale.gap));
         step -= step.rem_euclid(stride);
         while length_at(step) <= LONGEST_TRIAL.min * reaction {
             if self.is_harmful(exposure, length_at(step), 1)? {
@@ -157,12 +172,15 @@ impl FaultSampler<'_> {
         Ok((length - margin).max(0.0))
     }
 
-    /// A fault that is this much shorter than a harmless one can still be harmful, in phases that no trial had.
+    /// A fault that is this much shorter than a harmless one can still be harmful, in phases that
+    /// no trial had.
     ///
-    /// Just above the longest harmless length, the share of harmful phases grows in proportion to the excess. If both the
-    /// heartbeat and a periodic check must be in the wrong phase, it grows with its square at first.
+    /// Just above the longest harmless length, the share of harmful phases grows in proportion to
+    /// the excess. If both the heartbeat and a periodic check must be in the wrong phase, it grows
+    /// with its square at first.
     fn margin(&self, trials: usize) -> f64 {
-        let (scale, check) = (self.scenario.time_scale(), self.scenario.detector.check.period().seconds());
+        let (scale, check) =
+            (self.scenario.time_scale(), self.scenario.detector.check.period().seconds());
         let unseen_share = EXPECTED_HITS / trials as f64;
         (unseen_share * scale.cycle).max((2.0 * unseen_share * scale.gap * check).sqrt())
     }

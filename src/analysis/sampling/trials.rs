@@ -1,4 +1,5 @@
-//! Simulates chosen faults: several after one warm-up, and for several timeouts on the same traffic.
+//! Simulates chosen faults: several after one warm-up, and for several timeouts on the same
+//! traffic.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,8 @@ use crate::model::scenario::Scenario;
 const TRIALS_PER_RUN: usize = 4;
 /// TCP tries again after at most this time.
 const LONGEST_BACKOFF: f64 = 120.0;
-/// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report, and one that corrects it.
+/// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report,
+/// and one that corrects it.
 const HEARTBEATS_TO_REACT: f64 = 4.0;
 /// Split votes rarely delay a leader for more rounds.
 const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
@@ -32,9 +34,11 @@ const START_COST: f64 = 1e-6;
 const NODES_TO_START_RUN: u32 = 20;
 /// The CPU time that it takes to begin and to end a fault at a node.
 const FAULT_COST: f64 = 1e-6;
-/// The CPU time of a message beyond the usual ones. Above all these are suspicions that SWIM spreads.
+/// The CPU time of a message beyond the usual ones. Above all these are suspicions that SWIM
+/// spreads.
 const EXTRA_MESSAGE_COST: f64 = 1e-6;
-/// Events take this many times longer with bad luck: latencies take longer to draw, and nodes are suspected.
+/// Events take this many times longer with bad luck: latencies take longer to draw, and nodes are
+/// suspected.
 const SLOWDOWN_BY_BAD_LUCK: f64 = 2.0;
 
 /// One fault, or events of a log that belong together.
@@ -70,7 +74,8 @@ pub(super) struct Spacing {
     pub reaction: f64,
     /// The time within which a trial starts, so that it meets heartbeats and checks in every phase.
     cycle: f64,
-    /// Whether a fault leaves traces: a detector has learned from it, a node is gone, or requests have piled up.
+    /// Whether a fault leaves traces: a detector has learned from it, a node is gone, or requests
+    /// have piled up.
     remembers: bool,
 }
 
@@ -83,12 +88,20 @@ impl Spacing {
             + HEARTBEATS_TO_REACT * scale.gap;
         // The next power of the square root of 2.
         let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
-        let elections =
-            if scenario.topology_properties().elects_leader { ROUNDS_OF_FIRST_ELECTION } else { 0.0 };
+        let elections = if scenario.topology_properties().elects_leader {
+            ROUNDS_OF_FIRST_ELECTION
+        } else {
+            0.0
+        };
         let remembers = scale.restart.is_none()
             || scenario.load().is_some()
             || scenario.detector.kind.implementation().learns();
-        Spacing { warmup: elections * reaction + scale.warmup, reaction, cycle: scale.cycle, remembers }
+        Spacing {
+            warmup: elections * reaction + scale.warmup,
+            reaction,
+            cycle: scale.cycle,
+            remembers,
+        }
     }
 }
 
@@ -103,7 +116,8 @@ pub(super) struct RunKey {
 }
 
 impl RunKey {
-    pub(super) const COMMON: RunKey = RunKey { number: u64::MAX, is_common: true, is_lossless: false };
+    pub(super) const COMMON: RunKey =
+        RunKey { number: u64::MAX, is_common: true, is_lossless: false };
 
     /// Adds something that the run depends on.
     pub(super) fn with(self, part: u64) -> RunKey {
@@ -142,7 +156,8 @@ pub(super) struct Schedule<'a> {
 
 /// Simulates the trials of one scenario after the other.
 pub(super) struct Trials<'a> {
-    /// The current scenario and the following ones. They have the same traffic and the same spacing.
+    /// The current scenario and the following ones. They have the same traffic and the same
+    /// spacing.
     scenarios: Vec<&'a Scenario>,
     metric: Metric,
     control: &'a RunControl,
@@ -162,7 +177,11 @@ pub(super) struct Trials<'a> {
 }
 
 impl<'a> Trials<'a> {
-    pub(super) fn new(scenarios: Vec<&'a Scenario>, metric: Metric, control: &'a RunControl) -> Trials<'a> {
+    pub(super) fn new(
+        scenarios: Vec<&'a Scenario>,
+        metric: Metric,
+        control: &'a RunControl,
+    ) -> Trials<'a> {
         let scenario = scenarios[0];
         // A trial has faults of its own, and not those of the scenario.
         let cost = RunCost { update_seconds: 0.0, ..RunCost::of(scenario) };
@@ -216,7 +235,8 @@ impl<'a> Trials<'a> {
         self.faults
     }
 
-    /// The simulated time that takes about this CPU time. It is rounded, so that similar timeouts have the same.
+    /// The simulated time that takes about this CPU time. It is rounded, so that similar timeouts
+    /// have the same.
     pub(super) fn affordable(&self, cpu_seconds: f64) -> f64 {
         nearest_power_of_two(cpu_seconds / self.cost)
     }
@@ -264,7 +284,8 @@ impl<'a> Trials<'a> {
         Ok(self.observe(key, 0, &self.schedule(&timed))?.is_harmful)
     }
 
-    /// What a trial adds to the metric on average. If that `has_background`, the same run without trials is subtracted.
+    /// What a trial adds to the metric on average. If that `has_background`, the same run without
+    /// trials is subtracted.
     pub(super) fn mean_effect(
         &mut self,
         key: RunKey,
@@ -293,7 +314,8 @@ impl<'a> Trials<'a> {
         let schedule = self.schedule(trials);
         let mut observation = self.observe(key, variant, &schedule)?;
         if has_background && observation.value > 0.0 && !observation.has_overlap {
-            observation.value -= self.observe(key, !variant, &Schedule { trials: &[], ..schedule })?.value;
+            observation.value -=
+                self.observe(key, !variant, &Schedule { trials: &[], ..schedule })?.value;
         }
         Ok(observation)
     }
@@ -315,7 +337,8 @@ impl<'a> Trials<'a> {
     /// The length of a trial, and of the rest after it.
     fn time_for(&self, trial: &Trial) -> f64 {
         let length = length_of(trial);
-        let loses_packets = trial.iter().any(|event| !matches!(event.effect, FaultEffect::Pause(_)));
+        let loses_packets =
+            trial.iter().any(|event| !matches!(event.effect, FaultEffect::Pause(_)));
         let backoff = if self.scenario().network.has_tcp() && loses_packets {
             length.min(LONGEST_BACKOFF)
         } else {
@@ -330,15 +353,18 @@ impl<'a> Trials<'a> {
         Schedule { trials, frequent: &[], background: &[], luck: None, warmup, end }
     }
 
-    /// Simulates a run, unless an earlier scenario has. The variants of a key have the same random numbers.
+    /// Simulates a run, unless an earlier scenario has. The variants of a key have the same random
+    /// numbers.
     pub(super) fn observe(
         &mut self,
         key: RunKey,
         variant: u64,
         schedule: &Schedule<'_>,
     ) -> Result<Observation, Error> {
-        let per_second = if schedule.luck.is_some() { self.cost_with_bad_luck(0.0) } else { self.cost };
-        let events = schedule.trials.iter().flat_map(|(_, trial)| trial.iter()).chain(schedule.background);
+        let per_second =
+            if schedule.luck.is_some() { self.cost_with_bad_luck(0.0) } else { self.cost };
+        let events =
+            schedule.trials.iter().flat_map(|(_, trial)| trial.iter()).chain(schedule.background);
         let cost = per_second * schedule.end
             + events.map(|event| self.cost_of(event)).sum::<f64>()
             + START_COST * f64::from(self.scenario().cluster().nodes() + NODES_TO_START_RUN);
@@ -346,14 +372,19 @@ impl<'a> Trials<'a> {
             Some(known) => known[self.scenarios.len() - 1],
             None => self.observe_anew(key, variant, schedule, cost)?,
         };
-        let extra_messages = observation.messages - self.usual_messages * (schedule.end - schedule.warmup);
+        let extra_messages =
+            observation.messages - self.usual_messages * (schedule.end - schedule.warmup);
         self.spent += cost + EXTRA_MESSAGE_COST * extra_messages.max(0.0);
         Ok(observation)
     }
 
     /// A fault of the network interrupts the fast path of all nodes.
     fn cost_of(&self, event: &TrialEvent) -> f64 {
-        let nodes = if event.target == FaultTarget::Network { self.scenario().cluster().nodes() } else { 1 };
+        let nodes = if event.target == FaultTarget::Network {
+            self.scenario().cluster().nodes()
+        } else {
+            1
+        };
         FAULT_COST * f64::from(nodes)
     }
 
@@ -374,7 +405,8 @@ impl<'a> Trials<'a> {
             share_lost: record.share_out_of_service(watched_nodes),
             share_with_faults: share_with_faults(record),
             messages: record.sent() as f64,
-            is_harmful: record.outcome.false_positives + record.leadership().unnecessary_elections > 0,
+            is_harmful: record.outcome.false_positives + record.leadership().unnecessary_elections
+                > 0,
             has_overlap: record.outcome.wrong_opinions.iter().any(overlaps),
         };
         let records = self.simulate(key, schedule, cost)?;
@@ -384,17 +416,26 @@ impl<'a> Trials<'a> {
         Ok(observation(&records[0]))
     }
 
-    fn simulate(&self, key: RunKey, schedule: &Schedule<'_>, cost: f64) -> Result<Vec<RunRecord>, Error> {
+    fn simulate(
+        &self,
+        key: RunKey,
+        schedule: &Schedule<'_>,
+        cost: f64,
+    ) -> Result<Vec<RunRecord>, Error> {
         let time = |seconds: f64| Time::ZERO + Span::from_seconds(seconds);
-        let (scenario, random_streams, end) = (self.scenario(), self.streams(key), time(schedule.end));
+        let (scenario, random_streams, end) =
+            (self.scenario(), self.streams(key), time(schedule.end));
         let cluster = scenario.cluster();
         let mut faults =
             plan_all(&[&self.permanent, schedule.frequent].concat(), &cluster, end, random_streams);
-        let events =
-            schedule.trials.iter().flat_map(|(at, trial)| trial.iter().map(move |event| (*at, event)));
+        let events = schedule
+            .trials
+            .iter()
+            .flat_map(|(at, trial)| trial.iter().map(move |event| (*at, event)));
         let events = events.chain(schedule.background.iter().map(|event| (0.0, event)));
         for (fault_id, (at, event)) in ((scenario.faults.len() as u64) << 32..).zip(events) {
-            let begin = FaultEvent::Begin { fault_id, target: event.target, effect: event.effect.clone() };
+            let begin =
+                FaultEvent::Begin { fault_id, target: event.target, effect: event.effect.clone() };
             faults.push((time(at + event.start), begin));
             faults.push((time(at + event.start + event.length), FaultEvent::End { fault_id }));
         }
@@ -427,8 +468,10 @@ impl<'a> Trials<'a> {
 
 fn share_with_faults(record: &RunRecord) -> f64 {
     let by_cause = |cause: Cause| record.outcome.wrong_opinions_by_cause[cause as usize] as f64;
-    let with_faults: f64 = [Cause::Partition, Cause::Pause, Cause::ObserverPause].map(by_cause).iter().sum();
-    let first_hand = record.outcome.wrong_opinions_total() as f64 - by_cause(Cause::ReportedByOther);
+    let with_faults: f64 =
+        [Cause::Partition, Cause::Pause, Cause::ObserverPause].map(by_cause).iter().sum();
+    let first_hand =
+        record.outcome.wrong_opinions_total() as f64 - by_cause(Cause::ReportedByOther);
     with_faults / first_hand.max(1.0)
 }
 

@@ -12,7 +12,8 @@ use crate::engine::protocol::Opinion;
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::scenario::built_in;
 
-/// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios in `tests/data/all-keys`.
+/// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios
+/// in `tests/data/all-keys`.
 fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
     let mut read = |name: &str, text: &str, sets: &[&str], loader: FileLoader| {
         let mut document = Document::parse(name, text).expect("a document");
@@ -60,7 +61,8 @@ fn logging_does_not_change_the_outcome() {
 fn the_log_contains_every_message_crash_and_wrong_opinion() {
     let (mut lost, mut blocked, mut dropped, mut crashes, mut wrong_opinions) = (0, 0, 0, 0, 0);
     each_scenario(|name, scenario| {
-        let EngineOutput { outcome, traffic, event_log, .. } = outcome(scenario, Some(everything()));
+        let EngineOutput { outcome, traffic, event_log, .. } =
+            outcome(scenario, Some(everything()));
         assert_eq!(event_log.omitted, 0, "{name}");
         let from = Time::ZERO + scenario.warmup;
         let messages = |steps: &[MessageStep]| {
@@ -72,7 +74,11 @@ fn the_log_contains_every_message_crash_and_wrong_opinion() {
         };
         let sum = |counts: &[u64]| counts.iter().sum::<u64>();
         assert_eq!(messages(&[MessageStep::Sent]), sum(&traffic.sent), "sent in {name}");
-        assert_eq!(messages(&[MessageStep::Received]), sum(&traffic.delivered), "delivered in {name}");
+        assert_eq!(
+            messages(&[MessageStep::Received]),
+            sum(&traffic.delivered),
+            "delivered in {name}"
+        );
         let steps = [
             MessageStep::Lost,
             MessageStep::ReceiverDown,
@@ -118,7 +124,8 @@ fn count_wrong_opinions(event_log: &RecordedEvents, scenario: &Scenario) -> u64 
 /// The crashes and hangs among these events.
 fn crashes_in(events: &[TimedEvent]) -> impl Iterator<Item = (Time, NodeId)> {
     let is_hang = |event: &Event| matches!(event, Event::FaultStarted(fault) if matches!(fault.effect, FaultEffect::Hang));
-    let crashes = events.iter().filter(move |logged| logged.event.is_crash() || is_hang(&logged.event));
+    let crashes =
+        events.iter().filter(move |logged| logged.event.is_crash() || is_hang(&logged.event));
     crashes.flat_map(|logged| logged.event.nodes().map(|(_, node)| (logged.at, node)))
 }
 

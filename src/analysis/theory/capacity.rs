@@ -5,7 +5,8 @@ use crate::base::units::numbers::{format_number, format_seconds};
 use crate::engine::protocol::Capacity;
 use crate::model::scenario::Scenario;
 
-/// The messages that the busiest observer receives in an interval, and the seconds that it needs for each.
+/// The messages that the busiest observer receives in an interval, and the seconds that it needs
+/// for each.
 fn load(scenario: &Scenario) -> Option<(f64, f64)> {
     let Capacity { per_message, .. } = scenario.topology_properties().capacity?;
     let messages = scenario.topology_model().traffic?.received_per_observer?;
@@ -45,7 +46,13 @@ pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
     if busy > 1.0 {
         let numbers = format!("1 − 1 / {}", format_number(busy));
         let what = "dropped at a full queue";
-        claims.push(claim(what, ValueUnit::Share, "1 − 1 / utilisation", numbers, 1.0 - 1.0 / busy));
+        claims.push(claim(
+            what,
+            ValueUnit::Share,
+            "1 − 1 / utilisation",
+            numbers,
+            1.0 - 1.0 / busy,
+        ));
     }
     claims
 }

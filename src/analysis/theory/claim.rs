@@ -76,8 +76,12 @@ pub(crate) enum Observable {
 
 impl ClaimTopic {
     /// All topics, in the order of the report.
-    pub(crate) const ALL: [ClaimTopic; 4] =
-        [ClaimTopic::Messages, ClaimTopic::Detection, ClaimTopic::FalsePositives, ClaimTopic::Capacity];
+    pub(crate) const ALL: [ClaimTopic; 4] = [
+        ClaimTopic::Messages,
+        ClaimTopic::Detection,
+        ClaimTopic::FalsePositives,
+        ClaimTopic::Capacity,
+    ];
 
     /// The name of the topic.
     pub(crate) fn word(self) -> &'static str {

@@ -11,21 +11,33 @@ use crate::model::metrics::{DetectedBy, Metric};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
 
-/// The minimum, the mean and the maximum detection time, or one claim that says why they are unknown.
+/// The minimum, the mean and the maximum detection time, or one claim that says why they are
+/// unknown.
 pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
     let claims = match scenario.topology_model().detection {
-        DetectionModel::Observers { observers, quorum, independent_phases } => Observer::of(scenario)
-            .and_then(|observer| {
-                let decision =
-                    Decision::by_observers(scenario, &observer, (observers, quorum), independent_phases)?;
+        DetectionModel::Observers { observers, quorum, independent_phases } => {
+            Observer::of(scenario).and_then(|observer| {
+                let decision = Decision::by_observers(
+                    scenario,
+                    &observer,
+                    (observers, quorum),
+                    independent_phases,
+                )?;
                 Ok(decision.claims(&observer))
-            }),
-        DetectionModel::Reports { interval, waits_for_next } => Observer::of(scenario).map(|observer| {
-            let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
-            Decision::by_report(&observer, max_wait).claims(&observer)
-        }),
+            })
+        }
+        DetectionModel::Reports { interval, waits_for_next } => {
+            Observer::of(scenario).map(|observer| {
+                let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
+                Decision::by_report(&observer, max_wait).claims(&observer)
+            })
+        }
         DetectionModel::Probes { others, round_robin, suspicion_timeout } => {
-            swim::detection_claims(scenario, ProbedMembers { count: others, round_robin }, suspicion_timeout)
+            swim::detection_claims(
+                scenario,
+                ProbedMembers { count: others, round_robin },
+                suspicion_timeout,
+            )
         }
         DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
             leader::detection_claims(scenario, MinMax { min, max }, (followers, also_probe))
@@ -33,7 +45,10 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
         DetectionModel::Unknown(why) => Err(why.to_owned()),
     };
     let unknown = |why: String| {
-        vec![TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds).unknown(why)]
+        vec![
+            TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds)
+                .unknown(why),
+        ]
     };
     let mut claims = claims.map_or_else(unknown, Vec::from);
     if scenario.network.default.latency.quantile(1.0).is_infinite()
@@ -76,7 +91,8 @@ struct Decision {
     wait: &'static str,
     /// The minimum, mean and maximum wait; the maximum may be infinite.
     wait_s: MinMeanMax,
-    /// Whether the mean detection time of one observer is exact for the cluster, or a limit. Otherwise, why it says nothing.
+    /// Whether the mean detection time of one observer is exact for the cluster, or a limit.
+    /// Otherwise, why it says nothing.
     mean: Result<fn(f64) -> PredictedValue, &'static str>,
 }
 
@@ -93,18 +109,23 @@ impl Decision {
         if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
             return Err("some votes may never arrive".to_owned());
         }
-        let has_random_checks = matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
+        let has_random_checks =
+            matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
         let MinMeanMax { min: min_latency, max: max_latency, .. } = observer.latency;
-        let detect_together = !independent_phases && !has_random_checks && min_latency == max_latency;
-        let mean: Result<fn(f64) -> PredictedValue, _> = match (observer.trusts_living_nodes(), quorum) {
-            // Long gaps between heartbeats have longer timeouts if they are announced.
-            (true, _) if scenario.heartbeat_timing().announced.is_some() => Ok(PredictedValue::AtLeast),
-            (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
-            (true, 1) => Ok(PredictedValue::AtMost),
-            // A node that is already marked down has a detection time of zero.
-            (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
-            _ => Err("each observer detects the crash at another time"),
-        };
+        let detect_together =
+            !independent_phases && !has_random_checks && min_latency == max_latency;
+        let mean: Result<fn(f64) -> PredictedValue, _> =
+            match (observer.trusts_living_nodes(), quorum) {
+                // Long gaps between heartbeats have longer timeouts if they are announced.
+                (true, _) if scenario.heartbeat_timing().announced.is_some() => {
+                    Ok(PredictedValue::AtLeast)
+                }
+                (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
+                (true, 1) => Ok(PredictedValue::AtMost),
+                // A node that is already marked down has a detection time of zero.
+                (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
+                _ => Err("each observer detects the crash at another time"),
+            };
         let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
         Ok(Decision { wait: "latency of a vote", wait_s, mean })
     }
@@ -132,7 +153,10 @@ impl Decision {
         let MinMeanMax { min: min_wait, mean: mean_wait, max: max_wait } = self.wait_s;
         [
             if observer.trusts_living_nodes() {
-                earliest.with_sum(observer.earliest().plus(self.wait, min_wait), PredictedValue::AtLeast)
+                earliest.with_sum(
+                    observer.earliest().plus(self.wait, min_wait),
+                    PredictedValue::AtLeast,
+                )
             } else {
                 let why = "0, because a node may already be marked down when it crashes";
                 earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
@@ -143,7 +167,8 @@ impl Decision {
                 (Err(why), _) => mean.unknown(why),
             },
             match max_wait.is_finite() {
-                true => latest.with_sum(observer.latest().plus(self.wait, max_wait), PredictedValue::AtMost),
+                true => latest
+                    .with_sum(observer.latest().plus(self.wait, max_wait), PredictedValue::AtMost),
                 false => latest.unknown("a report may be lost"),
             },
         ]

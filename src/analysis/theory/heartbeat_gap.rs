@@ -11,8 +11,8 @@ pub(super) struct HeartbeatGap {
     pub(super) min: f64,
     pub(super) mean: f64,
     pub(super) max: f64,
-    /// The mean time since the last heartbeat at a random moment. A random moment falls into a long gap more often than
-    /// into a short one, so this is E(G²) / 2 E(G).
+    /// The mean time since the last heartbeat at a random moment. A random moment falls into a long
+    /// gap more often than into a short one, so this is E(G²) / 2 E(G).
     pub(super) mean_age: f64,
     /// Whether all gaps are equal to the configured interval.
     pub(super) is_interval: bool,
@@ -31,11 +31,18 @@ impl HeartbeatGap {
         }
         if schedule.schedule == IntervalMode::FixedRate {
             if range > 1.0 {
-                return Err("jitter may be so large that two heartbeats are sent at once".to_owned());
+                return Err(
+                    "jitter may be so large that two heartbeats are sent at once".to_owned()
+                );
             }
             // Jitter changes both ends of a gap.
-            let limits = MinMeanMax { min: 1.0 - range, mean: 1.0, max: 1.0 + range }.times(interval);
-            return Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 6.0));
+            let limits =
+                MinMeanMax { min: 1.0 - range, mean: 1.0, max: 1.0 + range }.times(interval);
+            return Ok(HeartbeatGap::new(
+                interval,
+                limits,
+                interval * interval * range * range / 6.0,
+            ));
         }
         let reply = match topology.next_heartbeat_waits_for {
             WaitsFor::Nothing => MinMeanMax::constant(0.0),
@@ -45,7 +52,9 @@ impl HeartbeatGap {
             WaitsFor::Reply(_) if scenario.has_handshakes() => latency_range(scenario).times(4.0),
             WaitsFor::Reply(_) => latency_range(scenario).times(2.0),
             WaitsFor::ReplyTimeout(timeout) => MinMeanMax::constant(timeout.seconds()),
-            WaitsFor::Unknown => return Err("heartbeats are not sent at a fixed interval".to_owned()),
+            WaitsFor::Unknown => {
+                return Err("heartbeats are not sent at a fixed interval".to_owned());
+            }
         };
         let limits = MinMeanMax {
             min: interval * (1.0 + low) + reply.min,
@@ -55,7 +64,11 @@ impl HeartbeatGap {
         Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 12.0))
     }
 
-    fn new(interval: f64, MinMeanMax { min, mean, max }: MinMeanMax, variance: f64) -> HeartbeatGap {
+    fn new(
+        interval: f64,
+        MinMeanMax { min, mean, max }: MinMeanMax,
+        variance: f64,
+    ) -> HeartbeatGap {
         let is_interval = min == interval && max == interval;
         HeartbeatGap { min, mean, max, mean_age: mean / 2.0 + variance / (2.0 * mean), is_interval }
     }

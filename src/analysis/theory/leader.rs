@@ -9,15 +9,20 @@ use crate::base::units::time::Span;
 use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
 
-/// Claims for elections after a random timeout. The follower with the shortest timeout detects the crash first.
+/// Claims for elections after a random timeout. The follower with the shortest timeout detects the
+/// crash first.
 pub(super) fn detection_claims(
     scenario: &Scenario,
     MinMax { min: min_timeout, max: max_timeout }: MinMax<Span>,
     (followers, also_probe): (u32, bool),
 ) -> Result<[TheoryClaim; 3], String> {
     let why = |text: &str| Err(text.to_owned());
-    if scenario.faults.is_empty() || !scenario.faults.iter().all(|fault| fault.crash_profile().leader_only) {
-        return why("the leader detects crashes of followers by their replies, but may crash itself");
+    if scenario.faults.is_empty()
+        || !scenario.faults.iter().all(|fault| fault.crash_profile().leader_only)
+    {
+        return why(
+            "the leader detects crashes of followers by their replies, but may crash itself",
+        );
     }
     if scenario.network.can_lose_messages() || !scenario.network.links.is_empty() {
         return why("with packet loss, a leader may be replaced before it crashes");
@@ -42,15 +47,18 @@ pub(super) fn detection_claims(
         .minus("interval / 2", interval / 2.0);
     Ok([
         earliest.with_sum(
-            Sum::of("minimum timeout", min_timeout).plus("latency", min_latency).minus("interval", interval),
+            Sum::of("minimum timeout", min_timeout)
+                .plus("latency", min_latency)
+                .minus("interval", interval),
             PredictedValue::AtLeast,
         ),
         if min_latency < max_latency {
             mean.unknown("each follower receives the last heartbeat at another time")
         } else if also_probe {
             let first = mean_first_expiry(max_timeout - min_timeout, interval, followers);
-            let sum =
-                Sum::of("minimum timeout", min_timeout).plus("latency", latency).minus("interval", interval);
+            let sum = Sum::of("minimum timeout", min_timeout)
+                .plus("latency", latency)
+                .minus("interval", interval);
             mean.with_sum(sum.plus("wait for the first follower", first), PredictedValue::Exactly)
         } else {
             mean.with_sum(mean_sum, PredictedValue::Exactly)
@@ -62,15 +70,18 @@ pub(super) fn detection_claims(
     ])
 }
 
-/// The mean of the minimum over all followers of a random part of `range` plus a random part of `interval`.
+/// The mean of the minimum over all followers of a random part of `range` plus a random part of
+/// `interval`.
 fn mean_first_expiry(range: f64, interval: f64, followers: u32) -> f64 {
     const STEPS: u32 = 400;
-    let middles =
-        |length: f64| (0..STEPS).map(move |step| length * (f64::from(step) + 0.5) / f64::from(STEPS));
+    let middles = |length: f64| {
+        (0..STEPS).map(move |step| length * (f64::from(step) + 0.5) / f64::from(STEPS))
+    };
     let one_waits = |time: f64| {
         middles(range).map(|part| (1.0 - (time - part) / interval).clamp(0.0, 1.0)).sum::<f64>()
             / f64::from(STEPS)
     };
-    let all_wait = middles(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
+    let all_wait =
+        middles(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
     (range + interval) * all_wait.sum::<f64>() / f64::from(STEPS)
 }

@@ -54,8 +54,13 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
 
 /// The messages that are sent per member and interval.
 fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: f64) -> f64 {
-    let TrafficPattern { initiator, replies, observer_initiated, on_events, received_per_observer: _ } =
-        *traffic;
+    let TrafficPattern {
+        initiator,
+        replies,
+        observer_initiated,
+        on_events,
+        received_per_observer: _,
+    } = *traffic;
     let channels = (scenario.network.channels.len() as f64).max(1.0);
     let initiated = scenario.topology_model().cost.messages - replies - observer_initiated;
     let initiator_up = if initiator == Initiator::Observer { 1.0 } else { up_share };
@@ -76,7 +81,8 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
         || !network.channels.is_empty()
         || network.default.duplicate > 0.0
         || scenario.topology_properties().capacity.is_some();
-    let is_fixed_rate = scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
+    let is_fixed_rate =
+        scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
     if let EventTraffic::Other(why) = traffic.on_events {
         return Some(why.to_owned());
     }
@@ -92,14 +98,17 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if sends_replies && depends_on_link {
         return Some("the number of replies depends on the link and the queue".to_owned());
     }
-    if sends_replies && scenario.has_handshakes() && latency_range(scenario).max > latency_range(scenario).min
+    if sends_replies
+        && scenario.has_handshakes()
+        && latency_range(scenario).max > latency_range(scenario).min
     {
         return Some("a slow handshake can outlast its request".to_owned());
     }
     if sends_replies && network.has_tcp() && network.can_lose_messages() {
         return Some("a request that is sent again can come too late for a reply".to_owned());
     }
-    let is_pair = matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
+    let is_pair =
+        matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
     if is_pair && !scenario.faults.is_empty() {
         return Some("a member that is left alone probes nobody".to_owned());
     }
@@ -115,7 +124,9 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     }
     let observers_send = sends_replies || traffic.observer_initiated > 0.0;
     scenario.faults.iter().find_map(|fault| match fault.is_crash() {
-        false => Some(format!("a fault of kind {} may change the number of messages", fault.kind())),
+        false => {
+            Some(format!("a fault of kind {} may change the number of messages", fault.kind()))
+        }
         true if observers_send && fault.implementation().affects_observers(&cluster) => {
             Some("observers that send messages crash, too".to_owned())
         }

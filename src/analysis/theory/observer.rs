@@ -15,7 +15,8 @@ use crate::model::topologies::Phase;
 
 /// The parts of the detection time of one observer, in seconds:
 ///
-/// detection time = timeout + latency of the last heartbeat − its age at the crash + wait for the next check
+/// detection time = timeout + latency of the last heartbeat − its age at the crash + wait for the
+/// next check
 #[derive(Clone, Debug)]
 pub(super) struct Observer<'a> {
     scenario: &'a Scenario,
@@ -72,7 +73,9 @@ impl Observer<'_> {
             Some("the latency has no mean")
         } else if is_tcp && network.can_lose_messages() {
             Some("lost messages are sent again and arrive late")
-        } else if (is_tcp || detector.counts_late_heartbeats()) && max_latency - min_latency > self.gap.min {
+        } else if (is_tcp || detector.counts_late_heartbeats())
+            && max_latency - min_latency > self.gap.min
+        {
             Some("a heartbeat may arrive after the next one, or delay it")
         } else if detector.cutoff.is_some_and(|cutoff| max_latency > cutoff.seconds()) {
             Some("heartbeats with a latency above the cutoff are ignored")
@@ -89,7 +92,8 @@ impl Observer<'_> {
         let varies = self.loss > 0.0 || min_latency < max_latency;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         let trips = if scenario.has_handshakes() { 4.0 } else { 2.0 };
-        let is_planned = |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
+        let is_planned =
+            |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
         if scenario.topology_properties().capacity.is_some() {
             Some("heartbeats wait in a queue")
         } else if detector.learns()
@@ -104,9 +108,14 @@ impl Observer<'_> {
             Some("a handshake delays each message")
         } else if probe_timeout.is_some_and(|timeout| trips * max_latency > timeout.seconds()) {
             Some("a reply may arrive after the probe timeout")
-        } else if scenario.topology_model().longest_delay.is_some_and(|delay| max_latency > delay.seconds()) {
+        } else if scenario
+            .topology_model()
+            .longest_delay
+            .is_some_and(|delay| max_latency > delay.seconds())
+        {
             Some("a late heartbeat may end the connection")
-        } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency {
+        } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency
+        {
             Some("the latency of a probe also delays its reply")
         } else if scenario.topology_model().heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
@@ -122,7 +131,10 @@ impl Observer<'_> {
         let (scenario, cluster) = (self.scenario, self.scenario.cluster());
         for fault in scenario.faults.iter().filter(|fault| !scenario.has_no_effect(fault)) {
             if !fault.is_crash() {
-                return Some(format!("a fault of kind {} may delay or lose heartbeats", fault.kind()));
+                return Some(format!(
+                    "a fault of kind {} may delay or lose heartbeats",
+                    fault.kind()
+                ));
             }
             if fault.crash_profile().refuses_connections && scenario.network.reacts_to_close() {
                 return Some("a closed connection reveals the crash before the timeout".to_owned());
@@ -141,13 +153,18 @@ impl Observer<'_> {
             return Some("nodes may restart before their crash is detected".to_owned());
         }
         let limit = scenario.verdict.policy?.limit?;
-        let watched = if scenario.topology_model().has_single_observer { cluster.members } else { 1 };
+        let watched =
+            if scenario.topology_model().has_single_observer { cluster.members } else { 1 };
         // Each crash has two events: its start and its end.
-        let events =
-            |fault: &FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+        let events = |fault: &FaultConfig| {
+            fault.implementation().expected_events(&cluster, scenario.duration)
+        };
         let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
-        let is_reached = crashes > f64::from(limit.max_burst(watched)) || !self.trusts_living_nodes();
-        is_reached.then(|| "the number of nodes that can be declared dead at a time is limited".to_owned())
+        let is_reached =
+            crashes > f64::from(limit.max_burst(watched)) || !self.trusts_living_nodes();
+        is_reached.then(|| {
+            "the number of nodes that can be declared dead at a time is limited".to_owned()
+        })
     }
 
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
@@ -160,7 +177,8 @@ impl Observer<'_> {
     fn latency_term(&self) -> MinMeanMax {
         let MinMeanMax { min, mean, max } = self.latency;
         match self.timeout.latency_sign {
-            // The last answered probe arrived a round trip later, but the next one does not start later.
+            // The last answered probe arrived a round trip later, but the next one does not start
+            // later.
             sign if self.scenario.has_handshakes() && self.gap.is_interval => {
                 MinMeanMax::constant((sign - 2.0) * mean)
             }
@@ -170,12 +188,14 @@ impl Observer<'_> {
         }
     }
 
-    /// What jitter adds if the wait ends with the failure of a probe, because that probe can be late, too.
+    /// What jitter adds if the wait ends with the failure of a probe, because that probe can be
+    /// late, too.
     fn jitter_term(&self) -> MinMeanMax {
         let has_jitter = self.scenario.topology_model().heartbeat_schedule.jitter.is_some();
         let misses = self.scenario.detector.kind.implementation().probes_to_miss();
         let Some(misses) = misses.filter(|_| has_jitter) else { return MinMeanMax::constant(0.0) };
-        // A crash tends to fall into a long gap. So the probe before it tends to be early, and the next one late.
+        // A crash tends to fall into a long gap. So the probe before it tends to be early, and the
+        // next one late.
         let bias = self.gap.mean_age - self.gap.mean / 2.0;
         let max = self.gap.max - self.gap.mean;
         match misses {
@@ -202,38 +222,44 @@ impl Observer<'_> {
             .plus("confirmation", self.confirmation)
     }
 
-    /// The share of heartbeats that are as good as lost, because their timeout has expired when they arrive.
+    /// The share of heartbeats that are as good as lost, because their timeout has expired when
+    /// they arrive.
     fn expired_share(&self) -> f64 {
         let can_expire = self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
             && self.latency.max > self.timeout.min;
         if can_expire { self.scenario.network.default.latency.tail(self.timeout.min) } else { 0.0 }
     }
 
-    /// The mean time from a deadline to the next check, if both happen at fixed times. The possible waits are then
-    /// as far apart as the greatest common divisor of the two periods.
+    /// The mean time from a deadline to the next check, if both happen at fixed times. The possible
+    /// waits are then as far apart as the greatest common divisor of the two periods.
     pub(super) fn wait_after_tick(&self) -> Option<f64> {
         let detector = &self.scenario.detector;
         let DetectorKind::Misses(misses) = &detector.kind else { return None };
-        let deadline = detector.at_deadline.longest_tolerated(misses.tick_deadline()?.since_start()).nanos();
+        let deadline =
+            detector.at_deadline.longest_tolerated(misses.tick_deadline()?.since_start()).nanos();
         let (period, phase) = match detector.check {
             CheckSchedule::Scan { interval, phase } => (interval.nanos(), phase?.nanos()),
             CheckSchedule::Grid(width) => (width.nanos(), 0),
             CheckSchedule::Timer => return None,
         };
-        let step = greatest_common_divisor(period, self.scenario.heartbeat_timing().interval.nanos());
+        let step =
+            greatest_common_divisor(period, self.scenario.heartbeat_timing().interval.nanos());
         let shortest = step - (deadline % step + step - phase % step) % step;
         Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
     }
 
-    /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be marked down when they
-    /// crash, because their detection time is zero and not negative.
+    /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be
+    /// marked down when they crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
-        let age = if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
+        let age =
+            if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
         let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
         if !is_memoryless && !self.trusts_living_nodes() {
-            return Err("heartbeats that were lost long before the crash may still count".to_owned());
+            return Err(
+                "heartbeats that were lost long before the crash may still count".to_owned()
+            );
         }
         let loss = self.loss + (1.0 - self.loss) * self.expired_share();
         if loss >= 1.0 {

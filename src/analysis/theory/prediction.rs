@@ -13,7 +13,8 @@ use crate::model::topologies::DetectionModel;
 /// The detection time and the traffic of a scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Prediction {
-    /// Whose detection it is. Where followers elect a leader, it is the first one that detects the crash of the old one.
+    /// Whose detection it is. Where followers elect a leader, it is the first one that detects the
+    /// crash of the old one.
     pub detected_by: DetectedBy,
     /// The minimum detection time in seconds.
     pub earliest: PredictedValue,
@@ -43,13 +44,14 @@ impl Prediction {
     }
 }
 
-/// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it includes the time until
-/// the last one has failed.
+/// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it
+/// includes the time until the last one has failed.
 pub(crate) fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
     match (scenario.topology_model().detection, Observer::of(scenario)) {
-        (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => {
-            Some(MinMax { min: Span::from_seconds(timeout.min), max: Span::from_seconds(timeout.max) })
-        }
+        (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => Some(MinMax {
+            min: Span::from_seconds(timeout.min),
+            max: Span::from_seconds(timeout.max),
+        }),
         _ => scenario.timeout_range(),
     }
 }

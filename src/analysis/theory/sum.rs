@@ -47,8 +47,12 @@ mod tests {
 
     #[test]
     fn terms_are_printed_in_order() {
-        let sum = Sum::of("timeout", 15.0).plus("latency", 0.1).plus("check", 0.0).minus("interval", 5.0);
-        assert_eq!((&*sum.formula, &*sum.numbers), ("timeout + latency − interval", "15 s + 100 ms − 5 s"));
+        let sum =
+            Sum::of("timeout", 15.0).plus("latency", 0.1).plus("check", 0.0).minus("interval", 5.0);
+        assert_eq!(
+            (&*sum.formula, &*sum.numbers),
+            ("timeout + latency − interval", "15 s + 100 ms − 5 s")
+        );
         assert!((sum.value - 10.1).abs() < 1e-12);
     }
 }

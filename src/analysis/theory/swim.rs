@@ -34,10 +34,12 @@ pub(super) fn detection_claims(
     }
     let interval = scenario.topology_model().heartbeat_schedule.interval.seconds();
     let MinMeanMax { mean: latency, max: max_latency, .. } = latency_range(scenario);
-    let events =
-        |fault: &FaultConfig| fault.implementation().expected_events(&scenario.cluster(), scenario.duration);
+    let events = |fault: &FaultConfig| {
+        fault.implementation().expected_events(&scenario.cluster(), scenario.duration)
+    };
     let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
-    // After several crashes fewer members probe, and a suspicion lasts longer if few members confirm it.
+    // After several crashes fewer members probe, and a suspicion lasts longer if few members
+    // confirm it.
     let is_exact = min_suspicion == max_suspicion && crashes <= 1.0;
     let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
     let sum = Sum::of("interval", interval).plus("suspicion", min_suspicion.seconds());
@@ -79,11 +81,11 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
 }
 
 impl ProbedMembers {
-    /// The mean time from a crash to the first probe of the crashed member. Each member sends one probe per interval, with a
-    /// random phase.
+    /// The mean time from a crash to the first probe of the crashed member. Each member sends one
+    /// probe per interval, with a random phase.
     ///
-    /// Between whole intervals, the probability that a certain member has not probed yet falls linearly, so its power for
-    /// all members can be integrated.
+    /// Between whole intervals, the probability that a certain member has not probed yet falls
+    /// linearly, so its power for all members can be integrated.
     fn mean_intervals_until_first_probe(self) -> f64 {
         const NEGLIGIBLE: f64 = 1e-15;
         let probers = f64::from(self.count);
@@ -100,8 +102,8 @@ impl ProbedMembers {
 
     /// The probability that a certain member has not probed the crashed one with so many probes.
     ///
-    /// With round robin, `done` of the members were already probed in the present round at the time of the crash, which can
-    /// be any number. Then the others follow, and then the next round.
+    /// With round robin, `done` of the members were already probed in the present round at the time
+    /// of the crash, which can be any number. Then the others follow, and then the next round.
     fn not_probed_probability(self, probes: u32) -> f64 {
         let (all, probes) = (f64::from(self.count), f64::from(probes));
         if !self.round_robin {
@@ -136,7 +138,8 @@ mod tests {
             (32, true, 0.9695403),
             (128, true, 0.9922418),
         ] {
-            let found = ProbedMembers { count: members - 1, round_robin }.mean_intervals_until_first_probe();
+            let found = ProbedMembers { count: members - 1, round_robin }
+                .mean_intervals_until_first_probe();
             assert!((found - known).abs() < 1e-6, "{members} {round_robin}: {found}, not {known}");
         }
     }

@@ -4,8 +4,10 @@ use super::*;
 use crate::base::config::{Document, FileLoader};
 
 fn scenario(text: &str) -> Scenario {
-    let document = Document::parse("theory.toml", &format!("cluster.nodes = 5\n{text}")).expect("it is TOML");
-    Scenario::read(&document, FileLoader::default()).unwrap_or_else(|error| panic!("{text}\n{error}"))
+    let document =
+        Document::parse("theory.toml", &format!("cluster.nodes = 5\n{text}")).expect("it is TOML");
+    Scenario::read(&document, FileLoader::default())
+        .unwrap_or_else(|error| panic!("{text}\n{error}"))
 }
 
 /// A scenario with a constant latency.
@@ -34,7 +36,12 @@ fn detection_times_with_heartbeats() {
         ("interval = '1s'", "kind = 'timeout', timeout = '3s'", "100ms", [2.1, 2.6, 3.1]),
         ("interval = '5s'", "kind = 'misses'", "100ms", [10.1, 12.6, 15.1]),
         ("interval = '5s'", "kind = 'misses', count_by = 'ticks'", "100ms", [10.1, 15.1, 20.1]),
-        ("interval = '1s'", "kind = 'timeout', timeout = '3s', timestamp = 'sent'", "1s", [2.0, 2.5, 3.0]),
+        (
+            "interval = '1s'",
+            "kind = 'timeout', timeout = '3s', timestamp = 'sent'",
+            "1s",
+            [2.0, 2.5, 3.0],
+        ),
         (
             "interval = '10s'",
             "kind = 'timeout', timeout = '40s', check = { every = '5s' }",
@@ -88,7 +95,8 @@ fn detection_times_with_jitter() {
         &text(&push("jitter = [-0.25, 0.25]"), timeout, "100ms", ""),
         [1.6, 3.1 - age, 3.1],
     );
-    // One miss waits for the rest of a gap. With more, the last probe is on time on average, but can be late.
+    // One miss waits for the rest of a gap. With more, the last probe is on time on average, but
+    // can be late.
     let pull = "kind = 'pull', interval = '1s', probe_timeout = '0.2s', jitter = [-0.25, 0.25]";
     for (misses, known) in [(1, [0.2, 0.2 + age, 1.7]), (3, [1.7, 2.7, 3.7])] {
         let detector = format!("kind = 'misses', misses = {misses}");
@@ -98,7 +106,8 @@ fn detection_times_with_jitter() {
 
 #[test]
 fn detection_times_with_probes() {
-    const REFUSED: &str = "faults = [{ kind = 'crash', nodes = 'n0', connections = 'refused', at = { between = ['1m', '2m'] } }]";
+    const REFUSED: &str = "faults = [{ kind = 'crash', nodes = 'n0', connections = 'refused', at = \
+        { between = ['1m', '2m'] } }]";
     const FIXED_DELAY: &str =
         "kind = 'pull', interval = '2s', probe_timeout = '2s', schedule = 'fixed-delay'";
     for (topology, latency, more, known) in [
@@ -106,7 +115,8 @@ fn detection_times_with_probes() {
         (PULL, "10ms", REFUSED, [20.01, 25.01, 30.01]),
         (FIXED_DELAY, "0s", "", [10.0, 11.0, 12.0]),
         (FIXED_DELAY, "1ms", "", [9.999, 11.0, 12.001]),
-        // The first refusal follows a delay and a round trip after the last reply, the two others after as much again.
+        // The first refusal follows a delay and a round trip after the last reply, the two others
+        // after as much again.
         (FIXED_DELAY, "10ms", REFUSED, [4.05, 5.06, 6.07]),
     ] {
         assert_detection_times(&text(topology, "kind = 'misses'", latency, more), known);
@@ -138,7 +148,12 @@ fn unknown_detection_times_have_a_reason() {
         ("kind = 'gossip'", "kind = 'timeout', timeout = '9s'", "", "the time that gossip needs"),
         (PUSH, "kind = 'phi'", "network.loss = 0.1", "learns its timeout"),
         (PUSH, "kind = 'misses'", "network.transport = 'tcp'\nnetwork.loss = 0.1", "sent again"),
-        (PUSH, "kind = 'misses'", "faults = [{ kind = 'pause', nodes = 'n1', at = '1m' }]", "of kind pause"),
+        (
+            PUSH,
+            "kind = 'misses'",
+            "faults = [{ kind = 'pause', nodes = 'n1', at = '1m' }]",
+            "of kind pause",
+        ),
         (
             PUSH,
             "kind = 'misses'",
@@ -154,7 +169,10 @@ fn unknown_detection_times_have_a_reason() {
     ] {
         let text = text(topology, detector, "1ms", more);
         let mean = Prediction::of(&scenario(&text)).mean;
-        assert!(matches!(&mean, PredictedValue::Unknown(why) if why.contains(reason)), "{text}\n{mean:?}");
+        assert!(
+            matches!(&mean, PredictedValue::Unknown(why) if why.contains(reason)),
+            "{text}\n{mean:?}"
+        );
     }
 }
 
@@ -184,8 +202,8 @@ fn assert_rate(text: &str, per_second: f64) {
     assert!((found / per_second - 1.0).abs() < SAMPLING_ERROR, "{text}\n{found}, not {per_second}");
 }
 
-/// Interval and timeout, loss, latency; wrong opinions per second. A node is suspected when its silence is longer than the
-/// timeout, not when it is equal.
+/// Interval and timeout, loss, latency; wrong opinions per second. A node is suspected when its
+/// silence is longer than the timeout, not when it is equal.
 #[test]
 fn rates_of_wrong_opinions_with_heartbeats() {
     for (interval, timeout, loss, latency, known) in [
@@ -228,7 +246,8 @@ fn settings_that_delay_the_suspicion_make_wrong_opinions_rarer() {
     }
 }
 
-/// good_to_bad, bad_to_good, loss_good, loss_bad, consecutive losses until the suspicion; wrong opinions per second.
+/// good_to_bad, bad_to_good, loss_good, loss_bad, consecutive losses until the suspicion; wrong
+/// opinions per second.
 #[test]
 fn rates_of_wrong_opinions_with_bursts() {
     for (good_to_bad, bad_to_good, loss_good, loss_bad, losses, known) in [
@@ -241,11 +260,15 @@ fn rates_of_wrong_opinions_with_bursts() {
             "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
              loss_good = {loss_good:?}, loss_bad = {loss_bad:?} }}"
         );
-        assert_rate(&text("kind = 'centralized', interval = '1s'", &detector, "10ms", &bursts), known);
+        assert_rate(
+            &text("kind = 'centralized', interval = '1s'", &detector, "10ms", &bursts),
+            known,
+        );
     }
 }
 
-/// A probe fails with probability 0.1, so that 1110 probes are needed on average until three fail in a row.
+/// A probe fails with probability 0.1, so that 1110 probes are needed on average until three fail
+/// in a row.
 #[test]
 fn rates_of_wrong_opinions_with_probes() {
     let loss = 1.0 - 0.9f64.sqrt();

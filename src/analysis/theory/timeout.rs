@@ -14,17 +14,19 @@ pub(super) struct TimeoutModel {
     pub(super) min: f64,
     /// The maximum. All timeouts between the two are equally likely.
     pub(super) max: f64,
-    /// How the latency of the last heartbeat counts. It is added (1) if the timeout starts when the heartbeat arrives, and
-    /// ignored (0) if it starts when the heartbeat is sent. It is subtracted (−1) if the timeout starts with a probe,
-    /// because the node was still alive when the probe arrived.
+    /// How the latency of the last heartbeat counts. It is added (1) if the timeout starts when the
+    /// heartbeat arrives, and ignored (0) if it starts when the heartbeat is sent. It is subtracted
+    /// (−1) if the timeout starts with a probe, because the node was still alive when the probe
+    /// arrived.
     pub(super) latency_sign: f64,
 }
 
 impl TimeoutModel {
     /// The timeout in a scenario, or why it is not known.
     pub(super) fn of(scenario: &Scenario) -> Result<TimeoutModel, String> {
-        let SilenceBeforeSuspicion { since, min, max } =
-            scenario.detector_silence().ok_or("the detector learns its timeout from the heartbeats")?;
+        let SilenceBeforeSuspicion { since, min, max } = scenario
+            .detector_silence()
+            .ok_or("the detector learns its timeout from the heartbeats")?;
         let timeout = |latency_sign| TimeoutModel {
             formula: "timeout".to_owned(),
             min: min.seconds(),
@@ -37,7 +39,9 @@ impl TimeoutModel {
             }
             (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Sent, _) => Ok(timeout(0.0)),
             (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Arrival, _) => Ok(timeout(1.0)),
-            (_, HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. }) if min == max => {
+            (_, HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. })
+                if min == max =>
+            {
                 // The first scan after the deadline.
                 let scans = interval.times(min.nanos() / interval.nanos() + 1).seconds();
                 let formula = "timeout in whole scans".to_owned();
@@ -50,14 +54,15 @@ impl TimeoutModel {
         }
     }
 
-    /// The time until several consecutive probes have failed. `usual` is this time if probes are sent at a fixed rate and
-    /// end with a timeout.
+    /// The time until several consecutive probes have failed. `usual` is this time if probes are
+    /// sent at a fixed rate and end with a timeout.
     fn of_missed_probes(scenario: &Scenario, usual: TimeoutModel) -> Result<TimeoutModel, String> {
         let schedule = scenario.topology_model().heartbeat_schedule;
         let refuses = |fault: &FaultConfig| fault.crash_profile().refuses_connections;
         let detector = scenario.detector.kind.implementation();
         // A detector that waits for late replies also waits after a refusal.
-        let is_refused = scenario.faults.iter().any(refuses) && !scenario.detector.counts_late_replies();
+        let is_refused =
+            scenario.faults.iter().any(refuses) && !scenario.detector.counts_late_replies();
         let is_fixed_rate = schedule.schedule == IntervalMode::FixedRate;
         let Some(misses) = detector.probes_to_miss() else { return Ok(usual) };
         if is_fixed_rate && !is_refused {
@@ -69,7 +74,8 @@ impl TimeoutModel {
         if let WaitsFor::ReplyTimeout(_) = scenario.topology_model().next_heartbeat_waits_for {
             return Err("the next probe always waits for the probe timeout".to_owned());
         }
-        let MinMeanMax { min: min_latency, mean: latency, max: max_latency } = latency_range(scenario);
+        let MinMeanMax { min: min_latency, mean: latency, max: max_latency } =
+            latency_range(scenario);
         if is_refused && (!scenario.faults.iter().all(refuses) || min_latency < max_latency) {
             return Err("a refused connection is noticed sooner than a missing reply".to_owned());
         }

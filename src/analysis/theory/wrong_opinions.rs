@@ -1,7 +1,7 @@
 //! How often an observer suspects a living node because heartbeats are lost or late.
 //!
-//! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts and counted misses, with any
-//! latency distribution and with independent losses or bursts.
+//! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts
+//! and counted misses, with any latency distribution and with independent losses or bursts.
 
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
@@ -29,15 +29,21 @@ struct WrongOpinions {
     numbers: String,
 }
 
-/// The number of wrong opinions of one observer about one living node per day, if there is a formula.
+/// The number of wrong opinions of one observer about one living node per day, if there is a
+/// formula.
 pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
     WrongOpinions::of(scenario).ok().map(|known| SECONDS_PER_DAY / known.recurrence_s)
 }
 
-/// Claims about wrong opinions and false positives in these runs, or in the planned ones if there are none.
-pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
+/// Claims about wrong opinions and false positives in these runs, or in the planned ones if there
+/// are none.
+pub(super) fn false_positive_claims(
+    scenario: &Scenario,
+    records: &[RunRecord],
+) -> Vec<TheoryClaim> {
     let claim = |what: &str, unit, metric| {
-        TheoryClaim::of(ClaimTopic::FalsePositives, what, unit).measured_by(Observable::Metric(metric))
+        TheoryClaim::of(ClaimTopic::FalsePositives, what, unit)
+            .measured_by(Observable::Metric(metric))
     };
     let all = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
@@ -56,12 +62,18 @@ pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) 
         runs => (runs, records.iter().map(RunRecord::pair_s).sum::<f64>() / (runs * counted_s)),
     };
     let expected = pairs * counted_s * runs / recurrence_s;
-    let per_node_day = claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
+    let per_node_day =
+        claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
-    let exact_or_limit = if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
+    let exact_or_limit =
+        if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
     vec![
-        claim("time between wrong opinions", ValueUnit::Seconds, Metric::WrongOpinionRecurrenceMean)
-            .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
+        claim(
+            "time between wrong opinions",
+            ValueUnit::Seconds,
+            Metric::WrongOpinionRecurrenceMean,
+        )
+        .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
         all.with_value(
             "pairs × measured time × runs / time between wrong opinions",
             format!(
@@ -95,19 +107,28 @@ impl WrongOpinions {
         }
         let observer = Observer::of(scenario)?;
         if scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some()) {
-            return Err("a node that restarts may be suspected until its first heartbeat arrives".to_owned());
+            return Err("a node that restarts may be suspected until its first heartbeat arrives"
+                .to_owned());
         }
         if observer.trusts_living_nodes() {
             let formula = "0, because every heartbeat arrives in time".to_owned();
-            return Ok(WrongOpinions { recurrence_s: f64::INFINITY, formula, numbers: String::new() });
+            return Ok(WrongOpinions {
+                recurrence_s: f64::INFINITY,
+                formula,
+                numbers: String::new(),
+            });
         }
         if let Some(why) = obstacle(scenario, &observer) {
             return Err(why.to_owned());
         }
         match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
             (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
-            (Some(_), DetectorKind::Misses(misses)) => WrongOpinions::by_probes(scenario, &observer, misses),
-            (Some(_), DetectorKind::Unanswered(_)) => Err("a later reply can end the timeout".to_owned()),
+            (Some(_), DetectorKind::Misses(misses)) => {
+                WrongOpinions::by_probes(scenario, &observer, misses)
+            }
+            (Some(_), DetectorKind::Unanswered(_)) => {
+                Err("a later reply can end the timeout".to_owned())
+            }
             (Some(_), _) => Err("the timeout counts from the last reply".to_owned()),
         }
     }
@@ -116,12 +137,15 @@ impl WrongOpinions {
     fn by_heartbeats(scenario: &Scenario, observer: &Observer<'_>) -> WrongOpinions {
         let interval = observer.gap.mean;
         let times = suspicion_times(scenario, observer);
-        let silent: f64 = times.iter().map(|time| silence_probability(scenario, interval, *time)).sum();
+        let silent: f64 =
+            times.iter().map(|time| silence_probability(scenario, interval, *time)).sum();
         let per_heartbeat = silent / times.len() as f64;
         WrongOpinions {
             recurrence_s: interval / per_heartbeat,
-            formula: "interval / probability that a heartbeat arrives, but no other one before the suspicion"
-                .to_owned(),
+            formula:
+                "interval / probability that a heartbeat arrives, but no other one before the \
+                suspicion"
+                    .to_owned(),
             numbers: format!("{} / {}", format_seconds(interval), format_number(per_heartbeat)),
         }
     }
@@ -133,10 +157,13 @@ impl WrongOpinions {
         detector: &Misses,
     ) -> Result<WrongOpinions, String> {
         let (interval, misses) = (observer.gap.mean, detector.misses);
-        let last_probe_s = observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
+        let last_probe_s =
+            observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
         let resets = scenario.detector.kind.implementation().resets_on_reply();
         if !resets || observer.check_interval > 0.0 || last_probe_s > interval {
-            return Err("a reply may arrive between the last missed probe and the suspicion".to_owned());
+            return Err(
+                "a reply may arrive between the last missed probe and the suspicion".to_owned()
+            );
         }
         let successes = scenario.verdict.policy.map_or(1, |policy| policy.successes);
         let until_dead = mean_trials_until_run(observer.loss, misses);
@@ -144,7 +171,8 @@ impl WrongOpinions {
         Ok(WrongOpinions {
             recurrence_s: interval * (until_dead + until_alive),
             formula: format!(
-                "interval × (probes until {misses} in a row fail + probes until {successes} succeed)"
+                "interval × (probes until {misses} in a row fail + probes until {successes} \
+                 succeed)"
             ),
             numbers: format!(
                 "{} × ({} + {})",
@@ -187,13 +215,14 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
     }
 }
 
-/// Equally likely times from the sending of a heartbeat to the suspicion, if no other heartbeat arrives. They represent all
-/// combinations of latency, timeout and wait for the next check.
+/// Equally likely times from the sending of a heartbeat to the suspicion, if no other heartbeat
+/// arrives. They represent all combinations of latency, timeout and wait for the next check.
 fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
     const COUNT: u32 = 4_000;
-    /// The fractional parts of the multiples of these numbers cover all combinations evenly. They are the powers of 1 / x
-    /// with x⁴ = x + 1.
-    const STEPS: [f64; 3] = [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
+    /// The fractional parts of the multiples of these numbers cover all combinations evenly. They
+    /// are the powers of 1 / x with x⁴ = x + 1.
+    const STEPS: [f64; 3] =
+        [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
     let time = |number: u32| {
         let [level, timeout, check] = STEPS.map(|step| (0.5 + f64::from(number) * step).fract());
         observer.timeout.min
@@ -205,7 +234,8 @@ fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
     (0..COUNT).map(time).collect()
 }
 
-/// The probability that a heartbeat arrives, but none of the following ones within `time` after it was sent.
+/// The probability that a heartbeat arrives, but none of the following ones within `time` after it
+/// was sent.
 fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     const NEGLIGIBLE: f64 = 1e-30;
     /// Latencies are whole nanoseconds. This makes comparisons independent of rounding errors.
@@ -214,7 +244,8 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     let no_bursts = BurstLoss { good_to_bad: 0.0, bad_to_good: 1.0, loss_good: 0.0, loss_bad: 0.0 };
     let bursts = delivery.bursts.unwrap_or(no_bursts);
     let BurstLoss { good_to_bad, bad_to_good, .. } = bursts;
-    let arrives = [bursts.loss_good, bursts.loss_bad].map(|loss| (1.0 - loss) * (1.0 - delivery.loss));
+    let arrives =
+        [bursts.loss_good, bursts.loss_bad].map(|loss| (1.0 - loss) * (1.0 - delivery.loss));
     // The probability of silence while the link is good, and while it is bad.
     let share_bad = bursts.share_bad();
     let mut silent = [(1.0 - share_bad) * arrives[0], share_bad * arrives[1]];

@@ -1,4 +1,5 @@
-//! The timeouts with which one topology is simulated: a few for its curve, and some more where it meets the target.
+//! The timeouts with which one topology is simulated: a few for its curve, and some more where it
+//! meets the target.
 
 use super::{Target, Variant};
 use crate::analysis::cost::RunCost;
@@ -14,7 +15,8 @@ const STEP: f64 = 1.5;
 const EXPENSIVE: f64 = 2.0;
 /// With more seconds than this, a whole curve would keep users waiting for many minutes.
 const VERY_EXPENSIVE: f64 = 30.0;
-/// Timeouts are rounded up, so a step may not reach another one. This many steps reach half of the timeout or less.
+/// Timeouts are rounded up, so a step may not reach another one. This many steps reach half of the
+/// timeout or less.
 const SPARE_STEPS: i32 = 4;
 /// A longer timeout than this share of a run would leave many crashes undetected.
 const LONGEST_SHARE: f64 = 0.25;
@@ -29,9 +31,12 @@ struct Density {
     cost: f64,
 }
 
-const CHEAP: Density = Density { first_steps: &[-2.0, -1.0, 0.0, 1.0, 2.0, 3.0], further: 5, cost: 8.0 };
-/// Timeouts that do not change the messages are simulated together. So a further one is cheap, but a further round is not.
-const EXPENSIVE_TOGETHER: Density = Density { first_steps: &[-0.5, 0.0, 1.0, 2.0], further: 3, cost: 3.0 };
+const CHEAP: Density =
+    Density { first_steps: &[-2.0, -1.0, 0.0, 1.0, 2.0, 3.0], further: 5, cost: 8.0 };
+/// Timeouts that do not change the messages are simulated together. So a further one is cheap, but
+/// a further round is not.
+const EXPENSIVE_TOGETHER: Density =
+    Density { first_steps: &[-0.5, 0.0, 1.0, 2.0], further: 3, cost: 3.0 };
 /// Each timeout needs a simulation of its own, so the search tries one at a time.
 const EXPENSIVE_ALONE: Density = Density { first_steps: &[0.0, 2.0], further: 1, cost: 4.0 };
 /// It only tries what it needs to find the target.
@@ -68,7 +73,8 @@ impl Point {
 
     /// A node that stays marked down is a single false positive, but no fair way to have few.
     pub(crate) fn meets(&self, target: Target) -> bool {
-        self.bounds(target.metric).value <= target.value && self.bounds(Metric::StuckDown).value == 0.0
+        self.bounds(target.metric).value <= target.value
+            && self.bounds(Metric::StuckDown).value == 0.0
     }
 }
 
@@ -77,7 +83,8 @@ impl Curve {
         Curve { variant, points: Vec::new() }
     }
 
-    /// The point that the table shows: the shortest timeout that meets the target, or else the longest.
+    /// The point that the table shows: the shortest timeout that meets the target, or else the
+    /// longest.
     pub(crate) fn shown_point(&self, target: Target) -> &Point {
         &self.points[self.first_that_meets(target).min(self.points.len() - 1)]
     }
@@ -97,7 +104,8 @@ impl Curve {
 
     /// Whether there is a round timeout between two points.
     pub(crate) fn has_gap_between(&self, short: &Point, long: &Point) -> bool {
-        let after = self.variant.settings.with_timeout(short.timeout() * (1.0 + f64::from(f32::EPSILON)));
+        let after =
+            self.variant.settings.with_timeout(short.timeout() * (1.0 + f64::from(f32::EPSILON)));
         after.is_some_and(|after| after.assignments != long.assignments)
     }
 
@@ -113,7 +121,11 @@ impl Curve {
     }
 
     /// The settings to simulate next. `timeout` is that of the reference.
-    pub(super) fn next_settings(&self, timeout: f64, target: Target) -> Result<Vec<Unknown>, Error> {
+    pub(super) fn next_settings(
+        &self,
+        timeout: f64,
+        target: Target,
+    ) -> Result<Vec<Unknown>, Error> {
         let Variant { kind, settings, .. } = &self.variant;
         let (timeouts, count) = match self.points.is_empty() {
             true => (first_timeouts(&self.variant, timeout), usize::MAX),
@@ -122,8 +134,9 @@ impl Curve {
         let mut next: Vec<Unknown> = Vec::new();
         for setting in timeouts.into_iter().filter_map(|timeout| settings.with_timeout(timeout)) {
             let known = self.points.iter().map(|point| &point.assignments);
-            let is_new =
-                known.chain(next.iter().map(|(new, _)| new)).all(|known| *known != setting.assignments);
+            let is_new = known
+                .chain(next.iter().map(|(new, _)| new))
+                .all(|known| *known != setting.assignments);
             let longest = LONGEST_SHARE * setting.scenario.duration.seconds();
             if is_new
                 && next.len() < count
@@ -135,21 +148,30 @@ impl Curve {
             }
         }
         if self.points.is_empty() && next.is_empty() {
-            let reason =
-                format!("runs of {} are too short for the timeouts of {kind}", settings.current.duration);
-            return Err(Error::invalid(reason).with_help("increase duration, or shorten topology.interval"));
+            let reason = format!(
+                "runs of {} are too short for the timeouts of {kind}",
+                settings.current.duration
+            );
+            return Err(
+                Error::invalid(reason).with_help("increase duration, or shorten topology.interval")
+            );
         }
         Ok(next)
     }
 
-    /// Extends the curve if it does not cross the target, or else divides the step in which it does.
+    /// Extends the curve if it does not cross the target, or else divides the step in which it
+    /// does.
     fn further_timeouts(&self, target: Target) -> Vec<f64> {
         let (count, first) = (density(&self.variant).further, self.first_that_meets(target));
         let timeout_at = |position: usize| self.points.get(position).map(Point::timeout);
         let (from, step) = match (first.checked_sub(1).and_then(timeout_at), timeout_at(first)) {
-            (Some(short), Some(long)) => (short, libm::pow(long / short, 1.0 / f64::from(count + 1))),
+            (Some(short), Some(long)) => {
+                (short, libm::pow(long / short, 1.0 / f64::from(count + 1)))
+            }
             (Some(short), None) => (short, STEP),
-            (None, Some(long)) if is_too_short(&self.variant, long / STEP) => (long, 1.0 / libm::sqrt(STEP)),
+            (None, Some(long)) if is_too_short(&self.variant, long / STEP) => {
+                (long, 1.0 / libm::sqrt(STEP))
+            }
             (None, long) => (long.unwrap_or_default(), 1.0 / STEP),
         };
         let spare = if step < 1.0 { SPARE_STEPS } else { 0 };
@@ -178,15 +200,22 @@ fn density(variant: &Variant) -> Density {
 }
 
 fn is_too_short(variant: &Variant, timeout: f64) -> bool {
-    variant.settings.with_timeout(timeout).is_some_and(|setting| setting.scenario.has_too_short_timeout())
+    variant
+        .settings
+        .with_timeout(timeout)
+        .is_some_and(|setting| setting.scenario.has_too_short_timeout())
 }
 
-/// They begin at the timeout of the reference, or at the nearest one that fits this topology and the length of a run.
+/// They begin at the timeout of the reference, or at the nearest one that fits this topology and
+/// the length of a run.
 fn first_timeouts(variant: &Variant, of_reference: f64) -> Vec<f64> {
     let current = &variant.settings.current;
     // SWIM can do without suspicion. No step makes that timeout longer.
-    let of_reference =
-        if of_reference > 0.0 { of_reference } else { current.heartbeat_timing().interval.seconds() };
+    let of_reference = if of_reference > 0.0 {
+        of_reference
+    } else {
+        current.heartbeat_timing().interval.seconds()
+    };
     let wanted = of_reference.min(LONGEST_SHARE * current.duration.seconds() / STEP);
     let mut longer = std::iter::successors(Some(wanted), |timeout| Some(timeout * STEP));
     let start = longer.find(|timeout| !is_too_short(variant, *timeout)).unwrap_or(wanted);
@@ -202,19 +231,26 @@ mod tests {
 
     #[test]
     fn a_search_that_tries_one_timeout_at_a_time_goes_on_below_a_timeout_that_meets_the_target() {
-        let text = "duration = '30m'\ncluster.nodes = 5000\ntopology = { kind = 'swim', interval = '1s' }\n\
-                    faults = [{ kind = 'pause', nodes = 'each', mtbf = '10m', for = '2s' }]";
-        let (document, files) = (Document::parse("large.toml", text).expect("TOML"), InputFiles::default());
+        let text = "duration = '30m'\ncluster.nodes = 5000\n\
+            topology = { kind = 'swim', interval = '1s' }\n\
+            faults = [{ kind = 'pause', nodes = 'each', mtbf = '10m', for = '2s' }]";
+        let (document, files) =
+            (Document::parse("large.toml", text).expect("TOML"), InputFiles::default());
         let own = Scenario::read(&document, files.clone()).expect("valid");
         let mut curve = Curve::new(Variant::of("swim", &own, &document, &files).expect("valid"));
         let target = Target { metric: Metric::FalsePositivesPerRun, value: 1.0 };
         // A large cluster would take minutes. A run of a small one without faults stands for it.
-        let small = Document::parse("small.toml", "cluster.nodes = 3\ntopology.kind = 'swim'").expect("TOML");
-        let run = run_alone(&Scenario::read(&small, files).expect("valid"), 0, &RunControl::default())
-            .expect("it ends");
+        let small = Document::parse("small.toml", "cluster.nodes = 3\ntopology.kind = 'swim'")
+            .expect("TOML");
+        let run =
+            run_alone(&Scenario::read(&small, files).expect("valid"), 0, &RunControl::default())
+                .expect("it ends");
         for expected in [&["topology.suspicion_mult=2"][..], &["topology.suspicion_mult=1"], &[]] {
             let next = curve.next_settings(5.0, target).expect("it has timeouts");
-            assert_eq!(Vec::from_iter(next.iter().flat_map(|(assignments, _)| assignments)), expected);
+            assert_eq!(
+                Vec::from_iter(next.iter().flat_map(|(assignments, _)| assignments)),
+                expected
+            );
             curve.add(next.into_iter().map(|setting| (setting, vec![run.clone()])));
         }
     }

@@ -1,7 +1,8 @@
 //! Gives a scenario another topology. Its size, network and faults stay.
 //!
-//! The changes are values for `--set`, so that each result can be repeated with `hbsim run`. Whether a topology has a key
-//! is found out by trying it. So a new topology usually needs no code here.
+//! The changes are values for `--set`, so that each result can be repeated with `hbsim run`.
+//! Whether a topology has a key is found out by trying it. So a new topology usually needs no code
+//! here.
 
 use crate::analysis::tuning::Settings;
 use crate::base::config::{Assignment, Document, InputFiles, ValueKind, closest_match};
@@ -11,14 +12,15 @@ use crate::engine::protocol::Authority;
 use crate::model::scenario::{Scenario, remove_empty_tables, resolve_parameters};
 use crate::model::topologies::{DetectionModel, TopologyConfig};
 
-/// With √N regions, coordinators and the global monitor have about the same load. More than 20 would make the printed
-/// commands hard to read.
+/// With √N regions, coordinators and the global monitor have about the same load. More than 20
+/// would make the printed commands hard to read.
 const MAX_REGIONS: u32 = 20;
 /// The longest election timeout is twice the shortest, as in Raft.
 const ELECTION_INTERVALS: [u64; 2] = [3, 6];
 /// These tables would differ in their effect between the topologies, or some cannot have them.
 const LEFT_OUT_TABLES: [&str; 3] = ["verdict", "actions", "clients"];
-/// The settings of a real system belong to its own topology. Their values are part of the keys by now.
+/// The settings of a real system belong to its own topology. Their values are part of the keys by
+/// now.
 const LISTS_OF_SYSTEM: [&str; 2] = ["parameters", "rules"];
 
 /// The scenario with one of the topologies.
@@ -81,7 +83,8 @@ impl Variant {
         };
         variant().map_err(|error: Error| {
             error.with_context(format!(
-                "So the scenario cannot have the topology {kind}. Replace that part with --set, or list other topologies after --topologies."
+                "So the scenario cannot have the topology {kind}. Replace that part with --set, or \
+                 list other topologies after --topologies."
             ))
         })
     }
@@ -95,15 +98,16 @@ impl<'a> Draft<'a> {
             document.root().get(&[key.to_owned()]).map(|value| value.kind.to_string())
         };
         let lists = LISTS_OF_SYSTEM.into_iter().filter(|list| text_of(&document, list).is_some());
-        let mut other_changes: Vec<Assignment> = lists.map(|list| Assignment::new(list, "[]")).collect();
+        let mut other_changes: Vec<Assignment> =
+            lists.map(|list| Assignment::new(list, "[]")).collect();
         for key in Scenario::declaration()
             .all_keys()
             .into_iter()
             .map(|key| key.name)
             .filter(|key| *key != "topology")
         {
-            let changed =
-                text_of(&document, key).filter(|text| Some(text) != text_of(original, key).as_ref());
+            let changed = text_of(&document, key)
+                .filter(|text| Some(text) != text_of(original, key).as_ref());
             other_changes.extend(changed.map(|text| Assignment::new(key, text)));
         }
         Ok(Draft {
@@ -117,25 +121,32 @@ impl<'a> Draft<'a> {
     }
 
     fn leave_out_tables(&mut self) {
-        for table in LEFT_OUT_TABLES.into_iter().filter(|table| !keys_of(&self.document, table).is_empty()) {
+        for table in
+            LEFT_OUT_TABLES.into_iter().filter(|table| !keys_of(&self.document, table).is_empty())
+        {
             self.other_changes.push(Assignment::new(table, "{}"));
             self.left_out.push(format!("[{table}]"));
         }
     }
 
-    /// Keeps as many keys of the scenario's topology as this one accepts. Its detector is a plain timeout, if it needs one.
+    /// Keeps as many keys of the scenario's topology as this one accepts. Its detector is a plain
+    /// timeout, if it needs one.
     fn choose_topology(&mut self, kind: &str, own: &Scenario) {
         let mut keys = keys_of(&self.document, "topology");
         keys.retain(|written| !["kind", "interval"].contains(&&*written.key));
         let interval = own.heartbeat_timing().interval;
-        self.topology =
-            vec![Assignment::new("kind", quoted(kind)), Assignment::new("interval", quoted(interval))];
-        // The default of a leader only fits its own short interval. Any valid one will do, because it is varied.
+        self.topology = vec![
+            Assignment::new("kind", quoted(kind)),
+            Assignment::new("interval", quoted(interval)),
+        ];
+        // The default of a leader only fits its own short interval. Any valid one will do, because
+        // it is varied.
         let [min, max] = ELECTION_INTERVALS.map(|intervals| quoted(interval.times(intervals)));
         let mut with_election = self.clone();
         with_election.set_key(Assignment::new("election_timeout", format!("[{min},{max}]")));
         // All are invalid if something else does not fit. Then the error must only be about that.
-        let errors = |draft: &Draft<'_>| draft.read().err().map_or(0, |error| error.diagnostics().len());
+        let errors =
+            |draft: &Draft<'_>| draft.read().err().map_or(0, |error| error.diagnostics().len());
         let drafts = [self.with_detectors(own), with_election.with_detectors(own)];
         *self = drafts.into_iter().flatten().min_by_key(errors).expect("there are four");
         let mut with_all = self.clone();
@@ -153,8 +164,8 @@ impl<'a> Draft<'a> {
     /// Itself without a detector, and with a plain timeout.
     fn with_detectors(&self, own: &Scenario) -> [Draft<'a>; 2] {
         let written = keys_of(&self.document, "detector");
-        let is_plain_timeout =
-            !written.is_empty() && written.iter().all(|key| ["kind", "timeout"].contains(&&*key.key));
+        let is_plain_timeout = !written.is_empty()
+            && written.iter().all(|key| ["kind", "timeout"].contains(&&*key.key));
         let [mut without, mut with_timeout] = [self.clone(), self.clone()];
         if !written.is_empty() {
             without.other_changes.push(Assignment::new("detector", "{}"));
@@ -179,10 +190,12 @@ impl<'a> Draft<'a> {
             return Ok(());
         }
         let count = (libm::sqrt(members.into()).round() as u32).min(MAX_REGIONS);
-        let region =
-            |(number, name): (u32, char)| format!("{name}={}", (members + count - 1 - number) / count);
+        let region = |(number, name): (u32, char)| {
+            format!("{name}={}", (members + count - 1 - number) / count)
+        };
         let regions: Vec<String> = (0..count).zip('a'..).map(region).collect();
-        self.other_changes.push(Assignment::new("cluster", format!("{{regions={{{}}}}}", regions.join(","))));
+        self.other_changes
+            .push(Assignment::new("cluster", format!("{{regions={{{}}}}}", regions.join(","))));
         self.chosen.push(counted(count.into(), "region"));
         Ok(())
     }
@@ -197,7 +210,9 @@ impl<'a> Draft<'a> {
         }
         let key = match scenario.topology_model().detection {
             DetectionModel::Observers { observers: ..=1, .. } => return Ok(()),
-            DetectionModel::Observers { observers, .. } => Assignment::new("quorum", observers / 2 + 1),
+            DetectionModel::Observers { observers, .. } => {
+                Assignment::new("quorum", observers / 2 + 1)
+            }
             _ => Assignment::new("verdict_by", quoted("majority")),
         };
         if self.try_key(key.clone()) {
@@ -220,7 +235,8 @@ impl<'a> Draft<'a> {
 
     fn changes(&self) -> Vec<Assignment> {
         let keys: Vec<String> = self.topology.iter().map(Assignment::to_string).collect();
-        [&[Assignment::new("topology", format!("{{{}}}", keys.join(",")))], &self.other_changes[..]].concat()
+        [&[Assignment::new("topology", format!("{{{}}}", keys.join(",")))], &self.other_changes[..]]
+            .concat()
     }
 
     fn changed_document(&self) -> Result<Document, Error> {

@@ -16,10 +16,11 @@ use crate::model::scenario::Scenario;
 
 /// The first election can take several timeouts.
 const TIMEOUTS_TO_SETTLE: f64 = 4.0;
-/// With this many heartbeats of each node, one more or less changes the messages by a third of a percent.
+/// With this many heartbeats of each node, one more or less changes the messages by a third of a
+/// percent.
 const BASELINE_HEARTBEATS: f64 = 300.0;
-/// A rough count is rarely this many times too high, however wide its interval is. So a setting that misses a goal by more
-/// only gets the full effort if it is the nearest.
+/// A rough count is rarely this many times too high, however wide its interval is. So a setting
+/// that misses a goal by more only gets the full effort if it is the nearest.
 const ROUGH_ERROR: f64 = 3.0;
 /// A first look that takes this many estimated seconds is most of the full effort.
 const SLOW_FIRST_LOOK: f64 = 0.25;
@@ -38,7 +39,8 @@ pub(crate) trait Evaluator {
     fn survives(&mut self, scenario: &Scenario, goal: SurvivalGoal) -> Result<bool, Error>;
 }
 
-/// Whether results are precise enough for a recommendation. The limits of rough ones hold too, but are wider.
+/// Whether results are precise enough for a recommendation. The limits of rough ones hold too, but
+/// are wider.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Precision {
     Rough,
@@ -60,7 +62,12 @@ impl Risks {
     /// Samples the faults.
     pub(crate) fn of(mut sampler: FaultSampler<'_>) -> Result<Risks, Error> {
         let (false_positives, survival) = (sampler.rate()?, sampler.survival()?);
-        Ok(Risks { false_positives, survival, cost: sampler.spent(), first_look: sampler.first_look })
+        Ok(Risks {
+            false_positives,
+            survival,
+            cost: sampler.spent(),
+            first_look: sampler.first_look,
+        })
     }
 
     /// Whether a search should sample as few settings as it can.
@@ -83,9 +90,11 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// Whether the cluster works at all. Otherwise a fault finds nothing to harm, and seems to be survived.
+    /// Whether the cluster works at all. Otherwise a fault finds nothing to harm, and seems to be
+    /// survived.
     pub(crate) fn works(&self) -> bool {
-        /// Heavy packet loss costs a working cluster a few percent of its time. The rate of false positives shows that.
+        /// Heavy packet loss costs a working cluster a few percent of its time. The rate of false
+        /// positives shows that.
         const TOLERATED_SHARE_LOST: f64 = 0.05;
         self.leaderless.max(self.marked_down) < TOLERATED_SHARE_LOST
     }
@@ -107,11 +116,14 @@ impl Candidate {
         rate.per_s.times(goals.rate_or_default().unit_factor(rate.members))
     }
 
-    /// Whether it is shown to meet a goal; `None` if there is no such goal. A cluster that does not work meets none.
+    /// Whether it is shown to meet a goal; `None` if there is no such goal. A cluster that does not
+    /// work meets none.
     pub(crate) fn meets(&self, kind: GoalKind, goals: &Goals) -> Option<bool> {
         let is_within_limit = match kind {
             GoalKind::Detection => self.detection.time.high < goals.detection?.limit.seconds(),
-            GoalKind::FalsePositives => self.false_positives(goals).high < goals.false_positives?.limit,
+            GoalKind::FalsePositives => {
+                self.false_positives(goals).high < goals.false_positives?.limit
+            }
             GoalKind::Survival => {
                 let SurvivalGoal { disturbance, length } = goals.survival?;
                 self.risks.survival.of(disturbance) >= length.seconds()
@@ -124,7 +136,8 @@ impl Candidate {
     /// Whether it stays far enough from the goals for times.
     pub(crate) fn has_margin(&self, goals: &Goals) -> bool {
         let survival = goals.survival_with_margin();
-        (goals.detection.is_none() || self.detection.time.high < goals.detection_limit_with_margin())
+        (goals.detection.is_none()
+            || self.detection.time.high < goals.detection_limit_with_margin())
             && self.meets(GoalKind::Survival, &Goals { survival, ..*goals }) != Some(false)
     }
 
@@ -188,8 +201,11 @@ impl<'a> Assessor<'a> {
     pub(super) fn has_spent_enough(&self) -> bool {
         /// In estimated seconds of CPU time. With the rest of an answer, that is about a minute.
         const BUDGET: f64 = 10.0;
-        let costs =
-            self.risks.values().map(|risks| risks.cost).chain(self.detections.values().map(|one| one.cost));
+        let costs = self
+            .risks
+            .values()
+            .map(|risks| risks.cost)
+            .chain(self.detections.values().map(|one| one.cost));
         self.goals.false_positives.is_some() && costs.sum::<f64>() > BUDGET
     }
 
@@ -201,10 +217,11 @@ impl<'a> Assessor<'a> {
 
     fn risks(&mut self, setting: &Setting, precision: Precision) -> Result<Risks, Error> {
         let limit = self.rate_limit();
-        // In a large cluster, even the fewest runs take long, so a rough result is hardly faster. With a goal for the
-        // detection time, most settings would need the full one after it.
+        // In a large cluster, even the fewest runs take long, so a rough result is hardly faster.
+        // With a goal for the detection time, most settings would need the full one after it.
         let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(|current| {
-            current.is_expensive() || self.goals.detection.is_some() && current.first_look > SLOW_FIRST_LOOK
+            current.is_expensive()
+                || self.goals.detection.is_some() && current.first_look > SLOW_FIRST_LOOK
         });
         let is_known = self.risks.contains_key(&(setting.assignments.clone(), Precision::Full));
         let precision = if is_slow || is_known { Precision::Full } else { precision };
@@ -213,7 +230,8 @@ impl<'a> Assessor<'a> {
             Precision::Rough => Effort::ROUGH,
         };
         remembered(&mut self.risks, (setting.assignments.clone(), precision), || {
-            self.evaluator.risks(&self.settings.with(&setting.assignments)?, Effort { limit, ..effort })
+            self.evaluator
+                .risks(&self.settings.with(&setting.assignments)?, Effort { limit, ..effort })
         })
     }
 
@@ -222,7 +240,8 @@ impl<'a> Assessor<'a> {
             let scale = setting.scenario.time_scale();
             let is_possible = goal.disturbance == Some(Disturbance::Stall)
                 || goal.length.seconds() < scale.longest_timeout + scale.gap;
-            Ok(is_possible && self.evaluator.survives(&self.settings.with(&setting.assignments)?, goal)?)
+            Ok(is_possible
+                && self.evaluator.survives(&self.settings.with(&setting.assignments)?, goal)?)
         })
     }
 
@@ -242,7 +261,8 @@ impl<'a> Assessor<'a> {
                 .filter(|stuck| *stuck > 0)
                 .unwrap_or(self.settings.current.watched_nodes().into());
             let marked_down =
-                (run.outcome.false_downtime_nanos as f64 / 1e9 / (nodes as f64 * run.counted_s)).min(1.0);
+                (run.outcome.false_downtime_nanos as f64 / 1e9 / (nodes as f64 * run.counted_s))
+                    .min(1.0);
             let leaderless = Metric::Leaderless.total_in(run) / run.counted_s;
             Ok(Baseline { messages_per_s, bytes_per_s, leaderless, marked_down })
         })
@@ -254,13 +274,15 @@ impl<'a> Assessor<'a> {
         Ok(goal.allows(self.baseline(setting)?.messages_per_s))
     }
 
-    /// Roughly by which factor it misses the goals for false positives and survival. Up to 1, it seems to meet them.
+    /// Roughly by which factor it misses the goals for false positives and survival. Up to 1, it
+    /// seems to meet them.
     pub(super) fn shortfall(&mut self, setting: &Setting) -> Result<Bounds, Error> {
         let mut factor = Bounds { low: 0.0, value: 0.0, high: 0.0 };
         if let Some(limit) = self.rate_limit() {
             let LongTermRate { mut per_s, mut extrapolated_per_s, .. } =
                 self.risks(setting, Precision::Rough)?.false_positives;
-            // A rough extrapolation over so many heartbeats is far too high. The full one comes before any recommendation.
+            // A rough extrapolation over so many heartbeats is far too high. The full one comes
+            // before any recommendation.
             if setting.scenario.time_scale().heartbeats >= PLENTY_OF_HEARTBEATS {
                 (per_s.value, extrapolated_per_s) = (per_s.value - extrapolated_per_s, 0.0);
                 per_s.high = per_s.value;
@@ -273,7 +295,8 @@ impl<'a> Assessor<'a> {
                 true => 0.0,
                 false => 1.0 + goal.length.seconds() / setting.scenario.time_scale().timeout,
             };
-            let [low, value, high] = [factor.low, factor.value, factor.high].map(|end| end.max(needed));
+            let [low, value, high] =
+                [factor.low, factor.value, factor.high].map(|end| end.max(needed));
             factor = Bounds { low, value, high };
         }
         Ok(factor)
@@ -281,12 +304,16 @@ impl<'a> Assessor<'a> {
 
     /// Whether it is shown to meet all goals except that for the detection time.
     pub(super) fn is_safe(&mut self, setting: &Setting) -> Result<bool, Error> {
-        let may_be_safe =
-            self.baseline(setting)?.works() && self.is_cheap(setting)? && self.shortfall(setting)?.low <= 1.0;
+        let may_be_safe = self.baseline(setting)?.works()
+            && self.is_cheap(setting)?
+            && self.shortfall(setting)?.low <= 1.0;
         let is_about_faults = self.goals.false_positives.is_some() || self.goals.survival.is_some();
         Ok(may_be_safe
             && (!is_about_faults
-                || self.candidate(setting)?.misses(&Goals { detection: None, ..self.goals }).is_empty()))
+                || self
+                    .candidate(setting)?
+                    .misses(&Goals { detection: None, ..self.goals })
+                    .is_empty()))
     }
 }
 

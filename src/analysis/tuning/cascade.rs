@@ -14,10 +14,12 @@ use crate::model::scenario::Scenario;
 
 /// These find a cascade that follows one false positive in five with a probability of 99 %.
 const RUNS: u32 = 20;
-/// The pauses outlast the detection by so many seconds. The longer a node is away, the more requests pile up at the others.
+/// The pauses outlast the detection by so many seconds. The longer a node is away, the more
+/// requests pile up at the others.
 const FURTHER_SECONDS: [f64; 5] = [0.0, 5.0, 15.0, 30.0, 60.0];
 const PAUSED: NodeId = NodeId(0);
-/// A run lasts for this many times the pause and the way back into service. Backlogs only grow while the node is away.
+/// A run lasts for this many times the pause and the way back into service. Backlogs only grow
+/// while the node is away.
 const LENGTHS_OF_ABSENCE: f64 = 4.0;
 /// A cluster with little spare capacity needs minutes to work off its backlogs.
 const TIME_TO_RECOVER_S: f64 = 300.0;
@@ -39,10 +41,13 @@ pub(crate) struct CascadeRisk {
 impl CascadeRisk {
     /// Whether nodes have a capacity, so that requests could pile up.
     pub(crate) fn applies_to(scenario: &Scenario) -> bool {
-        scenario.clients.is_some_and(|clients| clients.with_backlog(Some(UNLIMITED)).backlog.is_some())
+        scenario
+            .clients
+            .is_some_and(|clients| clients.with_backlog(Some(UNLIMITED)).backlog.is_some())
     }
 
-    /// The shortest pause that does harm; `None` if none does. One of `detection_s` is sure to be noticed.
+    /// The shortest pause that does harm; `None` if none does. One of `detection_s` is sure to be
+    /// noticed.
     pub(crate) fn find(
         scenario: &Scenario,
         detection_s: f64,
@@ -57,19 +62,26 @@ impl CascadeRisk {
         Ok(None)
     }
 
-    fn of_pause(scenario: &Scenario, pause_s: f64, control: &RunControl) -> Result<CascadeRisk, Error> {
+    fn of_pause(
+        scenario: &Scenario,
+        pause_s: f64,
+        control: &RunControl,
+    ) -> Result<CascadeRisk, Error> {
         let assumes_backlog = scenario.clients.is_some_and(|clients| clients.backlog.is_none());
         let mut risk =
             CascadeRisk { pause_s, runs: RUNS, cascades: 0, lasting_collapses: 0, assumes_backlog };
         let scenario = with_single_pause(scenario, pause_s);
-        let is_next =
-            |opinion: &WrongOpinion| opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED;
+        let is_next = |opinion: &WrongOpinion| {
+            opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED
+        };
         for run in 0..RUNS {
             let record = run_alone(&scenario, run, control).ok_or_else(Error::interrupted)?;
             let outcome = &record.outcome;
-            risk.cascades +=
-                u32::from(outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next));
-            risk.lasting_collapses += u32::from(outcome.false_positives > 0 && record.collapse().is_final);
+            risk.cascades += u32::from(
+                outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next),
+            );
+            risk.lasting_collapses +=
+                u32::from(outcome.false_positives > 0 && record.collapse().is_final);
         }
         Ok(risk)
     }
@@ -78,13 +90,18 @@ impl CascadeRisk {
 /// The scenario with a backlog, and with a pause as its only fault.
 fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
-    let clients = scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(UNLIMITED))));
+    let clients =
+        scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(UNLIMITED))));
     let delay = clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
     let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
     let [min, max] = [scale.warmup, scale.warmup + scale.cycle].map(Span::from_seconds);
     Scenario {
         clients,
-        faults: vec![FaultConfig::single_pause(PAUSED, MinMax { min, max }, Span::from_seconds(pause_s))],
+        faults: vec![FaultConfig::single_pause(
+            PAUSED,
+            MinMax { min, max },
+            Span::from_seconds(pause_s),
+        )],
         warmup: min,
         duration: max + Span::from_seconds(LENGTHS_OF_ABSENCE * away + TIME_TO_RECOVER_S),
         ..scenario.clone()

@@ -1,4 +1,5 @@
-//! The detection time of a single crash of a machine, in seconds. If the scenario has hangs, they are tried too.
+//! The detection time of a single crash of a machine, in seconds. If the scenario has hangs, they
+//! are tried too.
 
 use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
@@ -22,8 +23,8 @@ const MIN_CRASHES: u64 = 400;
 const LONGER_FAILURES: f64 = 8.0;
 /// This many times the crashes halve the width of an interval.
 const MORE_CRASHES: u64 = 4;
-/// An experiment with fewer heartbeats takes a fraction of a second, so its crashes may be multiplied again. A heavy tail
-/// of the latency needs thousands of them.
+/// An experiment with fewer heartbeats takes a fraction of a second, so its crashes may be
+/// multiplied again. A heavy tail of the latency needs thousands of them.
 const FEW_HEARTBEATS: f64 = 500_000.0;
 /// An interval that is narrower than this factor is not worth more crashes.
 const NARROW: f64 = 1.03;
@@ -39,7 +40,8 @@ pub(crate) struct Detection {
     pub crashes: usize,
     /// The share of them that was never detected.
     pub undetected: f64,
-    /// The mean time until requests succeed again, if there are clients. It is infinite if they never do.
+    /// The mean time until requests succeed again, if there are clients. It is infinite if they
+    /// never do.
     pub failover: Option<f64>,
     /// Whether most restarts hit a node that was not back yet.
     pub has_restart_loop: bool,
@@ -64,8 +66,9 @@ pub(super) fn simulate(
         }
     }
     let scenario = match smaller_cluster(&scenario) {
-        Some(nodes) => settings
-            .with(&[setting.assignments.clone(), vec![format!("cluster={{nodes={nodes}}}")]].concat())?,
+        Some(nodes) => settings.with(
+            &[setting.assignments.clone(), vec![format!("cluster={{nodes={nodes}}}")]].concat(),
+        )?,
         None => scenario,
     };
     let mut detection = simulate_failures(&scenario, Failure::Crash, goals, evaluator)?;
@@ -98,7 +101,8 @@ fn simulate_failures(
         Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
         _ => MIN_CRASHES,
     };
-    let mut experiment = FailureExperiment { failure, count, longer_by: 1.0, statistic: goal.statistic };
+    let mut experiment =
+        FailureExperiment { failure, count, longer_by: 1.0, statistic: goal.statistic };
     let mut detection = simulate(experiment)?;
     if detection.undetected > 0.0 && detection.time.high.is_infinite() {
         // The nodes may only have restarted too soon.
@@ -111,13 +115,14 @@ fn simulate_failures(
         detection = simulate(experiment)?;
         let simulated = experiment.in_scenario(scenario);
         let seconds = f64::from(simulated.replications) * simulated.duration.seconds();
-        is_affordable =
-            f64::from(scenario.cluster().members) * seconds / scenario.time_scale().gap < FEW_HEARTBEATS;
+        is_affordable = f64::from(scenario.cluster().members) * seconds / scenario.time_scale().gap
+            < FEW_HEARTBEATS;
     }
     Ok(detection)
 }
 
-/// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the slowest one is the upper limit.
+/// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the
+/// slowest one is the upper limit.
 fn needs_more_crashes(time: Bounds, goals: &Goals) -> bool {
     let is_open = |limit: f64| time.value < limit && limit <= time.high;
     let is_wide = time.high > NARROW * time.value && time.high.is_finite();
@@ -139,20 +144,26 @@ fn latest(mut scenario: Scenario) -> Option<f64> {
     let is_direct =
         matches!(scenario.topology_model().detection, DetectionModel::Observers { quorum: 1, .. });
     let delivery = &mut scenario.network.default;
-    if scenario.detector.kind.implementation().learns() || !is_direct && delivery.packet_loss() > MAX_LOSS {
+    if scenario.detector.kind.implementation().learns()
+        || !is_direct && delivery.packet_loss() > MAX_LOSS
+    {
         return None;
     }
-    // Lost heartbeats only shorten the time. The last one, and a vote or a report, can have the longest latency.
+    // Lost heartbeats only shorten the time. The last one, and a vote or a report, can have the
+    // longest latency.
     let latencies = delivery.latency.quantile(ALMOST_ALL) * if is_direct { 1.0 } else { 2.0 };
     (delivery.latency, delivery.loss, delivery.bursts) =
         (LatencyDistribution::constant(Span::ZERO), 0.0, None);
     scenario.faults.clear();
     let prediction = Prediction::of(&scenario);
-    Some(prediction.latest.number().filter(|_| prediction.detected_by == DetectedBy::Authority)? + latencies)
+    Some(
+        prediction.latest.number().filter(|_| prediction.detected_by == DetectedBy::Authority)?
+            + latencies,
+    )
 }
 
-/// Whether a scenario is about crashes that may go undetected, because nodes restart or monitors crash. The crashes of a
-/// real system and of leaders are only examples.
+/// Whether a scenario is about crashes that may go undetected, because nodes restart or monitors
+/// crash. The crashes of a real system and of leaders are only examples.
 fn has_special_crashes(scenario: &Scenario) -> bool {
     let is_special = |fault: &FaultConfig| {
         let crash = fault.crash_profile();
@@ -163,13 +174,15 @@ fn has_special_crashes(scenario: &Scenario) -> bool {
     scenario.parameters.is_empty() && scenario.faults.iter().any(is_special)
 }
 
-/// The size of a smaller cluster with the same detection times, if there is one. Only the observers of a peer matter.
+/// The size of a smaller cluster with the same detection times, if there is one. Only the observers
+/// of a peer matter.
 fn smaller_cluster(scenario: &Scenario) -> Option<u32> {
     let cluster = scenario.cluster();
     let DetectionModel::Observers { observers, .. } = scenario.topology_model().detection else {
         return None;
     };
-    let has_unpaired_node = matches!(scenario.topology, TopologyConfig::Pairs(_)) && cluster.members % 2 == 1;
+    let has_unpaired_node =
+        matches!(scenario.topology, TopologyConfig::Pairs(_)) && cluster.members % 2 == 1;
     let are_nodes_alike = cluster.monitors == 0
         && !has_unpaired_node
         && scenario.network.links.is_empty()

@@ -27,8 +27,8 @@ pub(crate) struct Goals {
 pub(crate) enum Margin {
     /// The scenario was compared with the running software.
     Small,
-    /// It was not. Such scenarios detected a crash up to 11 % too soon with the defaults of their system, and 18 to 29 %
-    /// with short timeouts.
+    /// It was not. Such scenarios detected a crash up to 11 % too soon with the defaults of their
+    /// system, and 18 to 29 % with short timeouts.
     Large,
 }
 
@@ -68,21 +68,26 @@ impl Goals {
         given.into_iter().filter(|is_given| *is_given).count()
     }
 
-    /// Returns an error if the goals make no sense. `limits_search` says whether the user has limited the values to try.
+    /// Returns an error if the goals make no sense. `limits_search` says whether the user has
+    /// limited the values to try.
     pub(crate) fn check(&self, limits_search: bool) -> Result<(), Error> {
         if limits_search && self.count() == 0 {
             let help = "add a goal such as --detect 30s, or review one setting with --set";
-            return Err(Error::invalid("--keep and --over have no effect without a goal").with_help(help));
+            return Err(
+                Error::invalid("--keep and --over have no effect without a goal").with_help(help)
+            );
         }
         Ok(())
     }
 
-    /// The seconds for detection that a recommendation may use, unless only the margin meets the other goals.
+    /// The seconds for detection that a recommendation may use, unless only the margin meets the
+    /// other goals.
     pub(crate) fn detection_limit_with_margin(&self) -> f64 {
         (1.0 - self.margin.share()) * self.detection_or_default().limit.seconds()
     }
 
-    /// What a recommendation should survive. A survived length is rounded down already, which is a small margin.
+    /// What a recommendation should survive. A survived length is rounded down already, which is a
+    /// small margin.
     pub(super) fn survival_with_margin(&self) -> Option<SurvivalGoal> {
         let factor = if self.margin == Margin::Large { 1.0 + self.margin.share() } else { 1.0 };
         self.survival.map(|goal| SurvivalGoal { length: goal.length.scaled(factor), ..goal })
@@ -99,8 +104,8 @@ impl Goals {
     }
 }
 
-/// A fault of one node that must cause no false positive. It is parsed from a text such as `60s`, which stands for all kinds,
-/// or `stall 7m`, `pause 30s` and `outage 10s`.
+/// A fault of one node that must cause no false positive. It is parsed from a text such as `60s`,
+/// which stands for all kinds, or `stall 7m`, `pause 30s` and `outage 10s`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SurvivalGoal {
     pub(crate) disturbance: Option<Disturbance>,
@@ -113,8 +118,8 @@ pub struct MessagesGoal {
     pub(crate) per_s: f64,
 }
 
-/// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases), `mean < 5s` or
-/// `never later than 1m`.
+/// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases),
+/// `mean < 5s` or `never later than 1m`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct DetectionGoal {
     /// Who must have detected the crash.
@@ -125,8 +130,8 @@ pub struct DetectionGoal {
     pub(crate) limit: Span,
 }
 
-/// A limit for the rate of false positives. It is parsed from a text such as `< 1/month` for the whole cluster, or
-/// `< 0.1/node-year`.
+/// A limit for the rate of false positives. It is parsed from a text such as `< 1/month` for the
+/// whole cluster, or `< 0.1/node-year`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FalsePositivesGoal {
     /// The rate must be below this number per period.
@@ -136,8 +141,14 @@ pub struct FalsePositivesGoal {
     period_days: f64,
 }
 
-const PERIODS: [(&str, f64); 6] =
-    [("hour", 1.0 / 24.0), ("day", 1.0), ("week", 7.0), ("month", 30.0), ("quarter", 90.0), ("year", 365.0)];
+const PERIODS: [(&str, f64); 6] = [
+    ("hour", 1.0 / 24.0),
+    ("day", 1.0),
+    ("week", 7.0),
+    ("month", 30.0),
+    ("quarter", 90.0),
+    ("year", 365.0),
+];
 const OBSERVERS: [(&str, DetectedBy); 3] =
     [("first", DetectedBy::First), ("majority", DetectedBy::Majority), ("all", DetectedBy::All)];
 const DISTURBANCES: [(&str, Disturbance); 3] =
@@ -196,8 +207,8 @@ impl FalsePositivesGoal {
 
     /// Parses `< 1/month` or `< 0.1/node-year`.
     fn read(text: &str) -> Result<FalsePositivesGoal, String> {
-        let example =
-            "write it like \"< 1/month\" for the whole cluster, or \"< 0.1/node-year\" for each node";
+        let example = "write it like \"< 1/month\" for the whole cluster, or \"< 0.1/node-year\" \
+            for each node";
         let (left, right) = split_comparison(text);
         if !left.is_empty() {
             return Err(format!("`{}` does not belong before `<`; {example}", printable(left)));
@@ -205,11 +216,12 @@ impl FalsePositivesGoal {
         let parts = ["/", " per ", " a "].iter().find_map(|separator| right.split_once(separator));
         let (number, unit) = parts.ok_or_else(|| format!("the period is missing; {example}"))?;
         let limit = number.trim().parse::<f64>().ok().filter(|limit| limit.is_finite());
-        let limit =
-            limit.ok_or_else(|| format!("`{}` is not a number; {example}", printable(number.trim())))?;
+        let limit = limit
+            .ok_or_else(|| format!("`{}` is not a number; {example}", printable(number.trim())))?;
         if limit <= 0.0 {
             return Err(format!(
-                "the limit must be greater than 0, because no timeout rules out all false positives; {example}"
+                "the limit must be greater than 0, because no timeout rules out all false \
+                 positives; {example}"
             ));
         }
         let per_node = unit.trim().strip_prefix("node-");
@@ -224,14 +236,19 @@ impl FalsePositivesGoal {
 
     /// The unit: `month`, `node-year`.
     pub(crate) fn unit(&self) -> String {
-        format!("{}{}", if self.is_per_node { "node-" } else { "" }, word_for(self.period_days, &PERIODS))
+        format!(
+            "{}{}",
+            if self.is_per_node { "node-" } else { "" },
+            word_for(self.period_days, &PERIODS)
+        )
     }
 }
 
 impl SurvivalGoal {
     /// Parses `60s` or `stall 7m`.
     fn read(text: &str) -> Result<SurvivalGoal, String> {
-        let example = "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\"";
+        let example =
+            "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\"";
         let (word, length) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
         let disturbance = match word.trim_matches([' ', '=', ':']) {
             "" => None,
@@ -254,7 +271,9 @@ written_as_text!(SurvivalGoal);
 impl fmt::Display for SurvivalGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.disturbance {
-            Some(disturbance) => write!(f, "{} {}", word_for(disturbance, &DISTURBANCES), self.length),
+            Some(disturbance) => {
+                write!(f, "{} {}", word_for(disturbance, &DISTURBANCES), self.length)
+            }
             None => write!(f, "{}", self.length),
         }
     }
@@ -264,12 +283,18 @@ impl MessagesGoal {
     fn read(text: &str) -> Result<MessagesGoal, String> {
         let (left, right) = split_comparison(text);
         match right.strip_suffix("/s").and_then(|number| number.trim().parse::<f64>().ok()) {
-            Some(per_s) if left.is_empty() && per_s > 0.0 && per_s.is_finite() => Ok(MessagesGoal { per_s }),
-            _ => Err(format!("`{}` is not a rate of messages; write it like \"< 100/s\"", printable(text))),
+            Some(per_s) if left.is_empty() && per_s > 0.0 && per_s.is_finite() => {
+                Ok(MessagesGoal { per_s })
+            }
+            _ => Err(format!(
+                "`{}` is not a rate of messages; write it like \"< 100/s\"",
+                printable(text)
+            )),
         }
     }
 
-    /// Whether a simulated rate is below it. A few replies are missing in any simulation with packet loss.
+    /// Whether a simulated rate is below it. A few replies are missing in any simulation with
+    /// packet loss.
     pub(crate) fn allows(&self, per_s: f64) -> bool {
         1.005 * per_s < self.per_s
     }
@@ -336,7 +361,9 @@ mod tests {
             assert_eq!(DetectionGoal::read(text).expect(text).to_string(), meaning);
             assert_eq!(DetectionGoal::read(meaning), DetectionGoal::read(text));
         }
-        for (text, meaning) in [("60s", "1m"), ("stall 7m", "stall 7m"), ("pause=1m30s", "pause 1m 30s")] {
+        for (text, meaning) in
+            [("60s", "1m"), ("stall 7m", "stall 7m"), ("pause=1m30s", "pause 1m 30s")]
+        {
             assert_eq!(SurvivalGoal::read(text).expect(text).to_string(), meaning);
         }
         for (text, meaning, days_of_200_nodes) in [
@@ -346,7 +373,10 @@ mod tests {
             ("0.5/node-year", "< 0.5/node-year", 1.825),
         ] {
             let goal = FalsePositivesGoal::read(text).expect(text);
-            assert_eq!((&*goal.to_string(), goal.unit_factor(200) / 86_400.0), (meaning, days_of_200_nodes));
+            assert_eq!(
+                (&*goal.to_string(), goal.unit_factor(200) / 86_400.0),
+                (meaning, days_of_200_nodes)
+            );
         }
     }
 

@@ -1,10 +1,11 @@
 //! The rule of `hbsim tune`.
 //!
 //! 1. Settings that meet the goals stay.
-//! 2. Otherwise the interval stays. The timeout becomes the longest one that is fast enough or, if speed is no goal, the
-//!    shortest one that is safe enough.
+//! 2. Otherwise the interval stays. The timeout becomes the longest one that is fast enough or, if
+//!    speed is no goal, the shortest one that is safe enough.
 //! 3. If that fails, the interval is halved.
-//! 4. Each other parameter of a real system is tried alone. It wins if it gives up clearly less, or changes by a smaller factor.
+//! 4. Each other parameter of a real system is tried alone. It wins if it gives up clearly less, or
+//!    changes by a smaller factor.
 //! 5. The interval only grows for a goal for messages, or if nothing else helps.
 //!
 //! A limit for stalls is independent of these values. If it is in the way, it is raised first.
@@ -18,30 +19,34 @@ use crate::base::units::time::Span;
 use crate::model::metrics::{Disturbance, LongTermRate};
 use crate::model::scenario::{ParameterRole, Scenario, TimeScale};
 
-/// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
+/// An interval is not simulated if its shortest timeout is this many times the goal for the
+/// detection time.
 const HOPELESS: f64 = 2.0;
-/// With plenty of heartbeats, a search ends if a setting clearly misses the goals, and half the interval has not even brought
-/// its false positives down to this share.
+/// With plenty of heartbeats, a search ends if a setting clearly misses the goals, and half the
+/// interval has not even brought its false positives down to this share.
 const TOO_LITTLE_PROGRESS: f64 = 0.7;
 /// Rates and detection times that differ by less than these factors can do so by chance.
 const CLEAR_FOR_RATES: f64 = 1.2;
 const CLEAR_FOR_TIMES: f64 = 1.05;
-/// Round values are about this factor apart. A smaller advantage of one parameter over another may come from rounding.
+/// Round values are about this factor apart. A smaller advantage of one parameter over another may
+/// come from rounding.
 const CLEAR_FOR_PARAMETERS: f64 = 1.1;
-/// The interval shrinks until the goal for the detection time holds this many heartbeats. More only cost messages.
+/// The interval shrinks until the goal for the detection time holds this many heartbeats. More only
+/// cost messages.
 const MOST_HEARTBEATS: f64 = 50.0;
 /// It may shrink to this share without such a goal, and to the next one in any case.
 const SHARE_WITHOUT_GOAL: f64 = 1.0 / 8.0;
 const SHARE_IN_ANY_CASE: f64 = 1.0 / 4.0;
-/// Timeouts are tried up to the longest of these: a multiple of the goals, of the current timeout and of the interval, and the
-/// seconds that cover the usual faults of a machine.
+/// Timeouts are tried up to the longest of these: a multiple of the goals, of the current timeout
+/// and of the interval, and the seconds that cover the usual faults of a machine.
 const TIMES_GOAL: f64 = 4.0;
 const TIMES_CURRENT: f64 = 32.0;
 const TIMES_INTERVAL: f64 = 8.0;
 const USUAL_FAULTS: f64 = 120.0;
 /// A search for a safe timeout tries at most this multiple of one that is too short.
 const LARGEST_STEP: f64 = 2.5;
-/// A rough rate is good enough if its upper limit is below this multiple of the goal. The full one is narrower.
+/// A rough rate is good enough if its upper limit is below this multiple of the goal. The full one
+/// is narrower.
 const ROUGH_WIDTH: f64 = 3.0;
 /// If the full rate misses the goal after all, the timeouts at these distances are tried.
 const FURTHER_TIMEOUTS: [usize; 6] = [0, 1, 2, 4, 8, 16];
@@ -54,16 +59,18 @@ pub(crate) struct Tuning {
     pub chosen: Candidate,
     /// The complete scenario with this setting.
     pub scenario: Scenario,
-    /// What is enough if the goal means a stall of the application, and that has a limit of its own.
+    /// What is enough if the goal means a stall of the application, and that has a limit of its
+    /// own.
     pub for_stall: Option<Candidate>,
     /// The setting that the scenario had.
     pub current: Candidate,
     /// Without a recommendation: a setting that only misses the goal for the detection time.
     pub slower: Option<Candidate>,
-    /// Without a recommendation: a setting that has warnings or changes a value of `--keep`. It meets all goals, or at least
-    /// that for the detection time.
+    /// Without a recommendation: a setting that has warnings or changes a value of `--keep`. It
+    /// meets all goals, or at least that for the detection time.
     pub excluded: Option<Candidate>,
-    /// Without a recommendation: whether some settings were not tried, because that would take too long.
+    /// Without a recommendation: whether some settings were not tried, because that would take too
+    /// long.
     pub is_cut_short: bool,
     /// The false positives of the chosen setting in other conditions, by their name.
     pub elsewhere: Vec<(&'static str, LongTermRate)>,
@@ -78,7 +85,8 @@ pub(crate) enum Advice {
     Keep,
     /// Another one does.
     Change,
-    /// The current setting misses a goal, and there is nothing to vary. Or it has no goal, and does not work.
+    /// The current setting misses a goal, and there is nothing to vary. Or it has no goal, and does
+    /// not work.
     CheckFailed,
     /// All settings miss a goal.
     NoSetting,
@@ -111,8 +119,8 @@ enum Choice {
     Valid,
 }
 
-/// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted` are the same settings
-/// if the values that the user wants to keep may change.
+/// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted`
+/// are the same settings if the values that the user wants to keep may change.
 pub(crate) fn tune(
     settings: &Settings,
     unrestricted: Option<&Settings>,
@@ -130,7 +138,10 @@ pub(crate) fn tune(
     let current = search.assessor.candidate(&settings.unchanged()?)?;
     let mut precision = Precision::Full;
     let (mut advice, setting) = if goals.count() == 0 {
-        (if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed }, current.setting.clone())
+        (
+            if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed },
+            current.setting.clone(),
+        )
     } else if current.misses(&goals).is_empty() && settings.allows_current() {
         (Advice::Keep, current.setting.clone())
     } else if let Some(found) = search.instead_of(&current)? {
@@ -139,15 +150,22 @@ pub(crate) fn tune(
         (Advice::CheckFailed, current.setting.clone())
     } else {
         let nearest = search.nearest.take();
-        // The shortest intervals take longest to simulate, and no rate could make up for the detection time.
+        // The shortest intervals take longest to simulate, and no rate could make up for the
+        // detection time.
         if nearest.as_ref().is_some_and(|nearest| nearest.is_too_slow) {
             precision = Precision::Rough;
         }
-        (Advice::NoSetting, nearest.map_or_else(|| current.setting.clone(), |nearest| nearest.setting))
+        (
+            Advice::NoSetting,
+            nearest.map_or_else(|| current.setting.clone(), |nearest| nearest.setting),
+        )
     };
     let chosen = search.assessor.candidate_with(&setting, precision)?;
     // The search has judged it by a rough rate.
-    if advice == Advice::NoSetting && !setting.assignments.is_empty() && chosen.misses(&goals).is_empty() {
+    if advice == Advice::NoSetting
+        && !setting.assignments.is_empty()
+        && chosen.misses(&goals).is_empty()
+    {
         advice = Advice::Change;
     }
     let scenario = settings.with(&setting.assignments)?;
@@ -179,7 +197,8 @@ struct Search<'a> {
     goals: Goals,
     assessor: Assessor<'a>,
     nearest: Option<Nearest>,
-    /// The interval with which a preferred setting was fast enough and missed the other goals least.
+    /// The interval with which a preferred setting was fast enough and missed the other goals
+    /// least.
     nearest_interval: Option<Option<f64>>,
     is_cut_short: bool,
 }
@@ -193,16 +212,21 @@ struct Nearest {
 }
 
 impl Search<'_> {
-    /// A recommendation. Without one, only a setting that is clearly better than the current one is the nearest.
+    /// A recommendation. Without one, only a setting that is clearly better than the current one is
+    /// the nearest.
     fn instead_of(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
-        if self.settings.allows_current() && current.misses(&self.goals) == [GoalKind::FalsePositives] {
-            let distance = current.false_positives(&self.goals).value / self.goals.rate_or_default().limit;
+        if self.settings.allows_current()
+            && current.misses(&self.goals) == [GoalKind::FalsePositives]
+        {
+            let distance =
+                current.false_positives(&self.goals).value / self.goals.rate_or_default().limit;
             self.note(Nearest { setting: current.setting.clone(), is_too_slow: false, distance });
         }
         self.best_change(current)
     }
 
-    /// Whether the search should give up. It always tries the current interval with the timeout that the rule prefers.
+    /// Whether the search should give up. It always tries the current interval with the timeout
+    /// that the rule prefers.
     fn gives_up(&mut self) -> bool {
         self.is_cut_short |= self.assessor.has_spent_enough();
         self.is_cut_short
@@ -215,7 +239,10 @@ impl Search<'_> {
             if current.misses(&search.goals).is_empty() {
                 return Ok(Some(current.clone()));
             }
-            search.best_change(current)?.map(|setting| search.assessor.candidate(&setting)).transpose()
+            search
+                .best_change(current)?
+                .map(|setting| search.assessor.candidate(&setting))
+                .transpose()
         })
     }
 
@@ -235,19 +262,28 @@ impl Search<'_> {
     /// Of the changes that meet all goals, the one that the rule prefers.
     fn best_change(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
         let with_margin = self.goals.survival_with_margin();
-        match self.with_survival_goal(with_margin, |search| search.best_change_with_stall_limit(current))? {
-            None if with_margin != self.goals.survival => self.best_change_with_stall_limit(current),
+        match self.with_survival_goal(with_margin, |search| {
+            search.best_change_with_stall_limit(current)
+        })? {
+            None if with_margin != self.goals.survival => {
+                self.best_change_with_stall_limit(current)
+            }
             found => Ok(found),
         }
     }
 
-    fn best_change_with_stall_limit(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
-        let stops_work = self.goals.survival.filter(|goal| goal.disturbance != Some(Disturbance::Outage));
+    fn best_change_with_stall_limit(
+        &mut self,
+        current: &Candidate,
+    ) -> Result<Option<Setting>, Error> {
+        let stops_work =
+            self.goals.survival.filter(|goal| goal.disturbance != Some(Disturbance::Outage));
         let needed = stops_work.map(|goal| goal.length.scaled(CLEAR_FOR_PARAMETERS));
         let Some(raised) = needed.and_then(|length| self.settings.with_stall_limit(length)) else {
             return self.best_change_of_timing(current);
         };
-        if self.assessor.is_safe(&raised)? && self.assessor.candidate(&raised)?.misses(&self.goals).is_empty()
+        if self.assessor.is_safe(&raised)?
+            && self.assessor.candidate(&raised)?.misses(&self.goals).is_empty()
         {
             return Ok(Some(raised));
         }
@@ -256,7 +292,8 @@ impl Search<'_> {
 
     fn best_change_of_timing(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
         let mut best = if self.settings.is_fixed() { None } else { self.advisable()? };
-        // Each search for a rate samples faults many times. That is only worth it if there is no answer yet.
+        // Each search for a rate samples faults many times. That is only worth it if there is no
+        // answer yet.
         let is_slow = self.goals.false_positives.is_some() || current.risks.is_expensive();
         for alone in self.settings.single_parameters(None) {
             if best.is_some() && (is_slow || !changes_time(&alone, |scale| scale.timeout)) {
@@ -270,7 +307,8 @@ impl Search<'_> {
         }
         if best.is_none()
             && self.goals.false_positives.is_none()
-            && let Some(interval) = self.settings.single_parameters(Some(ParameterRole::Interval)).pop()
+            && let Some(interval) =
+                self.settings.single_parameters(Some(ParameterRole::Interval)).pop()
         {
             best = self.only_changing(interval)?;
         }
@@ -279,7 +317,9 @@ impl Search<'_> {
 
     /// Some systems limit the number of misses. Then a long fault also needs a longer interval.
     fn with_longer_interval(&mut self) -> Result<Option<Setting>, Error> {
-        let (Some(fault), None) = (self.goals.survival, self.goals.detection) else { return Ok(None) };
+        let (Some(fault), None) = (self.goals.survival, self.goals.detection) else {
+            return Ok(None);
+        };
         let outlasts_fault = |interval: &f64| {
             let longest = self
                 .settings
@@ -299,8 +339,10 @@ impl Search<'_> {
 
     /// A recommendation among settings in which a single parameter varies.
     fn only_changing(&mut self, alone: Settings) -> Result<Option<Setting>, Error> {
-        // A rate takes long to find, and a parameter that changes no time is unlikely to be the answer.
-        if self.goals.false_positives.is_some() && !changes_time(&alone, |scale| scale.longest_timeout)
+        // A rate takes long to find, and a parameter that changes no time is unlikely to be the
+        // answer.
+        if self.goals.false_positives.is_some()
+            && !changes_time(&alone, |scale| scale.longest_timeout)
             || self.gives_up()
         {
             return Ok(None);
@@ -325,7 +367,8 @@ impl Search<'_> {
         result
     }
 
-    /// Both settings meet all goals. One that is fast enough should wait as long as it can, and any other should be fast.
+    /// Both settings meet all goals. One that is fast enough should wait as long as it can, and any
+    /// other should be fast.
     fn is_better(&mut self, new: &Setting, old: &Setting) -> Result<bool, Error> {
         let mut loss = |setting: &Setting| match self.goals.detection {
             Some(_) => Ok(1.0 / setting.scenario.time_scale().timeout),
@@ -334,7 +377,9 @@ impl Search<'_> {
         let (new_loss, old_loss) = (loss(new)?, loss(old)?);
         let change = |setting: &Setting| -> f64 {
             let changed = setting.scenario.parameters_unlike(&self.settings.current);
-            changed.filter_map(|(parameter, before)| Some(libm::log(parameter.value? / before).abs())).sum()
+            changed
+                .filter_map(|(parameter, before)| Some(libm::log(parameter.value? / before).abs()))
+                .sum()
         };
         Ok(CLEAR_FOR_PARAMETERS * new_loss < old_loss
             || new_loss < CLEAR_FOR_PARAMETERS * old_loss && change(new) < change(old))
@@ -342,16 +387,23 @@ impl Search<'_> {
 
     fn advisable(&mut self) -> Result<Option<Setting>, Error> {
         match self.find(Choice::Preferred)? {
-            None if self.goals.detection.is_some() && !self.gives_up() => self.find(Choice::Advisable),
+            None if self.goals.detection.is_some() && !self.gives_up() => {
+                self.find(Choice::Advisable)
+            }
             found => Ok(found),
         }
     }
 
     /// Adds what it would take to meet the goals.
-    fn add_options(&mut self, tuning: &mut Tuning, unrestricted: Option<&Settings>) -> Result<(), Error> {
+    fn add_options(
+        &mut self,
+        tuning: &mut Tuning,
+        unrestricted: Option<&Settings>,
+    ) -> Result<(), Error> {
         let mut excluded = None;
         if let Some(unrestricted) = unrestricted.filter(|_| !self.gives_up()) {
-            excluded = self.among(unrestricted.clone(), |search| search.best_change(&tuning.current))?;
+            excluded =
+                self.among(unrestricted.clone(), |search| search.best_change(&tuning.current))?;
         }
         if excluded.is_none() && tuning.advice == Advice::NoSetting && !self.gives_up() {
             let found = self.find(Choice::Valid)?;
@@ -362,7 +414,9 @@ impl Search<'_> {
                 .filter(|setting| !setting.warnings().is_empty());
         }
         tuning.excluded = excluded.map(|setting| self.assessor.candidate(&setting)).transpose()?;
-        if self.goals.detection.is_some() && tuning.chosen.misses(&self.goals) != [GoalKind::Detection] {
+        if self.goals.detection.is_some()
+            && tuning.chosen.misses(&self.goals) != [GoalKind::Detection]
+        {
             let interval = self.intervals()?[0];
             let slower = self.shortest_safe(&self.timeouts(interval, Choice::Preferred))?;
             tuning.slower = slower.map(|setting| self.assessor.candidate(&setting)).transpose()?;
@@ -398,8 +452,13 @@ impl Search<'_> {
             };
             let Some(best) = best else { continue };
             if self.assessor.is_safe(&best)? {
-                let gives_up_margin = choice == Choice::Advisable && self.goals.margin == Margin::Large;
-                return if gives_up_margin { self.with_most_margin(timeouts, best) } else { Ok(Some(best)) };
+                let gives_up_margin =
+                    choice == Choice::Advisable && self.goals.margin == Margin::Large;
+                return if gives_up_margin {
+                    self.with_most_margin(timeouts, best)
+                } else {
+                    Ok(Some(best))
+                };
             }
             let (shortfall, heartbeats) =
                 (self.assessor.shortfall(&best)?.value, best.scenario.time_scale().heartbeats);
@@ -424,7 +483,8 @@ impl Search<'_> {
         Ok(None)
     }
 
-    /// A large margin is not given up as a whole. `longest` meets all goals, and so may a shorter timeout.
+    /// A large margin is not given up as a whole. `longest` meets all goals, and so may a shorter
+    /// timeout.
     fn with_most_margin(
         &mut self,
         mut timeouts: Vec<Setting>,
@@ -436,19 +496,23 @@ impl Search<'_> {
         Ok(self.shortest_safe(&timeouts)?.or(Some(longest)))
     }
 
-    /// Whether a setting is far too slow. The current one shows whether crashes can be noticed before the timeout.
+    /// Whether a setting is far too slow. The current one shows whether crashes can be noticed
+    /// before the timeout.
     fn is_hopeless(&mut self, setting: &Setting) -> Result<bool, Error> {
         let Some(goal) = self.goals.detection else { return Ok(false) };
         let current = self.settings.unchanged()?;
-        let share = self.assessor.detection(&current)?.time.value / current.scenario.time_scale().timeout;
+        let share =
+            self.assessor.detection(&current)?.time.value / current.scenario.time_scale().timeout;
         Ok(share.min(1.0) * setting.scenario.time_scale().timeout > HOPELESS * goal.limit.seconds())
     }
 
-    /// Keeps a setting if it is clearly nearer to the goals than all earlier ones, which change less.
+    /// Keeps a setting if it is clearly nearer to the goals than all earlier ones, which change
+    /// less.
     fn note(&mut self, new: Nearest) {
         let clearly = if new.is_too_slow { CLEAR_FOR_TIMES } else { CLEAR_FOR_RATES };
-        let is_nearer =
-            |old: &Nearest| (new.is_too_slow, clearly * new.distance) < (old.is_too_slow, old.distance);
+        let is_nearer = |old: &Nearest| {
+            (new.is_too_slow, clearly * new.distance) < (old.is_too_slow, old.distance)
+        };
         if self.nearest.as_ref().is_none_or(is_nearer) {
             self.nearest = Some(new);
         }
@@ -456,8 +520,10 @@ impl Search<'_> {
 
     /// The intervals to try, in this order. `None` is the current one.
     fn intervals(&mut self) -> Result<Vec<Option<f64>>, Error> {
-        let (intervals, current) =
-            (self.settings.intervals.clone(), self.settings.current.heartbeat_timing().interval.seconds());
+        let (intervals, current) = (
+            self.settings.intervals.clone(),
+            self.settings.current.heartbeat_timing().interval.seconds(),
+        );
         let smallest_share = self
             .goals
             .detection
@@ -482,14 +548,19 @@ impl Search<'_> {
     }
 
     fn has_cheap_setting(&mut self, interval: Option<f64>) -> Result<bool, Error> {
-        let usual = self.settings.with_interval(interval).find(|setting| setting.covers_enough_heartbeats());
+        let usual = self
+            .settings
+            .with_interval(interval)
+            .find(|setting| setting.covers_enough_heartbeats());
         usual.map_or(Ok(false), |setting| self.assessor.is_cheap(&setting))
     }
 
     /// The settings with an interval, from the shortest timeout to one that no goal can need.
     fn timeouts(&self, interval: Option<f64>, choice: Choice) -> Vec<Setting> {
-        let goals =
-            [self.goals.detection.map(|goal| goal.limit), self.goals.survival.map(|goal| goal.length)];
+        let goals = [
+            self.goals.detection.map(|goal| goal.limit),
+            self.goals.survival.map(|goal| goal.length),
+        ];
         let longest_goal = goals.into_iter().flatten().max().unwrap_or_default().seconds();
         let longest = (TIMES_GOAL * longest_goal)
             .max(TIMES_CURRENT * self.settings.current.time_scale().timeout)
@@ -508,8 +579,13 @@ impl Search<'_> {
         timeouts
     }
 
-    /// The last setting that detects a crash within `limit`. Each simulation corrects the guess for the next one.
-    fn longest_within(&mut self, timeouts: &[Setting], limit: f64) -> Result<Option<Setting>, Error> {
+    /// The last setting that detects a crash within `limit`. Each simulation corrects the guess for
+    /// the next one.
+    fn longest_within(
+        &mut self,
+        timeouts: &[Setting],
+        limit: f64,
+    ) -> Result<Option<Setting>, Error> {
         /// Guesses mostly end the search in two steps. If they do not, a bisection is faster.
         const GUESSES: usize = 4;
         let expected = |setting: &Setting| setting.scenario.time_scale().timeout;
@@ -525,9 +601,11 @@ impl Search<'_> {
             if open.is_empty() {
                 break;
             }
-            let guess =
-                timeouts.partition_point(|setting| correction * expected(setting) <= limit).saturating_sub(1);
-            // In a large cluster, it is not worth a simulation to show that the next timeout is too long.
+            let guess = timeouts
+                .partition_point(|setting| correction * expected(setting) <= limit)
+                .saturating_sub(1);
+            // In a large cluster, it is not worth a simulation to show that the next timeout is too
+            // long.
             if trusts_guess && guess < open.start {
                 break;
             }
@@ -540,28 +618,36 @@ impl Search<'_> {
             correction = time / expected(&timeouts[next]);
             open = if time < limit { next + 1..open.end } else { open.start..next };
             if self.goals.detection.is_some_and(|goal| time >= goal.limit.seconds()) && next == 0 {
-                self.note(Nearest { setting: timeouts[0].clone(), is_too_slow: true, distance: time });
+                self.note(Nearest {
+                    setting: timeouts[0].clone(),
+                    is_too_slow: true,
+                    distance: time,
+                });
             }
         }
         Ok(timeouts[..open.start].last().cloned())
     }
 
-    /// The first setting that meets all goals except that for the detection time. Rough results find where to begin.
+    /// The first setting that meets all goals except that for the detection time. Rough results
+    /// find where to begin.
     fn shortest_safe(&mut self, timeouts: &[Setting]) -> Result<Option<Setting>, Error> {
         let timeout = |setting: &Setting| setting.scenario.time_scale().timeout;
         let current = self.settings.current.time_scale().timeout;
         // Without a goal for the detection time, there is no reason to shorten the timeout.
-        let shortest = self.goals.detection.map_or(current, |goal| current.min(goal.limit.seconds() / 2.0));
+        let shortest =
+            self.goals.detection.map_or(current, |goal| current.min(goal.limit.seconds() / 2.0));
         let first = timeouts.partition_point(|setting| timeout(setting) < shortest);
         let mut open = first.min(timeouts.len().saturating_sub(1))..timeouts.len();
         while !open.is_empty() {
-            // With a goal for the detection time, this only looks for an option or for a wider margin.
+            // With a goal for the detection time, this only looks for an option or for a wider
+            // margin.
             if self.goals.detection.is_some() && self.gives_up() {
                 return Ok(None);
             }
             // Long timeouts take long to simulate, so the search works its way up.
-            let near = timeouts
-                .partition_point(|setting| timeout(setting) <= LARGEST_STEP * timeout(&timeouts[open.start]));
+            let near = timeouts.partition_point(|setting| {
+                timeout(setting) <= LARGEST_STEP * timeout(&timeouts[open.start])
+            });
             let next = open.start.midpoint(open.end).min(near).max(open.start);
             let shortfall = self.assessor.shortfall(&timeouts[next])?;
             let seems_safe = shortfall.value <= 1.0
@@ -569,7 +655,9 @@ impl Search<'_> {
                 && self.assessor.is_cheap(&timeouts[next])?;
             open = if seems_safe { open.start..next } else { next + 1..open.end };
         }
-        for setting in FURTHER_TIMEOUTS.into_iter().filter_map(|further| timeouts.get(open.start + further)) {
+        for setting in
+            FURTHER_TIMEOUTS.into_iter().filter_map(|further| timeouts.get(open.start + further))
+        {
             if self.assessor.is_safe(setting)? {
                 return Ok(Some(setting.clone()));
             }

@@ -1,5 +1,5 @@
-//! The values that a search tries: one key for the interval, and one for the timeout. Any other parameter of a real system
-//! can take the place of the timeout.
+//! The values that a search tries: one key for the interval, and one for the timeout. Any other
+//! parameter of a real system can take the place of the timeout.
 
 use crate::analysis::theory::is_overloaded;
 use crate::base::config::formula::{FormulaValue, PathLookup};
@@ -49,14 +49,17 @@ impl Setting {
         self.scenario.heartbeat_timing().interval
     }
 
-    /// What users of a system call its timeout: the parameter, if that is most of the silence until a verdict.
+    /// What users of a system call its timeout: the parameter, if that is most of the silence until
+    /// a verdict.
     pub(crate) fn timeout(&self) -> Span {
         if let DetectorKind::Unanswered(detector) = &self.scenario.detector.kind {
             return detector.timeout;
         }
         let silence = rounded_up(Span::from_seconds(self.scenario.time_scale().timeout));
-        let parameter = self.scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-        let stated = parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
+        let parameter =
+            self.scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+        let stated =
+            parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
         stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
     }
 
@@ -109,7 +112,9 @@ impl Settings {
         let current = Scenario::read(&document, files.clone())?;
         let of_parameter = |role| {
             let mut parameters = current.parameters.iter();
-            parameters.find(|one| one.role == Some(role) && one.value.is_some()).map(Axis::of_parameter)
+            parameters
+                .find(|one| one.role == Some(role) && one.value.is_some())
+                .map(Axis::of_parameter)
         };
         let own_intervals = Axis::of_intervals(&current);
         let (intervals, timeouts) =
@@ -143,7 +148,9 @@ impl Settings {
             self.timeouts = own_timeouts;
         }
         for axis in [&mut self.intervals, &mut self.timeouts] {
-            if let Some(parameter) = self.current.parameters.iter().find(|one| one.stands_for(&axis.key)) {
+            if let Some(parameter) =
+                self.current.parameters.iter().find(|one| one.stands_for(&axis.key))
+            {
                 axis.limit_to(parameter);
             }
         }
@@ -151,7 +158,12 @@ impl Settings {
 
     /// Does not vary this key or parameter.
     pub(crate) fn keep(&mut self, key: &str) -> Result<(), Error> {
-        let key = self.current.parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
+        let key = self
+            .current
+            .parameters
+            .iter()
+            .find(|one| one.stands_for(key))
+            .map_or(key, |one| &one.name);
         if [&*self.intervals.key, INTERVAL].contains(&key) {
             self.intervals.values.clear();
         } else if self.timeouts.is_timeout(key) {
@@ -161,14 +173,18 @@ impl Settings {
             if names.is_empty() {
                 names = vec![&self.intervals.key, &self.timeouts.key];
             }
-            let reason = format!("--keep {}: this is not a setting that could change", printable(key));
-            return Err(Error::invalid(reason).with_help(format!("name one of {}", names.join(", "))));
+            let reason =
+                format!("--keep {}: this is not a setting that could change", printable(key));
+            return Err(
+                Error::invalid(reason).with_help(format!("name one of {}", names.join(", ")))
+            );
         }
         self.kept.push(key.to_owned());
         Ok(())
     }
 
-    /// For each parameter with this role, the settings in which only that parameter changes. With `--over`, there are none.
+    /// For each parameter with this role, the settings in which only that parameter changes. With
+    /// `--over`, there are none.
     pub(super) fn single_parameters(&self, role: Option<ParameterRole>) -> Vec<Settings> {
         let may_change = |one: &&Parameter| {
             let is_kept = self.kept.contains(&one.name)
@@ -189,10 +205,15 @@ impl Settings {
 
     /// The same with the changes of a setting in all of them.
     pub(super) fn after(&self, setting: &Setting) -> Settings {
-        Settings { current: setting.scenario.clone(), decided: setting.assignments.clone(), ..self.clone() }
+        Settings {
+            current: setting.scenario.clone(),
+            decided: setting.assignments.clone(),
+            ..self.clone()
+        }
     }
 
-    /// The first round value of a parameter with which a stall of this length goes unnoticed, if the current one is too short.
+    /// The first round value of a parameter with which a stall of this length goes unnoticed, if
+    /// the current one is too short.
     pub(super) fn with_stall_limit(&self, length: Span) -> Option<Setting> {
         let limit = |scenario: &Scenario| scenario.topology_properties().stall_limit;
         limit(&self.current).filter(|current| *current < length)?;
@@ -202,33 +223,42 @@ impl Settings {
         })
     }
 
-    /// The smallest change of one parameter of a real system that `helps`. Only round values count that make the system
-    /// wait longer. Of changes to equally many values, that of the timeout is preferred.
+    /// The smallest change of one parameter of a real system that `helps`. Only round values count
+    /// that make the system wait longer. Of changes to equally many values, that of the timeout is
+    /// preferred.
     pub(crate) fn first_that_helps(&self, helps: impl Fn(&Setting) -> bool) -> Option<Setting> {
-        let waits =
-            |scenario: &Scenario| (scenario.time_scale().longest_timeout, scenario.stall_noticed_after());
+        let waits = |scenario: &Scenario| {
+            (scenario.time_scale().longest_timeout, scenario.stall_noticed_after())
+        };
         let current = waits(&self.current);
         let all =
-            [self.single_parameters(Some(ParameterRole::Timeout)), self.single_parameters(None)].concat();
-        let of_each = all.iter().filter_map(|alone| {
-            let mut longer: Vec<Setting> = alone.with_interval(None).collect();
-            longer.retain(|one| one.is_round && waits(&one.scenario) > current);
-            longer.last().filter(|longest| helps(longest))?;
-            Some(longer.swap_remove(longer[..longer.len() - 1].partition_point(|setting| !helps(setting))))
-        });
+            [self.single_parameters(Some(ParameterRole::Timeout)), self.single_parameters(None)]
+                .concat();
+        let of_each =
+            all.iter().filter_map(|alone| {
+                let mut longer: Vec<Setting> = alone.with_interval(None).collect();
+                longer.retain(|one| one.is_round && waits(&one.scenario) > current);
+                longer.last().filter(|longest| helps(longest))?;
+                Some(longer.swap_remove(
+                    longer[..longer.len() - 1].partition_point(|setting| !helps(setting)),
+                ))
+            });
         of_each.min_by_key(|setting| setting.assignments.len())
     }
 
-    /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.
+    /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval
+    /// replaces the timeout.
     pub(crate) fn restrict(&mut self, choice: &Assignment) -> Result<(), Error> {
         let error = |reason: &str| {
-            let help =
-                "write a range such as topology.interval=1s..5s, or a list such as detector.misses=2,3,5";
-            Error::invalid(format!("--over {}: {reason}", printable(&choice.to_string()))).with_help(help)
+            let help = "write a range such as topology.interval=1s..5s, or a list such as \
+                detector.misses=2,3,5";
+            Error::invalid(format!("--over {}: {reason}", printable(&choice.to_string())))
+                .with_help(help)
         };
         let Assignment { key, value: values } = choice;
         let (key, range) = (key.trim(), values.split_once(".."));
-        let words: Vec<&str> = range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
+        let words: Vec<&str> =
+            range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
         let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
         let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
         if self.kept.iter().any(|kept| kept == key) {
@@ -247,8 +277,11 @@ impl Settings {
                 _ => Axis::new(key, Some(1.0), FINEST_DURATION, !is_interval),
             };
         }
-        let number = |word: &&str| match (word.trim().parse::<f64>(), word.trim().parse::<Span>(), axis.unit)
-        {
+        let number = |word: &&str| match (
+            word.trim().parse::<f64>(),
+            word.trim().parse::<Span>(),
+            axis.unit,
+        ) {
             (Ok(number @ 0.0..1e9), _, unit) => Ok(rounded(number * unit.unwrap_or(1.0))),
             (_, Ok(span), Some(_)) => Ok(rounded(span.seconds())),
             _ => Err(error(&format!("`{}` is not a value of {}", printable(word), printable(key)))),
@@ -257,12 +290,16 @@ impl Settings {
         numbers.sort_unstable_by(f64::total_cmp);
         if range.is_some() {
             let within = numbers[0]..numbers[1];
-            numbers.splice(1..1, axis.values.iter().copied().filter(|value| within.contains(value)));
+            numbers
+                .splice(1..1, axis.values.iter().copied().filter(|value| within.contains(value)));
         }
         numbers.dedup();
         (axis.values, axis.is_chosen) = (numbers, true);
-        let written =
-            self.current.to_document()?.root().lookup(&parse_path(key).map_err(|reason| error(&reason))?);
+        let written = self
+            .current
+            .to_document()?
+            .root()
+            .lookup(&parse_path(key).map_err(|reason| error(&reason))?);
         axis.current = axis.current.or(match written {
             Some(FormulaValue::Number(number)) => Some(number),
             Some(FormulaValue::Duration(nanos)) => Some(nanos / 1e9),
@@ -288,8 +325,9 @@ impl Settings {
 
     /// Whether the current values are among those that the user wants to try.
     pub(super) fn allows_current(&self) -> bool {
-        let allows =
-            |axis: &Axis| !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value));
+        let allows = |axis: &Axis| {
+            !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
+        };
         allows(&self.intervals) && allows(&self.timeouts)
     }
 
@@ -298,14 +336,16 @@ impl Settings {
         self.setting(None, None)
     }
 
-    /// The current interval with the timeout at this position. It is an error if the system refuses that.
+    /// The current interval with the timeout at this position. It is an error if the system refuses
+    /// that.
     pub(crate) fn at(&self, timeout: usize) -> Result<Setting, Error> {
         self.setting(None, self.timeouts.values.get(timeout).copied())
     }
 
     /// The current interval with the first round timeout that is at least this long.
     pub(crate) fn with_timeout(&self, seconds: f64) -> Option<Setting> {
-        let round: Vec<f64> = self.timeouts.values.iter().copied().filter(|value| is_round(*value)).collect();
+        let round: Vec<f64> =
+            self.timeouts.values.iter().copied().filter(|value| is_round(*value)).collect();
         let setting = |value: &f64| self.setting(None, Some(*value)).ok();
         // Only short timeouts are refused.
         let is_short = |value: &f64| {
@@ -314,21 +354,28 @@ impl Settings {
         setting(round.get(round.partition_point(is_short))?)
     }
 
-    /// The settings with this interval that can be deployed, the shortest timeout first. Timeouts have two digits.
+    /// The settings with this interval that can be deployed, the shortest timeout first. Timeouts
+    /// have two digits.
     pub(super) fn with_interval(&self, interval: Option<f64>) -> impl Iterator<Item = Setting> {
         let axis = &self.timeouts;
-        let values =
-            axis.values.iter().filter(|value| axis.is_chosen || leading_digits(**value).is_multiple_of(10));
+        let values = axis
+            .values
+            .iter()
+            .filter(|value| axis.is_chosen || leading_digits(**value).is_multiple_of(10));
         let timeouts = values.copied().map(Some).chain(axis.values.is_empty().then_some(None));
         let allows_enough_heartbeats = match axis.replaces_timeout {
             // It must not make things worse, but it need not make up for the timeout.
             true => self.unchanged().is_ok_and(|current| current.covers_enough_heartbeats()),
             // Some systems derive the interval from the timeout.
             false => {
-                let mut longest_first =
-                    timeouts.clone().rev().filter_map(|timeout| self.setting(interval, timeout).ok());
+                let mut longest_first = timeouts
+                    .clone()
+                    .rev()
+                    .filter_map(|timeout| self.setting(interval, timeout).ok());
                 !self.intervals.values.is_empty()
-                    || longest_first.next().is_some_and(|longest| longest.covers_enough_heartbeats())
+                    || longest_first
+                        .next()
+                        .is_some_and(|longest| longest.covers_enough_heartbeats())
             }
         };
         timeouts.filter_map(move |timeout| {
@@ -341,50 +388,65 @@ impl Settings {
             // A warning about values that stay is no reason against changing others.
             let keys = setting.assignments.iter().map(|set| key_of(set));
             let has_trap = scenario.has_trap_about(&Vec::from_iter(keys));
-            setting.lacks_heartbeats = allows_enough_heartbeats && !setting.covers_enough_heartbeats();
+            setting.lacks_heartbeats =
+                allows_enough_heartbeats && !setting.covers_enough_heartbeats();
             setting.is_advisable =
                 !setting.lacks_heartbeats && !has_trap && timing_problems(scenario).is_empty();
             is_usable.then_some(setting)
         })
     }
 
-    /// A system can derive a kept value from one that varies, such as the interval from the timeout.
+    /// A system can derive a kept value from one that varies, such as the interval from the
+    /// timeout.
     fn has_kept_values(&self, scenario: &Scenario) -> bool {
         let is_kept = |name: &str| self.kept.iter().any(|kept| kept == name);
         let has_other_interval =
             scenario.heartbeat_timing().interval != self.current.heartbeat_timing().interval;
         !(has_other_interval && is_kept(INTERVAL))
-            && scenario.parameters_unlike(&self.current).all(|(parameter, _)| !is_kept(&parameter.name))
+            && scenario
+                .parameters_unlike(&self.current)
+                .all(|(parameter, _)| !is_kept(&parameter.name))
     }
 
-    /// Real processes reply more slowly than networks, so a probe never gets much less time than it had.
+    /// Real processes reply more slowly than networks, so a probe never gets much less time than it
+    /// had.
     fn leaves_time_to_reply(&self, scenario: &Scenario) -> bool {
-        let (usual, new) =
-            (self.current.heartbeat_timing().probe_timeout.unwrap_or_default(), scenario.heartbeat_timing());
+        let (usual, new) = (
+            self.current.heartbeat_timing().probe_timeout.unwrap_or_default(),
+            scenario.heartbeat_timing(),
+        );
         new.probe_timeout.is_none_or(|timeout| timeout >= usual.min(new.interval.scaled(0.25)))
     }
 
     /// A missing value stays as it is.
     fn setting(&self, interval: Option<f64>, timeout: Option<f64>) -> Result<Setting, Error> {
-        let mut assignments = Vec::from_iter(interval.map(|value| self.intervals.assignment(value)));
+        let mut assignments =
+            Vec::from_iter(interval.map(|value| self.intervals.assignment(value)));
         let changed = timeout.filter(|_| interval.is_some() || timeout != self.timeouts.current);
-        let followers = self.follower_assignments([(&self.intervals, interval), (&self.timeouts, changed)]);
-        let interval = interval.map_or(self.current.heartbeat_timing().interval, Span::from_seconds);
-        assignments.extend(changed.map_or(Vec::new(), |value| self.timeout_assignments(interval, value)));
+        let followers =
+            self.follower_assignments([(&self.intervals, interval), (&self.timeouts, changed)]);
+        let interval =
+            interval.map_or(self.current.heartbeat_timing().interval, Span::from_seconds);
+        assignments
+            .extend(changed.map_or(Vec::new(), |value| self.timeout_assignments(interval, value)));
         assignments.extend(followers);
         let is_overruled = |set: &str| assignments.iter().any(|own| key_of(own) == key_of(set));
-        assignments.extend(Vec::from_iter(self.decided.iter().filter(|set| !is_overruled(set)).cloned()));
+        assignments
+            .extend(Vec::from_iter(self.decided.iter().filter(|set| !is_overruled(set)).cloned()));
         let scenario = self.read(&self.cluster, &assignments)?;
         let is_round = self.timeouts.is_list() || timeout.is_none_or(is_round);
         Ok(Setting { assignments, scenario, is_round, is_advisable: true, lacks_heartbeats: false })
     }
 
-    /// The changes to parameters that must go with these new values, such as the deadline for renewing a lease.
+    /// The changes to parameters that must go with these new values, such as the deadline for
+    /// renewing a lease.
     fn follower_assignments(&self, changes: [(&Axis, Option<f64>); 2]) -> Vec<String> {
-        let changed =
-            changes.map(|(axis, value)| Some((&*axis.key, rounded(value? / axis.unit.unwrap_or(1.0)))));
-        let followers = self.current.following_parameters(&Vec::from_iter(changed.into_iter().flatten()));
-        let free = followers.into_iter().filter(|(name, _)| self.kept.iter().all(|kept| kept != name));
+        let changed = changes
+            .map(|(axis, value)| Some((&*axis.key, rounded(value? / axis.unit.unwrap_or(1.0)))));
+        let followers =
+            self.current.following_parameters(&Vec::from_iter(changed.into_iter().flatten()));
+        let free =
+            followers.into_iter().filter(|(name, _)| self.kept.iter().all(|kept| kept != name));
         free.map(|(name, value)| format!("{name}={}", precise_number(value))).collect()
     }
 
@@ -397,7 +459,9 @@ impl Settings {
         let timeout = Span::from_seconds(value);
         let detector = self.current.detector.kind.implementation().timeout_key();
         match (&*self.timeouts.key, self.current.topology_model().detection) {
-            (MISSES_AND_MARGIN, _) if detector == TimeoutKey::MissesAndMargin && !self.timeouts.is_chosen => {
+            (MISSES_AND_MARGIN, _)
+                if detector == TimeoutKey::MissesAndMargin && !self.timeouts.is_chosen =>
+            {
                 let misses = timeout.nanos().checked_div(interval.nanos()).unwrap_or(0);
                 vec![
                     format!("detector.misses={misses}"),
@@ -405,7 +469,8 @@ impl Settings {
                 ]
             }
             (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
-                let [min, max] = [timeout, timeout.scaled(max.seconds() / min.seconds())].map(in_one_unit);
+                let [min, max] =
+                    [timeout, timeout.scaled(max.seconds() / min.seconds())].map(in_one_unit);
                 vec![
                     format!("{ELECTION_TIMEOUT}=[\"{min}\",\"{max}\"]"),
                     format!("detector={{kind=\"timeout\",timeout=\"{max}\"}}"),
@@ -416,7 +481,11 @@ impl Settings {
     }
 
     /// Reads a document with changes.
-    pub(crate) fn read(&self, document: &Document, assignments: &[String]) -> Result<Scenario, Error> {
+    pub(crate) fn read(
+        &self,
+        document: &Document,
+        assignments: &[String],
+    ) -> Result<Scenario, Error> {
         let mut document = document.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
         Scenario::read(&document, self.files.clone())
@@ -424,24 +493,38 @@ impl Settings {
 }
 
 impl Axis {
-    /// Round values that are multiples of `step`. They have two digits. Fine ones have three if they start with 1 or 2.
+    /// Round values that are multiples of `step`. They have two digits. Fine ones have three if
+    /// they start with 1 or 2.
     fn new(key: &str, unit: Option<f64>, step: f64, is_fine: bool) -> Axis {
         // Durations end before 10,000 s, and numbers before 1000.
         let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
         let step = step * unit.unwrap_or(1.0);
         let digits = (100..1000).filter(|digits| digits % 10 == 0 || (is_fine && *digits < 300));
-        let in_decade =
-            |decade| digits.clone().map(move |digits| f64::from(digits) * libm::exp10(f64::from(decade)));
+        let in_decade = |decade| {
+            digits.clone().map(move |digits| f64::from(digits) * libm::exp10(f64::from(decade)))
+        };
         let all = decades.flat_map(in_decade);
-        let mut values: Vec<f64> = all.map(|value| rounded((value / step).round().max(1.0) * step)).collect();
+        let mut values: Vec<f64> =
+            all.map(|value| rounded((value / step).round().max(1.0) * step)).collect();
         values.dedup();
-        Axis { key: key.to_owned(), unit, values, is_chosen: false, replaces_timeout: false, current: None }
+        Axis {
+            key: key.to_owned(),
+            unit,
+            values,
+            is_chosen: false,
+            replaces_timeout: false,
+            current: None,
+        }
     }
 
     fn of_parameter(parameter: &Parameter) -> Axis {
         let unit = parameter.unit.map(Span::seconds);
-        let mut axis =
-            Axis::new(&parameter.name, unit, parameter.step, parameter.role == Some(ParameterRole::Timeout));
+        let mut axis = Axis::new(
+            &parameter.name,
+            unit,
+            parameter.step,
+            parameter.role == Some(ParameterRole::Timeout),
+        );
         axis.limit_to(parameter);
         axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
         axis
@@ -450,8 +533,9 @@ impl Axis {
     /// Removes the values that a real system refuses.
     fn limit_to(&mut self, parameter: &Parameter) {
         let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
-        self.values
-            .retain(|value| range.contains(&rounded(value / parameter.unit.map_or(1.0, Span::seconds))));
+        self.values.retain(|value| {
+            range.contains(&rounded(value / parameter.unit.map_or(1.0, Span::seconds)))
+        });
     }
 
     fn of_intervals(scenario: &Scenario) -> Axis {
@@ -461,8 +545,13 @@ impl Axis {
 
     fn of_timeouts(scenario: &Scenario) -> Axis {
         let durations = |key| Axis::new(key, Some(1.0), FINEST_DURATION, true);
-        match (scenario.topology_model().detection, scenario.detector.kind.implementation().timeout_key()) {
-            (DetectionModel::Probes { .. }, _) => Axis::new("topology.suspicion_mult", None, 1.0, true),
+        match (
+            scenario.topology_model().detection,
+            scenario.detector.kind.implementation().timeout_key(),
+        ) {
+            (DetectionModel::Probes { .. }, _) => {
+                Axis::new("topology.suspicion_mult", None, 1.0, true)
+            }
             (DetectionModel::ElectionTimeout { .. }, _) => durations(ELECTION_TIMEOUT),
             (_, TimeoutKey::MissesAndMargin) => durations(MISSES_AND_MARGIN),
             (_, TimeoutKey::Duration(key)) => durations(key),
@@ -480,18 +569,23 @@ impl Axis {
         self.is_chosen && self.values.len() <= 10
     }
 
-    /// The current value (`None`), and then round values of at most half of the one before, down to this share of it. Of
-    /// the values that the user has chosen, the nearest comes first.
+    /// The current value (`None`), and then round values of at most half of the one before, down to
+    /// this share of it. Of the values that the user has chosen, the nearest comes first.
     pub(super) fn halves(&self, smallest_share: f64) -> Vec<Option<f64>> {
-        let (Some(current), Some(smallest)) = (self.current, self.values.first()) else { return vec![None] };
+        let (Some(current), Some(smallest)) = (self.current, self.values.first()) else {
+            return vec![None];
+        };
         let nearest = self.values.iter().rfind(|value| **value <= current).unwrap_or(smallest);
         let mut last = if self.is_chosen { *nearest } else { current };
         let mut halves = vec![Some(last).filter(|first| *first != current)];
-        for value in
-            self.values.iter().rev().filter(|value| self.is_list() || **value >= smallest_share * current)
+        for value in self
+            .values
+            .iter()
+            .rev()
+            .filter(|value| self.is_list() || **value >= smallest_share * current)
         {
-            let is_half =
-                2.0 * value <= last && [100, 150, 200, 250, 300, 400, 500].contains(&leading_digits(*value));
+            let is_half = 2.0 * value <= last
+                && [100, 150, 200, 250, 300, 400, 500].contains(&leading_digits(*value));
             if *value < last && (is_half || self.is_list() || value == smallest) {
                 last = *value;
                 halves.push(Some(last));
@@ -508,12 +602,14 @@ impl Axis {
             .filter(|value| Some(*value) > self.current && (self.is_list() || is_round(*value)))
     }
 
-    /// Whether a parameter really has the value that it was given. A system may round it, or another key may overrule it.
+    /// Whether a parameter really has the value that it was given. A system may round it, or
+    /// another key may overrule it.
     fn has_effect(&self, value: Option<f64>, scenario: &Scenario) -> bool {
-        let actual = scenario.parameters.iter().find(|one| one.name == self.key).and_then(|one| one.value);
-        value
-            .zip(actual)
-            .is_none_or(|(value, actual)| (actual * self.unit.unwrap_or(1.0) / value - 1.0).abs() < 1e-6)
+        let actual =
+            scenario.parameters.iter().find(|one| one.name == self.key).and_then(|one| one.value);
+        value.zip(actual).is_none_or(|(value, actual)| {
+            (actual * self.unit.unwrap_or(1.0) / value - 1.0).abs() < 1e-6
+        })
     }
 
     /// The number of positions.
@@ -522,15 +618,20 @@ impl Axis {
     }
 
     fn assignment(&self, value: f64) -> String {
-        format!("{}={}{}", self.key, precise_number(value), if self.unit.is_some() { "s" } else { "" })
+        format!(
+            "{}={}{}",
+            self.key,
+            precise_number(value),
+            if self.unit.is_some() { "s" } else { "" }
+        )
     }
 }
 
-/// The problems that do not depend on a real system. The queue of an overloaded monitor may take longer to fill than any
-/// simulation lasts.
+/// The problems that do not depend on a real system. The queue of an overloaded monitor may take
+/// longer to fill than any simulation lasts.
 fn timing_problems(scenario: &Scenario) -> Vec<String> {
-    let overload =
-        is_overloaded(scenario).then(|| "there are more heartbeats than the monitor can process".to_owned());
+    let overload = is_overloaded(scenario)
+        .then(|| "there are more heartbeats than the monitor can process".to_owned());
     scenario.timeout_warnings().into_iter().chain(overload).collect()
 }
 

@@ -20,7 +20,9 @@ struct Meter {
 impl Evaluator for Meter {
     fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error> {
         self.seconds += RunCost::of(&scenario).seconds(scenario.replications, 1);
-        Ok((0..scenario.replications).filter_map(|run| run_alone(&scenario, run, &self.control)).collect())
+        Ok((0..scenario.replications)
+            .filter_map(|run| run_alone(&scenario, run, &self.control))
+            .collect())
     }
 
     fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error> {
@@ -38,11 +40,18 @@ impl Evaluator for Meter {
 fn search(detection: &str) -> (Advice, f64) {
     let preset = built_in::find("kafka-consumer").expect("it is built in");
     let mut document = Document::parse(preset.path, preset.text).expect("it is TOML");
-    ["conditions=zone", "cluster.nodes=20"].iter().for_each(|set| document.set(set).expect("it can be set"));
+    ["conditions=zone", "cluster.nodes=20"]
+        .iter()
+        .for_each(|set| document.set(set).expect("it can be set"));
     let settings = Settings::of(document, preset.input_files()).expect("it is valid");
     let detection = Some(detection.parse().expect("it is a goal"));
-    let goals =
-        Goals { detection, false_positives: None, survival: None, messages: None, margin: Margin::Small };
+    let goals = Goals {
+        detection,
+        false_positives: None,
+        survival: None,
+        messages: None,
+        margin: Margin::Small,
+    };
     let mut meter = Meter::default();
     let tuning = tune(&settings, None, goals, &mut meter).expect("nothing stops it");
     (tuning.advice, meter.seconds)

@@ -14,7 +14,9 @@ const MAX_LABELS: usize = 12;
 impl Alternatives<'_> {
     /// The values of a criterion with their intervals, if they differ.
     pub(in crate::answers) fn error_bars(&self, criterion: Criterion) -> Option<Chart> {
-        let bar = |index: usize| Some(error_bar(&self.all[index].name, "", self.estimate(index, criterion)?));
+        let bar = |index: usize| {
+            Some(error_bar(&self.all[index].name, "", self.estimate(index, criterion)?))
+        };
         let bars = evenly_spaced(&self.indices(), MAX_BARS).into_iter().filter_map(bar).collect();
         // The length of a bar only means something on a linear axis.
         let x = NumberAxis { logarithmic: false, ..self.axis(criterion) };
@@ -22,12 +24,17 @@ impl Alternatives<'_> {
     }
 
     /// A drawing of a criterion below its finding, if there is one.
-    pub(in crate::answers) fn chart(&self, criterion: Criterion, drawing: Drawing) -> Option<Chart> {
+    pub(in crate::answers) fn chart(
+        &self,
+        criterion: Criterion,
+        drawing: Drawing,
+    ) -> Option<Chart> {
         let summary = format!("The values are {}.", self.range(criterion, criterion.format)?);
         Some(Chart { title: self.finding(criterion)?, summary, drawing })
     }
 
-    /// False positives against detection time, if both differ. Alternatives with the same `group` have the same colour.
+    /// False positives against detection time, if both differ. Alternatives with the same `group`
+    /// have the same colour.
     pub(in crate::answers) fn trade_off(&self, group: &dyn Fn(usize) -> String) -> Option<Chart> {
         let (criterion, best) = (self.false_positives(), self.best_trade_offs());
         if !self.has_trade_off() {
@@ -42,7 +49,8 @@ impl Alternatives<'_> {
             false => evenly_spaced(&evenly_spaced(&best, OVERVIEW_ROWS), MAX_LABELS / 2),
         };
         let point = |index: usize| {
-            let (detection, wrong) = (self.estimate(index, DETECTION)?, self.estimate(index, criterion)?);
+            let (detection, wrong) =
+                (self.estimate(index, DETECTION)?, self.estimate(index, criterion)?);
             Some(ScatterPoint {
                 x: round_for_chart(detection.value),
                 x_range: finite_interval(detection.interval),
@@ -52,14 +60,27 @@ impl Alternatives<'_> {
                 group: group(index),
                 tooltip: self.tooltip(index),
                 on_front: best.contains(&index),
-                label: if labelled.contains(&index) { self.all[index].name.clone() } else { String::new() },
+                label: if labelled.contains(&index) {
+                    self.all[index].name.clone()
+                } else {
+                    String::new()
+                },
             })
         };
         let points = shown.into_iter().filter_map(point).collect();
         Some(Chart {
             title: "Faster detection costs more false positives".to_owned(),
-            summary: format!("No other {} was better in both than {}.", self.noun, self.names(&best)),
-            drawing: Drawing::Points { x: self.axis(DETECTION), y: self.axis(criterion), points, goal: None },
+            summary: format!(
+                "No other {} was better in both than {}.",
+                self.noun,
+                self.names(&best)
+            ),
+            drawing: Drawing::Points {
+                x: self.axis(DETECTION),
+                y: self.axis(criterion),
+                points,
+                goal: None,
+            },
         })
     }
 

@@ -13,8 +13,11 @@ pub(in crate::answers) const FAILED_PER_MONTH: Criterion = Criterion {
     label: "failed requests per month",
     format: request_count,
 };
-const FAILED_PER_RUN: Criterion =
-    Criterion { metric: Metric::FailedRequests, label: "failed requests per run", format: request_count };
+const FAILED_PER_RUN: Criterion = Criterion {
+    metric: Metric::FailedRequests,
+    label: "failed requests per run",
+    format: request_count,
+};
 const FAILOVER: Criterion =
     Criterion { metric: Metric::FailoverMean, label: "mean failover time", format: short_duration };
 const LEAVE: Criterion =
@@ -27,7 +30,8 @@ impl Alternatives<'_> {
         self.all.iter().all(|one| one.metrics.estimate(metric).is_some())
     }
 
-    /// Whether failed requests are the answer. In runs with chosen faults, they would only reflect that choice.
+    /// Whether failed requests are the answer. In runs with chosen faults, they would only reflect
+    /// that choice.
     pub(in crate::answers) fn is_about_failed_requests(&self) -> bool {
         self.all_have(FAILED_PER_MONTH.metric) && self.all.len() > 1
     }
@@ -39,12 +43,15 @@ impl Alternatives<'_> {
 
     /// The minimum, and what happens on both sides of it.
     pub(in crate::answers) fn fewest_failed_sentences(&self) -> Vec<String> {
-        let Some([fewest, _]) = self.extremes(FAILED_PER_MONTH, &self.indices()) else { return Vec::new() };
+        let Some([fewest, _]) = self.extremes(FAILED_PER_MONTH, &self.indices()) else {
+            return Vec::new();
+        };
         if !self.varies(FAILED_PER_MONTH) {
             let range = self.range(FAILED_PER_MONTH, request_count).unwrap_or_default();
             return vec![format!("The number of failed requests per month is {range}.")];
         }
-        let failed = |index: usize| self.all[index].metrics.value(FAILED_PER_MONTH.metric).unwrap_or(0.0);
+        let failed =
+            |index: usize| self.all[index].metrics.value(FAILED_PER_MONTH.metric).unwrap_or(0.0);
         let (best, close): (Vec<usize>, Vec<usize>) =
             fewest.members.iter().partition(|index| failed(**index) == fewest.value);
         let mut sentences = vec![format!(
@@ -53,7 +60,8 @@ impl Alternatives<'_> {
             request_count(fewest.value)
         )];
         if !close.is_empty() {
-            let names: Vec<&str> = close.iter().map(|index| self.all[*index].name.as_str()).collect();
+            let names: Vec<&str> =
+                close.iter().map(|index| self.all[*index].name.as_str()).collect();
             let names = if names.len() <= 3 && !names[0].contains(',') {
                 list_text(&names)
             } else {
@@ -64,7 +72,11 @@ impl Alternatives<'_> {
         for end in [0, self.all.len() - 1].into_iter().filter(|end| !fewest.members.contains(end)) {
             let one = &self.all[end];
             let cause = main_cause_text(|metric| one.metrics.value(metric).unwrap_or(0.0));
-            sentences.push(format!("With {}, {} fail{cause}.", one.name, request_count(failed(end))));
+            sentences.push(format!(
+                "With {}, {} fail{cause}.",
+                one.name,
+                request_count(failed(end))
+            ));
         }
         sentences
     }
@@ -85,7 +97,8 @@ impl Alternatives<'_> {
             range(JOIN).map(|range| format!("A node that joins is marked up after {range}.")),
             warning(Metric::RepeatedRestarts, "Nodes are restarted again before they are back"),
             warning(Metric::ConflictingWrites, "An old leader accepts conflicting writes"),
-            range(FAILED_PER_RUN).map(|range| format!("The number of failed requests per run is {range}.")),
+            range(FAILED_PER_RUN)
+                .map(|range| format!("The number of failed requests per run is {range}.")),
             range(FAILOVER)
                 .filter(|_| !has_collapse)
                 .map(|range| format!("Requests succeed again on average after {range}.")),
@@ -93,7 +106,8 @@ impl Alternatives<'_> {
         sentences.into_iter().flatten().collect()
     }
 
-    /// Failover time, failed requests by cause, and conflicting writes, for those that have clients.
+    /// Failover time, failed requests by cause, and conflicting writes, for those that have
+    /// clients.
     pub(super) fn clients_table(&self, shown: &[usize]) -> Option<ReportTable> {
         let has_clients = |index: &usize| self.estimate(*index, FAILED_PER_RUN).is_some();
         let shown: Vec<usize> = shown.iter().copied().filter(has_clients).collect();
@@ -101,8 +115,11 @@ impl Alternatives<'_> {
             return None;
         }
         let per_month = self.all_have(FAILED_PER_MONTH.metric);
-        let (failed, period) =
-            if per_month { (FAILED_PER_MONTH.metric, "month") } else { (Metric::FailedRequests, "run") };
+        let (failed, period) = if per_month {
+            (FAILED_PER_MONTH.metric, "month")
+        } else {
+            (Metric::FailedRequests, "run")
+        };
         let mut counts: Vec<(&str, Metric)> = FAILURE_CAUSES
             .iter()
             .map(|cause| (cause.heading, if per_month { cause.per_month } else { cause.total }))
@@ -110,11 +127,12 @@ impl Alternatives<'_> {
         counts.push(("#conflicting\nwrites\nper run", Metric::ConflictingWrites));
         counts.retain(|(_, metric)| self.all.iter().any(|one| one.metrics.has_any(*metric)));
         let total = format!("#failed\nrequests\nper {period}");
-        let columns =
-            ["#failover\ntime, mean", &total].into_iter().chain(counts.iter().map(|(name, _)| *name));
+        let columns = ["#failover\ntime, mean", &total]
+            .into_iter()
+            .chain(counts.iter().map(|(name, _)| *name));
         Some(self.table(&shown, &columns.collect::<Vec<_>>(), |one| {
-            let is_unfinished =
-                one.metrics.has_any(Metric::UnfinishedFailovers) && !one.metrics.has_any(Metric::Failovers);
+            let is_unfinished = one.metrics.has_any(Metric::UnfinishedFailovers)
+                && !one.metrics.has_any(Metric::Failovers);
             let mut cells = vec![
                 if is_unfinished {
                     "never".to_owned()
@@ -124,7 +142,9 @@ impl Alternatives<'_> {
                 one.cell(failed, |count| with_margin(count, request_count)),
             ];
             cells.extend(
-                counts.iter().map(|(_, metric)| one.cell(*metric, |count| request_count(count.value))),
+                counts
+                    .iter()
+                    .map(|(_, metric)| one.cell(*metric, |count| request_count(count.value))),
             );
             cells
         }))

@@ -16,7 +16,8 @@ pub(in crate::answers) const OVERVIEW_ROWS: usize = 12;
 const DETAIL_ROWS: usize = 400;
 
 impl Alternatives<'_> {
-    /// The table below the answer. Of many alternatives it shows the best trade-offs, or else a sample.
+    /// The table below the answer. Of many alternatives it shows the best trade-offs, or else a
+    /// sample.
     pub(in crate::answers) fn overview(&self) -> Vec<Block> {
         let mut blocks = match self.is_about_failed_requests() {
             true => self.fewest_failed_overview(),
@@ -28,7 +29,8 @@ impl Alternatives<'_> {
 
     /// The table below the answer, with the load of the busiest node instead of all traffic.
     pub(in crate::answers) fn load_overview(&self, shown: &[usize]) -> Vec<Block> {
-        let costs = [("#busiest node:\nmessages per s", BUSIEST_MESSAGES), ("#its\nbytes", BUSIEST_BYTES)];
+        let costs =
+            [("#busiest node:\nmessages per s", BUSIEST_MESSAGES), ("#its\nbytes", BUSIEST_BYTES)];
         let table = self.table_with_costs(shown, costs);
         let few_runs = self.all.iter().find_map(|one| few_runs_note(one.metrics.replications));
         [Block::Table(table)]
@@ -39,8 +41,10 @@ impl Alternatives<'_> {
     }
 
     fn upper_limit_note(&self, shown: &[usize]) -> Option<String> {
-        let has_limits = shown.iter().any(|index| self.all[*index].metrics.has_no_false_positives());
-        has_limits.then(|| "< is the upper limit (95 %) where no false positive was seen.".to_owned())
+        let has_limits =
+            shown.iter().any(|index| self.all[*index].metrics.has_no_false_positives());
+        has_limits
+            .then(|| "< is the upper limit (95 %) where no false positive was seen.".to_owned())
     }
 
     fn fewest_failed_overview(&self) -> Vec<Block> {
@@ -50,7 +54,8 @@ impl Alternatives<'_> {
         });
         shown.truncate(OVERVIEW_ROWS);
         shown.sort_unstable();
-        let note = format!("The best {} of {} {}s are shown.", shown.len(), self.all.len(), self.noun);
+        let note =
+            format!("The best {} of {} {}s are shown.", shown.len(), self.all.len(), self.noun);
         let note = (shown.len() < self.all.len()).then_some(Block::Note(note));
         self.clients_table(&shown).map(Block::Table).into_iter().chain(note).collect()
     }
@@ -61,8 +66,14 @@ impl Alternatives<'_> {
         let shown = evenly_spaced(&if shows_best { best } else { self.indices() }, OVERVIEW_ROWS);
         let mut notes = Vec::new();
         if shown.len() < self.all.len() {
-            let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
-            notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
+            let why =
+                if shows_best { ": no other was both faster and less often wrong" } else { "" };
+            notes.push(format!(
+                "{} of {} {}s are shown{why}.",
+                shown.len(),
+                self.all.len(),
+                self.noun
+            ));
         }
         notes.extend(self.upper_limit_note(&shown));
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
@@ -78,10 +89,15 @@ impl Alternatives<'_> {
             &shown,
             &["#crashes\ndetected", "#mean detection time\n(95 % interval)", "#by all\nobservers"],
             |one| {
-                let crashes = one.metrics.value(Metric::Detected).zip(one.metrics.value(Metric::Undetected));
+                let crashes =
+                    one.metrics.value(Metric::Detected).zip(one.metrics.value(Metric::Undetected));
                 vec![
                     crashes.map_or("-".to_owned(), |(detected, undetected)| {
-                        format!("{}/{}", format_number(detected), format_number(detected + undetected))
+                        format!(
+                            "{}/{}",
+                            format_number(detected),
+                            format_number(detected + undetected)
+                        )
                     }),
                     one.cell(DETECTION.metric, |mean| format_estimate(mean, short_duration)),
                     one.cell(Metric::DetectionAllMean, |mean| short_duration(mean.value)),
@@ -128,7 +144,13 @@ impl Alternatives<'_> {
         let criterion = self.false_positives();
         let mut table = self.table(
             shown,
-            &["#detection\ntime, mean", "#p99", &heading(criterion), messages_heading, bytes_heading],
+            &[
+                "#detection\ntime, mean",
+                "#p99",
+                &heading(criterion),
+                messages_heading,
+                bytes_heading,
+            ],
             |one| {
                 let undetected = one.metrics.value(Metric::Undetected);
                 vec![
@@ -163,7 +185,8 @@ impl Alternatives<'_> {
     ) -> ReportTable {
         let mut columns: Vec<&str> =
             self.columns.iter().map(String::as_str).chain(columns.iter().copied()).collect();
-        let row = |index: &usize| [self.all[*index].labels.clone(), cells(&self.all[*index])].concat();
+        let row =
+            |index: &usize| [self.all[*index].labels.clone(), cells(&self.all[*index])].concat();
         let mut rows: Vec<Vec<String>> = shown.iter().map(row).collect();
         for column in (0..columns.len()).rev() {
             if rows.iter().all(|row| row[column] == "-") {
@@ -193,8 +216,12 @@ impl Alternative {
     /// The false positives. An alternative without a rate has their number instead.
     fn false_positives(&self, criterion: Criterion, format: fn(Estimate) -> String) -> String {
         let per_run = || self.cell(PER_RUN.metric, |count| format!("{} per run", format(count)));
-        let cell =
-            |rate| self.metrics.rate_basis.rough_cell(criterion.metric, rate).unwrap_or_else(|| format(rate));
+        let cell = |rate| {
+            self.metrics
+                .rate_basis
+                .rough_cell(criterion.metric, rate)
+                .unwrap_or_else(|| format(rate))
+        };
         self.metrics.estimate(criterion.metric).map_or_else(per_run, cell)
     }
 }

@@ -1,11 +1,15 @@
 //! What a comparison says.
 
 use super::ComparedScenario;
-use crate::answers::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMetrics};
+use crate::answers::alternatives::{
+    Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMetrics,
+};
 use crate::answers::formats::{Block, Remark, Report, Section};
 use crate::answers::{Summary, few_runs_remark};
 use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::numbers::{format_ratio, format_seconds_in_one_unit, short_duration, short_number};
+use crate::base::units::numbers::{
+    format_ratio, format_seconds_in_one_unit, short_duration, short_number,
+};
 use crate::engine::outcome::digest::Digest;
 use crate::model::metrics::{Metric, MetricDifference};
 
@@ -40,11 +44,13 @@ pub(crate) fn comparison_report(compared: &[ComparedScenario]) -> Report {
 
     let criteria = [DETECTION, scenarios.false_positives(), BYTES, MESSAGES];
     let bars = criteria.into_iter().filter_map(|criterion| scenarios.error_bars(criterion));
-    let mut charts = scenarios.trade_off(&|_| String::new()).into_iter().chain(bars).map(Block::Chart);
+    let mut charts =
+        scenarios.trade_off(&|_| String::new()).into_iter().chain(bars).map(Block::Chart);
     let mut differences = Vec::new();
     for (other, Alternative { name, .. }) in compared.iter().zip(&scenarios.all).skip(1) {
-        let unpaired =
-            other.unpaired_reason(&compared[0]).map_or(String::new(), |why| format!("; not paired, {why}"));
+        let unpaired = other
+            .unpaired_reason(&compared[0])
+            .map_or(String::new(), |why| format!("; not paired, {why}"));
         differences.push(Block::Paragraph(format!(
             "{name} against {} (95 % intervals{unpaired}):",
             scenarios.all[0].name
@@ -57,8 +63,9 @@ pub(crate) fn comparison_report(compared: &[ComparedScenario]) -> Report {
     }
     overview.extend(charts.next());
     overview.extend(compared.iter().take(1).flat_map(|first| first.notes.clone()));
-    let digests =
-        compared.iter().map(|one| (one.summary.name.clone(), format!("digest {}", one.summary.digest)));
+    let digests = compared
+        .iter()
+        .map(|one| (one.summary.name.clone(), format!("digest {}", one.summary.digest)));
     let mut digest = Digest::default();
     compared.iter().for_each(|one| digest.add_digest(one.summary.digest));
     let crashes = Remark {
@@ -96,14 +103,17 @@ fn is_measurable(found: &MetricDifference) -> bool {
 /// The differences in the main metrics.
 pub(super) fn difference_facts(differences: &[MetricDifference]) -> Vec<(String, String)> {
     let find = |metric: Metric| {
-        differences.iter().find(|found| found.metric == metric && found.value.and(found.reference).is_some())
+        differences
+            .iter()
+            .find(|found| found.metric == metric && found.value.and(found.reference).is_some())
     };
     let values = |found: &MetricDifference| (found.value, found.reference);
     let mean = find(Metric::DetectionMean);
     let by_all = find(Metric::DetectionAllMean).filter(|all| mean.map(values) != Some(values(all)));
     let false_positives =
         find(Metric::FalsePositivesPerNodeDay).or_else(|| find(Metric::FalsePositivesPerRun));
-    let downtime = find(Metric::FalseDowntime).filter(|found| values(found) != (Some(0.0), Some(0.0)));
+    let downtime =
+        find(Metric::FalseDowntime).filter(|found| values(found) != (Some(0.0), Some(0.0)));
     let is_rate = find(Metric::FalsePositivesPerNodeDay).is_some();
     let facts = [
         ("detection time", mean.and_then(time_text)),
@@ -124,9 +134,17 @@ fn time_text(found: &MetricDifference) -> Option<String> {
         return Some("not comparable, because some crashes are never detected".to_owned());
     }
     let Estimate { value, interval } = found.difference?.estimate;
-    let text = format!("{} {}", short_duration(value.abs()), if value > 0.0 { "later" } else { "earlier" });
+    let text = format!(
+        "{} {}",
+        short_duration(value.abs()),
+        if value > 0.0 { "later" } else { "earlier" }
+    );
     let Some(Interval { low, high }) = interval else {
-        return Some(if value == 0.0 { "the same".to_owned() } else { format!("{text} (no interval)") });
+        return Some(if value == 0.0 {
+            "the same".to_owned()
+        } else {
+            format!("{text} (no interval)")
+        });
     };
     let step = f64::max((high - low) / 2.0, value.abs() / 10.0);
     let ([from, to], unit) = format_seconds_in_one_unit([low.abs(), high.abs()], step);
@@ -143,14 +161,17 @@ fn time_text(found: &MetricDifference) -> Option<String> {
 fn ratio_text(found: &MetricDifference, many: &str) -> Option<String> {
     let (value, reference) = (found.value?, found.reference?);
     let interval = found.ratio.and_then(|ratio| ratio.estimate.interval);
-    let is_unclear = interval.is_some_and(|Interval { low, high }| low < high && (low..=high).contains(&1.0));
+    let is_unclear =
+        interval.is_some_and(|Interval { low, high }| low < high && (low..=high).contains(&1.0));
     let doubt = if is_unclear { ", which may be due to chance" } else { "" };
     Some(match (value, reference, interval) {
         (0.0, 0.0, _) => "none in either".to_owned(),
         (0.0, ..) => format!("none instead of some{doubt}"),
         (_, 0.0, _) => format!("some instead of none{doubt}"),
         _ if value == reference && !is_unclear => "the same".to_owned(),
-        (.., None) => format!("{} times as {many} (no interval)", short_number(found.ratio?.estimate.value)),
+        (.., None) => {
+            format!("{} times as {many} (no interval)", short_number(found.ratio?.estimate.value))
+        }
         (.., Some(Interval { low, high })) => {
             // Two or three digits are enough, unless the ratio is very close to 1.
             let ratio = value / reference;

@@ -1,4 +1,5 @@
-//! The table `differences.csv`: a row for each metric of each scenario but the first, which is the reference.
+//! The table `differences.csv`: a row for each metric of each scenario but the first, which is the
+//! reference.
 
 use super::ComparedScenario;
 use crate::answers::formats::DataTable;
@@ -35,7 +36,8 @@ fn rows(compared: &[ComparedScenario]) -> Vec<Vec<String>> {
     let of = |other: &ComparedScenario| -> Vec<Vec<String>> {
         let differences = other.differences(reference).into_iter();
         // A metric that neither scenario has gets no row.
-        let exists = |difference: &MetricDifference| difference.value.or(difference.reference).is_some();
+        let exists =
+            |difference: &MetricDifference| difference.value.or(difference.reference).is_some();
         differences.filter(exists).map(|difference| cells(reference, other, &difference)).collect()
     };
     others.iter().flat_map(of).collect()
@@ -63,7 +65,11 @@ fn cells(
     let of_difference = |estimate: ComparisonEstimate| estimate.variance_ratio;
     cells.push(value(difference.difference.and_then(of_difference)));
     cells.push(difference.method.map_or(String::new(), |method| method.word().to_owned()));
-    cells.push(note(difference.method, difference.no_interval_reason, other.unpaired_reason(reference)));
+    cells.push(note(
+        difference.method,
+        difference.no_interval_reason,
+        other.unpaired_reason(reference),
+    ));
     cells.push(other.summary.replications.to_string());
     cells
 }

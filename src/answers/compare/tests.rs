@@ -22,7 +22,8 @@ struct Run {
     sent: u64,
 }
 
-const PLAIN: Run = Run { detection_ms: Vec::new(), false_positives: 0, false_downtime_ms: 0, sent: 1000 };
+const PLAIN: Run =
+    Run { detection_ms: Vec::new(), false_positives: 0, false_downtime_ms: 0, sent: 1000 };
 
 fn run(detection_ms: &[u64]) -> Run {
     Run { detection_ms: detection_ms.to_vec(), ..PLAIN }
@@ -72,12 +73,14 @@ fn record(number: usize, run: &Run) -> RunRecord {
 fn compared(name: &str, seed: u32, runs: &[Run]) -> ComparedScenario {
     let text = format!(
         "name = \"{name}\"\nseed = {seed}\nreplications = {}\ncluster = {{ nodes = 4 }}\n\
-         topology = {{ kind = \"pairs\" }}\ndetector = {{ kind = \"timeout\", timeout = \"3s\" }}\n",
+         topology = {{ kind = \"pairs\" }}\n\
+         detector = {{ kind = \"timeout\", timeout = \"3s\" }}\n",
         runs.len()
     );
     let document = Document::parse("text.toml", &text).expect("it is TOML");
     let scenario = Scenario::read(&document, Path::new("")).expect("it is valid");
-    let records: Vec<RunRecord> = runs.iter().enumerate().map(|(number, run)| record(number, run)).collect();
+    let records: Vec<RunRecord> =
+        runs.iter().enumerate().map(|(number, run)| record(number, run)).collect();
     ComparedScenario::of(&scenario, &records)
 }
 

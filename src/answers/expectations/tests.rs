@@ -1,4 +1,5 @@
-//! Tests that expectations are checked against the less favourable end of the interval, for every kind of metric.
+//! Tests that expectations are checked against the less favourable end of the interval, for every
+//! kind of metric.
 
 use std::path::Path;
 
@@ -38,7 +39,8 @@ fn nanos(seconds: u64) -> u128 {
 fn run_with_wrong_opinions(wrong_opinions: u64) -> RunRecord {
     let mut run = quiet_run();
     run.outcome.wrong_opinions_by_cause[Cause::Loss as usize] = wrong_opinions;
-    (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) = (wrong_opinions, wrong_opinions);
+    (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) =
+        (wrong_opinions, wrong_opinions);
     (run.outcome.ended_wrong_opinion_nanos, run.outcome.wrong_opinion_nanos) =
         (nanos(10 * wrong_opinions), nanos(10 * wrong_opinions));
     run.outcome.false_positives = wrong_opinions;
@@ -72,7 +74,8 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
 /// The expectation for `metric` with the bounds `bound`, as written in a scenario.
 fn expectation(metric: &str, bound: &str) -> Expectation {
     let text = format!(
-        "cluster.nodes = 2\ntopology.kind = \"pairs\"\ndetector = {{ kind = \"timeout\", timeout = \"3s\" }}\n\
+        "cluster.nodes = 2\ntopology.kind = \"pairs\"\n\
+         detector = {{ kind = \"timeout\", timeout = \"3s\" }}\n\
          expect = [{{ metric = \"{metric}\", {bound} }}]"
     );
     let document = Document::parse("expectation.toml", &text).expect("valid TOML");
@@ -95,8 +98,8 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
     check_expectation(&expectation(metric, bound), &summary)
 }
 
-/// Each kind of metric is checked with two bounds. The first lies between the estimate and the worse end of the
-/// interval, so it is not met. The second lies beyond that end, so it is met.
+/// Each kind of metric is checked with two bounds. The first lies between the estimate and the
+/// worse end of the interval, so it is not met. The second lies beyond that end, so it is met.
 #[test]
 fn expectations_use_the_less_favourable_interval_end() {
     let runs_with_wrong_opinions =
@@ -210,7 +213,13 @@ fn expectations_use_the_less_favourable_interval_end() {
             "the value is 28 s, judged by 26 s",
             &runs_with_crashes,
         ),
-        ("queued_share", "below = 0.121", "below = 0.2", "the value is 0.12, judged by 0.1697", &waiting),
+        (
+            "queued_share",
+            "below = 0.121",
+            "below = 0.2",
+            "the value is 0.12, judged by 0.1697",
+            &waiting,
+        ),
         (
             "queue_wait_s_mean",
             "below = \"121ms\"",
@@ -245,10 +254,15 @@ fn expectations_use_the_less_favourable_interval_end() {
 #[test]
 fn totals_are_compared_without_an_interval() {
     let run = [run_with_detections([1, 2, 3])];
-    for (bound, met) in [("below = 4", true), ("below = 3", false), ("above = 2, below = 4", true)] {
+    for (bound, met) in [("below = 4", true), ("below = 3", false), ("above = 2, below = 4", true)]
+    {
         let expectation_result = check("crashes", bound, &run);
         assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
-        assert!(expectation_result.text.ends_with("; the value is 3"), "{}", expectation_result.text);
+        assert!(
+            expectation_result.text.ends_with("; the value is 3"),
+            "{}",
+            expectation_result.text
+        );
     }
 }
 
@@ -284,7 +298,12 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
         ("flaps", "below = 1", false, "none was seen, judged by 2.996"),
         ("wrong_opinions_per_pair_day", "below = 2.4", true, "none was seen, judged by 2.397"),
         ("false_positives_per_node_day", "below = 2.3", false, "none was seen, judged by 2.397"),
-        ("false_positives_per_node_day", "above = 0", false, "none was seen, judged by 0, the lower end"),
+        (
+            "false_positives_per_node_day",
+            "above = 0",
+            false,
+            "none was seen, judged by 0, the lower end",
+        ),
         (
             "wrong_opinion_recurrence_s_mean",
             "above = \"10h\"",
@@ -297,8 +316,18 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
             false,
             "the value is ∞ s, judged by 36,051 s, the lower end",
         ),
-        ("good_period_s_mean", "below = \"1000h\"", false, "there is no upper limit: simulate longer"),
-        ("query_accuracy", "above = 0.5", false, "set an expectation for wrong_opinions_per_pair_day"),
+        (
+            "good_period_s_mean",
+            "below = \"1000h\"",
+            false,
+            "there is no upper limit: simulate longer",
+        ),
+        (
+            "query_accuracy",
+            "above = 0.5",
+            false,
+            "set an expectation for wrong_opinions_per_pair_day",
+        ),
         ("false_downtime_s", "below = 100", false, "such as false_positives_per_node_day"),
         (
             "wrong_opinion_s_mean",
@@ -306,7 +335,12 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
             false,
             "there is nothing to measure, because it never happened",
         ),
-        ("elections", "below = 1", false, "there is nothing to measure, because it never happened or cannot"),
+        (
+            "elections",
+            "below = 1",
+            false,
+            "there is nothing to measure, because it never happened or cannot",
+        ),
     ] {
         let expectation_result = check(metric, bound, &quiet_run);
         assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
@@ -320,14 +354,28 @@ fn missing_interval_ends_fail_with_advice() {
         [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
     let one_of_three = [run_with_detections(10..30), quiet_run(), quiet_run()];
     let waiting = |run: RunRecord| {
-        let waiting = WaitTimes { handled: 9, waited: 1, total_nanos: nanos(1), longest: Span::SECOND };
-        RunRecord { traffic: MessageCounts { wait_times: Some(waiting), ..run.traffic.clone() }, ..run }
+        let waiting =
+            WaitTimes { handled: 9, waited: 1, total_nanos: nanos(1), longest: Span::SECOND };
+        RunRecord {
+            traffic: MessageCounts { wait_times: Some(waiting), ..run.traffic.clone() },
+            ..run
+        }
     };
     let queues = [waiting(quiet_run()), waiting(quiet_run())];
     let single_run = [run_with_wrong_opinions(5)];
     for (metric, bound, words, records) in [
-        ("detection_s_p99", "below = \"1h\"", "at least 368 detected crashes", &runs_with_crashes[..]),
-        ("detection_s_p999", "below = \"1h\"", "at least 3688 detected crashes", &runs_with_crashes),
+        (
+            "detection_s_p99",
+            "below = \"1h\"",
+            "at least 368 detected crashes",
+            &runs_with_crashes[..],
+        ),
+        (
+            "detection_s_p999",
+            "below = \"1h\"",
+            "at least 3688 detected crashes",
+            &runs_with_crashes,
+        ),
         (
             "detection_s_max",
             "below = \"1h\"",
@@ -342,7 +390,12 @@ fn missing_interval_ends_fail_with_advice() {
             "one run gives no interval: use more replications",
             &single_run,
         ),
-        ("query_accuracy", "above = 0.1", "one run gives no interval: use more replications", &single_run),
+        (
+            "query_accuracy",
+            "above = 0.1",
+            "one run gives no interval: use more replications",
+            &single_run,
+        ),
         ("false_downtime_s", "below = 1000", "one run gives no interval", &single_run),
         ("messages_per_s", "below = 1000", "one run gives no interval", &single_run),
     ] {

@@ -1,6 +1,8 @@
-//! The style sheet, the scripts and the chart libraries that every page contains. `assets/README.md` describes them.
+//! The style sheet, the scripts and the chart libraries that every page contains.
+//! `assets/README.md` describes them.
 //!
-//! The content security policy of a page lists their checksums. Browsers ignore all other scripts and styles.
+//! The content security policy of a page lists their checksums. Browsers ignore all other scripts
+//! and styles.
 
 /// A style sheet or a script.
 pub(super) struct Asset {
@@ -23,12 +25,18 @@ pub(super) const SCRIPTS: [Asset; 3] = [
     Asset {
         text: include_str!("assets/d3/d3.min.js"),
         checksum: "8glLv2FBs1lyLE/kVOtsSw8OQswQzHr5IfwVj864ZTk=",
-        licence: concat!(include_str!("assets/d3/LICENSE"), include_str!("assets/d3/LICENSE-BUNDLED")),
+        licence: concat!(
+            include_str!("assets/d3/LICENSE"),
+            include_str!("assets/d3/LICENSE-BUNDLED")
+        ),
     },
     Asset {
         text: include_str!("assets/plot/plot.umd.min.js"),
         checksum: "Q1gIZGd0B3fdeI1rJ6lc69uu/dUMcwowYBFwc71xNMs=",
-        licence: concat!(include_str!("assets/plot/LICENSE"), include_str!("assets/plot/LICENSE-BUNDLED")),
+        licence: concat!(
+            include_str!("assets/plot/LICENSE"),
+            include_str!("assets/plot/LICENSE-BUNDLED")
+        ),
     },
     Asset {
         text: concat!(
@@ -52,12 +60,14 @@ pub(super) const SCRIPTS: [Asset; 3] = [
 /// The checksum of the style that Observable Plot adds to each chart.
 const CHART_STYLE_CHECKSUM: &str = "+TfQir1nvDucAdvE6XUQBt4ayUjpAWkbw2kCdSfekHM=";
 
-/// The content security policy: a page runs only its own scripts and styles, and neither loads nor sends anything.
+/// The content security policy: a page runs only its own scripts and styles, and neither loads nor
+/// sends anything.
 pub(super) fn content_security_policy() -> String {
-    let scripts: Vec<String> = SCRIPTS.iter().map(|script| format!("'sha256-{}'", script.checksum)).collect();
+    let scripts: Vec<String> =
+        SCRIPTS.iter().map(|script| format!("'sha256-{}'", script.checksum)).collect();
     format!(
-        "default-src 'none'; script-src {}; style-src 'sha256-{}' 'sha256-{CHART_STYLE_CHECKSUM}'; base-uri 'none'; \
-         form-action 'none'",
+        "default-src 'none'; script-src {}; style-src 'sha256-{}' 'sha256-{CHART_STYLE_CHECKSUM}'; \
+         base-uri 'none'; form-action 'none'",
         scripts.join(" "),
         STYLE.checksum,
     )

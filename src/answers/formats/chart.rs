@@ -19,7 +19,8 @@ pub struct Chart {
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Drawing {
-    /// Curves: a distribution with its theoretical curve, a rate over time, a metric over a swept key.
+    /// Curves: a distribution with its theoretical curve, a rate over time, a metric over a swept
+    /// key.
     Curves {
         /// The horizontal axis.
         x: NumberAxis,
@@ -102,8 +103,8 @@ pub struct NumberAxis {
     pub label: String,
     /// The unit, which decides how values are formatted.
     pub unit: AxisUnit,
-    /// Whether the axis is logarithmic. Such an axis has no zero: a value of zero is drawn at its upper limit, or not at
-    /// all.
+    /// Whether the axis is logarithmic. Such an axis has no zero: a value of zero is drawn at its
+    /// upper limit, or not at all.
     pub logarithmic: bool,
 }
 
@@ -142,7 +143,8 @@ pub struct Curve {
     pub points: Vec<[f64; 2]>,
     /// The 95 % confidence band.
     pub band: Vec<BandPoint>,
-    /// Points where nothing was observed, at their upper limit. They are arrows, and not part of the line.
+    /// Points where nothing was observed, at their upper limit. They are arrows, and not part of
+    /// the line.
     pub upper_limits: Vec<[f64; 2]>,
 }
 
@@ -171,7 +173,8 @@ pub struct StackedBar {
 pub struct Lane {
     /// The name of the node.
     pub name: String,
-    /// The heading above this lane and its neighbours of the same group, if there are several groups.
+    /// The heading above this lane and its neighbours of the same group, if there are several
+    /// groups.
     pub group: String,
     /// When an observer received its heartbeats, if they are shown.
     pub heartbeats: Vec<f64>,

@@ -1,4 +1,5 @@
-//! Writes the data of charts as JSON that is safe inside an HTML file: no text can end the surrounding element.
+//! Writes the data of charts as JSON that is safe inside an HTML file: no text can end the
+//! surrounding element.
 
 use std::io::{self, Write};
 
@@ -18,7 +19,8 @@ pub(super) fn drawing_json(drawing: &Drawing) -> String {
     String::from_utf8(bytes).unwrap_or_default()
 }
 
-/// Writes numbers as in result files, and escapes all characters that have a meaning in HTML or in old scripts.
+/// Writes numbers as in result files, and escapes all characters that have a meaning in HTML or in
+/// old scripts.
 struct HtmlSafeFormatter;
 
 impl Formatter for HtmlSafeFormatter {
@@ -26,7 +28,11 @@ impl Formatter for HtmlSafeFormatter {
         to.write_all(numbers::precise_number(value).as_bytes())
     }
 
-    fn write_string_fragment<W: ?Sized + Write>(&mut self, to: &mut W, fragment: &str) -> io::Result<()> {
+    fn write_string_fragment<W: ?Sized + Write>(
+        &mut self,
+        to: &mut W,
+        fragment: &str,
+    ) -> io::Result<()> {
         let mut rest = fragment;
         while let Some(position) = rest.find(needs_escape) {
             let (before, from) = rest.split_at(position);

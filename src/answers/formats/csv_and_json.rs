@@ -56,9 +56,16 @@ impl DataTable {
     }
 
     /// Begins a table with these columns, for rows that come from elsewhere.
-    pub(crate) fn writer<'a>(&self, format: DataFormat, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
-        let DataFormat::Csv { all_columns } = format else { return DataWriter::json(self.names(), to) };
-        let kept = self.columns.iter().map(|column| column.has_value && (column.is_main || all_columns));
+    pub(crate) fn writer<'a>(
+        &self,
+        format: DataFormat,
+        to: impl Write + 'a,
+    ) -> io::Result<DataWriter<'a>> {
+        let DataFormat::Csv { all_columns } = format else {
+            return DataWriter::json(self.names(), to);
+        };
+        let kept =
+            self.columns.iter().map(|column| column.has_value && (column.is_main || all_columns));
         DataWriter::csv(&self.names(), kept.collect(), to)
     }
 
@@ -86,7 +93,8 @@ impl<'a> DataWriter<'a> {
     /// Begins a CSV table. `kept` says for each column whether it is written.
     fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
         let to: Box<dyn Write> = Box::new(to);
-        let mut writer = DataWriter(Encoder::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
+        let mut writer =
+            DataWriter(Encoder::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
         writer.add(&columns.iter().map(|name| column_name(name)).collect::<Vec<_>>())?;
         Ok(writer)
     }
@@ -140,8 +148,8 @@ pub(crate) fn column_name(text: &str) -> String {
 
 /// Puts an apostrophe before a text that a spreadsheet would execute as a formula.
 fn escape_formula(cell: &str) -> String {
-    let is_formula =
-        cell.trim_start().starts_with(['=', '+', '-', '@']) && !cell.parse().is_ok_and(f64::is_finite);
+    let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@'])
+        && !cell.parse().is_ok_and(f64::is_finite);
     if is_formula { format!("'{cell}") } else { cell.to_owned() }
 }
 
@@ -170,12 +178,14 @@ const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "metric", "m
 impl Serialize for Cell<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Cell { column, text } = *self;
-        let can_be_plain =
-            text.starts_with(|c: char| c.is_ascii_digit() || c == '-') || ["true", "false"].contains(&text);
+        let can_be_plain = text.starts_with(|c: char| c.is_ascii_digit() || c == '-')
+            || ["true", "false"].contains(&text);
         match serde_json::from_str::<&RawValue>(text) {
             _ if text.is_empty() => serializer.serialize_none(),
             _ if text == "inf" && !TEXT_COLUMNS.contains(&column) => serializer.serialize_none(),
-            Ok(plain) if can_be_plain && !TEXT_COLUMNS.contains(&column) => plain.serialize(serializer),
+            Ok(plain) if can_be_plain && !TEXT_COLUMNS.contains(&column) => {
+                plain.serialize(serializer)
+            }
             _ => serializer.serialize_str(text),
         }
     }
@@ -208,7 +218,9 @@ mod tests {
             let written = serde_json::to_string(&Cell { column, text: cell }).expect("a text");
             assert_eq!(written, json, "{column} {cell}");
         }
-        for text in ["-", "nan", "007", "1.", ".5", "+3", "1e", "5s", "0x1", "1_000", "null", "a\"b\\c\nd"] {
+        for text in
+            ["-", "nan", "007", "1.", ".5", "+3", "1e", "5s", "0x1", "1_000", "null", "a\"b\\c\nd"]
+        {
             let written = serde_json::to_string(&Cell { column: "swept", text }).expect("a text");
             assert_eq!(written, serde_json::to_string(text).expect("a text"));
         }

@@ -1,8 +1,8 @@
-//! Writes a report as an HTML file. Text and tables are readable without JavaScript. The data of charts is written as
-//! JSON, which the scripts read.
+//! Writes a report as an HTML file. Text and tables are readable without JavaScript. The data of
+//! charts is written as JSON, which the scripts read.
 //!
-//! Texts come from scenario files, which are not trusted. Every text is escaped when it is written, and the content
-//! security policy blocks foreign scripts and styles.
+//! Texts come from scenario files, which are not trusted. Every text is escaped when it is written,
+//! and the content security policy blocks foreign scripts and styles.
 
 use super::assets::{self, Asset};
 use super::chart::Chart;
@@ -29,7 +29,11 @@ pub(super) fn to_html(report: &Report) -> String {
     for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
         // Tables and texts are folded, so that the page stays short.
         let has_chart = section.blocks.iter().any(|block| matches!(block, Block::Chart(_)));
-        out.push_str(if has_chart { "<section>\n" } else { "<details class=\"section\">\n<summary>" });
+        out.push_str(if has_chart {
+            "<section>\n"
+        } else {
+            "<details class=\"section\">\n<summary>"
+        });
         write_element(&mut out, "h2", "", &section.title);
         out.push_str(if has_chart { "" } else { "</summary>\n" });
         for (block, number) in section.blocks.iter().zip(&mut numbers) {
@@ -48,11 +52,14 @@ pub(super) fn to_html(report: &Report) -> String {
 }
 
 fn write_head(out: &mut String, report: &Report) {
-    out.push_str("<head>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"");
+    out.push_str(
+        "<head>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"",
+    );
     out.push_str(&assets::content_security_policy());
     out.push_str("\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
     out.push_str(
-        "<meta name=\"color-scheme\" content=\"light dark\">\n<meta name=\"generator\" content=\"hbsim\">\n",
+        "<meta name=\"color-scheme\" content=\"light dark\">\n\
+         <meta name=\"generator\" content=\"hbsim\">\n",
     );
     write_element(out, "title", "", &report.title);
     // No line break after the tag, because the checksum covers the whole content.
@@ -72,13 +79,16 @@ fn write_header(out: &mut String, report: &Report) {
     let class = if report.answer.contains('\n') { "answer lines" } else { "answer" };
     write_paragraph(out, class, &with_attached_units(&report.answer));
     write_paragraph(out, "setup", &with_attached_units(&report.setup));
-    out.push_str("<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n");
+    out.push_str(
+        "<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n",
+    );
 }
 
 /// Prevents line breaks between a number and its unit.
 fn with_attached_units(text: &str) -> String {
-    let line =
-        |line| words(line).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ");
+    let line = |line| {
+        words(line).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ")
+    };
     text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
@@ -124,10 +134,12 @@ fn write_table(out: &mut String, table: &ReportTable) {
         out.push_str(&format!("<details>\n<summary>Table with {rows}</summary>\n"));
     }
     // Print long narrow tables in two columns.
-    let class = if table.rows.len() > 40 && table.columns.len() <= 4 { "table long" } else { "table" };
+    let class =
+        if table.rows.len() > 40 && table.columns.len() <= 4 { "table long" } else { "table" };
     // Elements that can be scrolled must be reachable with the keyboard.
     out.push_str(&format!(
-        "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n<thead><tr>"
+        "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n\
+         <thead><tr>"
     ));
     let class = |column: usize| match table.columns.get(column) {
         Some(column) if column.is_minor => "numeric minor",
@@ -140,7 +152,8 @@ fn write_table(out: &mut String, table: &ReportTable) {
             names => format!(" class=\"{names}\""),
         };
         // Screen readers should not announce an empty heading.
-        let (tag, scope) = if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
+        let (tag, scope) =
+            if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
         out.push_str(&format!("<{tag}{scope}{class}>"));
         push_escaped(out, &column.name);
         out.push_str(&format!("</{tag}>"));
@@ -190,8 +203,8 @@ fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
     out.push_str(&format!("</{name}>"));
 }
 
-/// Writes a text so that it contains no markup. Control characters, which are invalid in HTML, are replaced by visible
-/// symbols.
+/// Writes a text so that it contains no markup. Control characters, which are invalid in HTML, are
+/// replaced by visible symbols.
 fn push_escaped(out: &mut String, text: &str) {
     for c in text.chars() {
         match c {

@@ -23,8 +23,8 @@ fn base64(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut out = String::new();
     for three in bytes.chunks(3) {
-        let bits =
-            three.iter().fold(0_u32, |bits, &byte| bits << 8 | u32::from(byte)) << (8 * (3 - three.len()));
+        let bits = three.iter().fold(0_u32, |bits, &byte| bits << 8 | u32::from(byte))
+            << (8 * (3 - three.len()));
         for position in 0..4 {
             let digit = DIGITS[(bits >> (18 - 6 * position) & 63) as usize] as char;
             out.push(if position <= three.len() { digit } else { '=' });
@@ -60,7 +60,11 @@ fn page_of(text: &str) -> Report {
         question: name(),
         answer: name(),
         setup: name(),
-        overview: vec![Block::Facts(vec![(name(), name())]), Block::Table(table), Block::Chart(chart)],
+        overview: vec![
+            Block::Facts(vec![(name(), name())]),
+            Block::Table(table),
+            Block::Chart(chart),
+        ],
         details: vec![Section::new(text, details)],
         footer: vec![name()],
         command: name(),
@@ -132,7 +136,10 @@ fn chart_json_is_html_safe() {
 fn chart_json_shortens_numbers_and_writes_null() {
     let points = vec![[0.1 + 0.2, f64::NAN], [f64::INFINITY, 1e-9], [1.0 / 3.0, -0.0]];
     let written = chart_json::drawing_json(&curves("", points));
-    assert!(written.contains("\"points\":[[0.3,null],[null,0.000000001],[0.333333333,0]]"), "{written}");
+    assert!(
+        written.contains("\"points\":[[0.3,null],[null,0.000000001],[0.333333333,0]]"),
+        "{written}"
+    );
     assert!(written.starts_with(
         "{\"kind\":\"curves\",\"x\":{\"label\":\"\",\"unit\":\"seconds\",\"logarithmic\":false}"
     ));
@@ -141,9 +148,10 @@ fn chart_json_shortens_numbers_and_writes_null() {
 #[test]
 fn html_page_is_self_contained() {
     let page = html_without_assets(&page_of("a name"));
-    for load in
-        [" src", "http:", "https:", "url(", "@import", "<link", "<iframe", "<img", " style=", " onclick"]
-    {
+    for load in [
+        " src", "http:", "https:", "url(", "@import", "<link", "<iframe", "<img", " style=",
+        " onclick",
+    ] {
         assert!(!page.contains(load), "{load}");
     }
     assert_eq!(
@@ -176,9 +184,13 @@ fn bundled_libraries_are_unmodified() {
     assert_eq!([d3.text.len(), plot.text.len()], [279_706, 209_183]);
     let readme = include_str!("assets/README.md");
     for script in [&d3, &plot] {
-        let sum: String = Sha256::digest(script.text).iter().map(|byte| format!("{byte:02x}")).collect();
+        let sum: String =
+            Sha256::digest(script.text).iter().map(|byte| format!("{byte:02x}")).collect();
         assert!(readme.contains(&sum), "assets/README.md must contain {sum}");
-        assert!(to_html(&Report::default()).contains(script.licence), "the page contains the licence");
+        assert!(
+            to_html(&Report::default()).contains(script.licence),
+            "the page contains the licence"
+        );
     }
 }
 

@@ -55,7 +55,8 @@ fn facts_text(facts: &[(String, String)]) -> String {
 impl ReportTable {
     /// The table with aligned columns.
     pub(crate) fn to_text(&self) -> String {
-        let height = self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
+        let height =
+            self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
         let mut header: Vec<Vec<String>> = Vec::new();
         for from_below in (0..height).rev() {
             let names = self.columns.iter().map(|column| column.name.lines().nth_back(from_below));
@@ -63,14 +64,20 @@ impl ReportTable {
         }
         let lines = || header.iter().chain(&self.rows);
         let width = |column| {
-            lines().filter_map(|line| line.get(column)).map(|cell: &String| cell.chars().count()).max()
+            lines()
+                .filter_map(|line| line.get(column))
+                .map(|cell: &String| cell.chars().count())
+                .max()
         };
-        let widths: Vec<usize> = (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
+        let widths: Vec<usize> =
+            (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
 
         let mut text = String::new();
         for line in lines() {
             let (line, sentences) = match line.split_last() {
-                Some((last, others)) if self.ends_in_sentences && !last.is_empty() => (others, Some(last)),
+                Some((last, others)) if self.ends_in_sentences && !last.is_empty() => {
+                    (others, Some(last))
+                }
                 _ => (&line[..], None),
             };
             let mut aligned = String::new();
@@ -108,8 +115,8 @@ fn wrapped(text: &str) -> String {
     wrap_text(text, WIDTH).into_iter().map(|line| line + "\n").collect()
 }
 
-/// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others with as many
-/// spaces.
+/// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others
+/// with as many spaces.
 pub(crate) fn push_wrapped(page: &mut String, margin: &str, text: &str) {
     let indent = margin.chars().count();
     let mut margin = margin.to_owned();
@@ -140,8 +147,8 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
 pub(super) fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
-        let is_unit =
-            ["s", "ms", "us", "min", "h", "%"].contains(&word.trim_end_matches(['.', ',', ';', ':', ')']));
+        let is_unit = ["s", "ms", "us", "min", "h", "%"]
+            .contains(&word.trim_end_matches(['.', ',', ';', ':', ')']));
         match words.last_mut() {
             Some(number) if is_unit && number.ends_with(|c: char| c.is_ascii_digit()) => {
                 number.push(' ');

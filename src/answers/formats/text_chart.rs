@@ -1,7 +1,9 @@
 //! Draws charts with characters.
 
 use super::ReportTable;
-use super::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar};
+use super::chart::{
+    CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar,
+};
 use super::text::{WIDTH, push_wrapped};
 use crate::base::units::numbers::{short_duration, short_number};
 use crate::base::units::range::TimeRange;
@@ -13,10 +15,13 @@ const STEPS: usize = 56;
 /// The number of lines of a histogram.
 const HISTOGRAM_LINES: usize = 4;
 
-/// The chart below its title. It is empty for charts that characters cannot show better than a table.
+/// The chart below its title. It is empty for charts that characters cannot show better than a
+/// table.
 pub(super) fn chart_text(chart: &Chart) -> String {
     let picture = match &chart.drawing {
-        Drawing::StackedBars { x, categories, bars, .. } => stacked_bars(&x.label, categories, bars),
+        Drawing::StackedBars { x, categories, bars, .. } => {
+            stacked_bars(&x.label, categories, bars)
+        }
         Drawing::Curves { x, curves, .. } if curves.iter().all(|curve| curve.stepped) => {
             shares(&x.label, curves)
         }
@@ -32,7 +37,8 @@ pub(super) fn chart_text(chart: &Chart) -> String {
     text + &picture
 }
 
-/// The bar for a share of the height of a line. Any share above zero is visible, and so is any share below one.
+/// The bar for a share of the height of a line. Any share above zero is visible, and so is any
+/// share below one.
 fn bar(share: f64) -> char {
     BARS[((share * 8.0).ceil() as usize).min(if share < 1.0 { 7 } else { 8 })]
 }
@@ -66,7 +72,10 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
     if categories.len() == 1 {
         for below in (0..HISTOGRAM_LINES).rev() {
             let name = if lines.is_empty() { short_number(highest) } else { String::new() };
-            lines.push((name, line(&|bar| bar.heights[0] / highest * HISTOGRAM_LINES as f64 - below as f64)));
+            lines.push((
+                name,
+                line(&|bar| bar.heights[0] / highest * HISTOGRAM_LINES as f64 - below as f64),
+            ));
         }
     } else {
         for (category, name) in categories.iter().enumerate() {
@@ -81,8 +90,9 @@ fn shares(label: &str, curves: &[Curve]) -> Option<String> {
     let times = || curves.iter().flat_map(|curve| &curve.points).map(|[time, _]| *time);
     let range = TimeRange { from: times().reduce(f64::min)?, until: times().reduce(f64::max)? };
     let line = |curve: &Curve| {
-        let share =
-            |until| curve.points.iter().rfind(|[time, _]| *time <= until).map_or(0.0, |[_, share]| *share);
+        let share = |until| {
+            curve.points.iter().rfind(|[time, _]| *time <= until).map_or(0.0, |[_, share]| *share)
+        };
         (curve.name.clone(), steps(range).map(|step| bar(share(step.until))).collect())
     };
     Some(above_axis(curves.iter().map(line).collect(), label, range))
@@ -106,8 +116,10 @@ fn lanes(label: &str, lanes: &[Lane], range: TimeRange) -> String {
 fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'static str) {
     let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
     let state = states.clone().max_by_key(|state| state.condition == NodeCondition::Leader);
-    let is_dead =
-        lane.opinions.iter().any(|opinion| opinion.dead && opinion.from < until && opinion.until > from);
+    let is_dead = lane
+        .opinions
+        .iter()
+        .any(|opinion| opinion.dead && opinion.from < until && opinion.until > from);
     match state.map(|state| state.condition) {
         _ if is_dead => ('█', "declared dead"),
         Some(NodeCondition::Crashed) => ('x', "crashed"),
@@ -126,10 +138,16 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
 }
 
 /// The texts of a heat map as a table, if it is narrow enough.
-fn matrix(label: &str, x: &CategoryAxis, y: &CategoryAxis, cells: &[HeatmapCell]) -> Option<String> {
+fn matrix(
+    label: &str,
+    x: &CategoryAxis,
+    y: &CategoryAxis,
+    cells: &[HeatmapCell],
+) -> Option<String> {
     let columns: Vec<String> =
         [&y.label].into_iter().chain(&x.categories).map(|name| format!("#{name}")).collect();
-    let empty_row = |name: &String| [vec![name.clone()], vec![String::new(); x.categories.len()]].concat();
+    let empty_row =
+        |name: &String| [vec![name.clone()], vec![String::new(); x.categories.len()]].concat();
     let mut rows: Vec<Vec<String>> = y.categories.iter().map(empty_row).collect();
     for cell in cells {
         rows[cell.row][cell.column + 1] = cell.text.clone();

@@ -1,5 +1,5 @@
-//! Data for charts that run records do not keep: single wrong opinions, and messages over time. It is counted per time
-//! bin, so that its size does not depend on the number of events.
+//! Data for charts that run records do not keep: single wrong opinions, and messages over time. It
+//! is counted per time bin, so that its size does not depend on the number of events.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -36,8 +36,9 @@ const BINS_PER_FACTOR_E: f64 = 250.0;
 
 /// The possible lengths of a bin up to a day, in milliseconds. Longer bins are whole days.
 const BIN_WIDTHS_MS: [u64; 26] = [
-    1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000, 120_000,
-    300_000, 600_000, 900_000, 1_800_000, 3_600_000, 7_200_000, 14_400_000, 28_800_000, 86_400_000,
+    1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000,
+    120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_000, 7_200_000, 14_400_000, 28_800_000,
+    86_400_000,
 ];
 
 impl ChartData {
@@ -58,7 +59,10 @@ impl ChartData {
         }
     }
 
-    fn add_wrong_opinion(&mut self, &WrongOpinion { start, end, ending, cause, .. }: &WrongOpinion) {
+    fn add_wrong_opinion(
+        &mut self,
+        &WrongOpinion { start, end, ending, cause, .. }: &WrongOpinion,
+    ) {
         let last = self.wrong_opinions.len() - 1;
         let bin = (start.since_start().nanos() / self.bin_width.nanos()) as usize;
         self.wrong_opinions[bin.min(last)][cause as usize] += 1;
@@ -78,7 +82,10 @@ impl ChartData {
         let bins = self.wrong_opinions.len();
         for (second, counts) in (0..).zip(by_second) {
             let bin = (second * Span::SECOND.nanos() / self.bin_width.nanos()) as usize;
-            self.messages[bin.min(bins - 1)].iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
+            self.messages[bin.min(bins - 1)]
+                .iter_mut()
+                .zip(counts)
+                .for_each(|(sum, count)| *sum += count);
         }
     }
 
@@ -86,11 +93,15 @@ impl ChartData {
     pub(in crate::answers) fn bins(&self) -> impl Iterator<Item = (usize, TimeRange)> {
         let ends = |number: usize| {
             let begin = self.bin_width.times(number as u64);
-            TimeRange { from: begin.max(self.from), until: (begin + self.bin_width).min(self.duration) }
+            TimeRange {
+                from: begin.max(self.from),
+                until: (begin + self.bin_width).min(self.duration),
+            }
         };
         let all = (0..self.wrong_opinions.len()).map(move |number| (number, ends(number)));
-        all.filter(|(_, bin)| bin.from < bin.until)
-            .map(|(number, bin)| (number, TimeRange { from: bin.from.seconds(), until: bin.until.seconds() }))
+        all.filter(|(_, bin)| bin.from < bin.until).map(|(number, bin)| {
+            (number, TimeRange { from: bin.from.seconds(), until: bin.until.seconds() })
+        })
     }
 
     /// The number of wrong opinions whose start is known.
@@ -98,7 +109,8 @@ impl ChartData {
         self.wrong_opinions.iter().flatten().sum()
     }
 
-    /// The known durations of wrong opinions in seconds, the shortest first, and the number of each.
+    /// The known durations of wrong opinions in seconds, the shortest first, and the number of
+    /// each.
     pub(in crate::answers) fn lengths(&self) -> Vec<(f64, u64)> {
         self.durations.values().map(|(count, longest)| (longest.seconds(), *count)).collect()
     }

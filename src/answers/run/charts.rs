@@ -1,4 +1,5 @@
-//! The charts of a scenario. The title of each is its finding. There is no chart of something that does not vary.
+//! The charts of a scenario. The title of each is its finding. There is no chart of something that
+//! does not vary.
 
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{RunReport, WRONG_OPINION_CAUSES};
@@ -21,7 +22,8 @@ impl RunReport<'_> {
     pub(super) fn detection_histogram(&self) -> Option<Chart> {
         let times = self.detection_times(DetectedBy::Authority);
         let (min, max) = (*times.first()?, *times.last()?);
-        let (mean, median) = (self.value(Metric::DetectionMean)?, self.value(Metric::DetectionP50)?);
+        let (mean, median) =
+            (self.value(Metric::DetectionMean)?, self.value(Metric::DetectionP50)?);
         let mark = |name: &str, at: f64| VerticalLine {
             at: round_for_chart(at),
             label: format!("{name} {}", short_duration(at)),
@@ -44,7 +46,8 @@ impl RunReport<'_> {
         })
     }
 
-    /// The share of crashes that is detected within a time, where that says more than the histogram.
+    /// The share of crashes that is detected within a time, where that says more than the
+    /// histogram.
     pub(super) fn detection_curves(&self) -> Option<Chart> {
         let mut curves: Vec<Curve> = Vec::new();
         for (observers, name) in [
@@ -53,16 +56,24 @@ impl RunReport<'_> {
             (DetectedBy::All, "all observers"),
             (DetectedBy::Authority, "cluster"),
         ] {
-            let times: Vec<_> = self.detection_times(observers).into_iter().map(|time| (time, 1)).collect();
+            let times: Vec<_> =
+                self.detection_times(observers).into_iter().map(|time| (time, 1)).collect();
             let points = cumulative_steps(&times);
             if !points.is_empty() && curves.iter().all(|other| other.points != points) {
-                let samples = PooledSamples::new(CrashDuration::Detection(observers).samples(self.records));
+                let samples =
+                    PooledSamples::new(CrashDuration::Detection(observers).samples(self.records));
                 let band = if self.total(Metric::Undetected) == 0.0 {
                     confidence_band(&samples)
                 } else {
                     Vec::new()
                 };
-                curves.push(Curve { name: name.to_owned(), stepped: true, points, band, ..Curve::default() });
+                curves.push(Curve {
+                    name: name.to_owned(),
+                    stepped: true,
+                    points,
+                    band,
+                    ..Curve::default()
+                });
             }
         }
         let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
@@ -85,15 +96,20 @@ impl RunReport<'_> {
             only.name = "detected".to_owned();
         }
         let (x, y) = (time_axis("time since the crash"), share_axis("share of crashes detected"));
-        let summary =
-            "Each curve shows the share of the crashes that were detected within a time.".to_owned();
-        Some(Chart { title, summary, drawing: Drawing::Curves { x, y, curves, vertical_lines: Vec::new() } })
+        let summary = "Each curve shows the share of the crashes that were detected within a time."
+            .to_owned();
+        Some(Chart {
+            title,
+            summary,
+            drawing: Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
+        })
     }
 
     /// When wrong opinions began and why, unless they are spread evenly.
     pub(super) fn wrong_opinions_over_time(&self) -> Option<Chart> {
         let data = self.chart_data;
-        // Only the first wrong opinions of a run have a time. They alone would suggest that there are no later ones.
+        // Only the first wrong opinions of a run have a time. They alone would suggest that there
+        // are no later ones.
         let all = Some(data.wrong_opinion_count() as f64)
             .filter(|count| *count == self.total(Metric::WrongOpinions))?;
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
@@ -106,7 +122,8 @@ impl RunReport<'_> {
         let bars: Vec<StackedBar> = data.bins().map(bar).collect();
         let height = |bar: &StackedBar| bar.heights.iter().sum::<f64>();
         let peak = bars.iter().rev().max_by(|one, other| height(one).total_cmp(&height(other)))?;
-        // Twice the mean, plus three standard deviations of a Poisson distribution, plus 2 for small numbers.
+        // Twice the mean, plus three standard deviations of a Poisson distribution, plus 2 for
+        // small numbers.
         let mean = all / bars.len() as f64;
         if height(peak) <= 2.0 * mean + 3.0 * mean.sqrt() + 2.0 {
             return None;
@@ -117,14 +134,20 @@ impl RunReport<'_> {
                 "Wrong opinions come in bursts: {} begin between {from} and {until}",
                 percent(height(peak) / all)
             ),
-            summary: format!("The bars show when {} began, by cause.", counted(all, "wrong opinion")),
+            summary: format!(
+                "The bars show when {} began, by cause.",
+                counted(all, "wrong opinion")
+            ),
             drawing: Drawing::StackedBars {
                 x: time_axis("time in the run"),
                 y: number_axis(format!(
                     "wrong opinions per {}, all runs",
                     short_duration(data.bin_width.seconds())
                 )),
-                categories: causes.iter().map(|cause| WRONG_OPINION_CAUSES[*cause].0.to_owned()).collect(),
+                categories: causes
+                    .iter()
+                    .map(|cause| WRONG_OPINION_CAUSES[*cause].0.to_owned())
+                    .collect(),
                 bars,
                 vertical_lines: Vec::new(),
             },
@@ -154,7 +177,12 @@ impl RunReport<'_> {
             drawing: Drawing::Curves {
                 x: time_axis("duration"),
                 y: share_axis("share of wrong opinions"),
-                curves: vec![Curve { name: "ended".to_owned(), stepped: true, points, ..Curve::default() }],
+                curves: vec![Curve {
+                    name: "ended".to_owned(),
+                    stepped: true,
+                    points,
+                    ..Curve::default()
+                }],
                 vertical_lines: Vec::new(),
             },
         })
@@ -164,7 +192,11 @@ impl RunReport<'_> {
     pub(super) fn messages_over_time(&self) -> Option<Chart> {
         let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| {
             let rate = |count: &u64| round_for_chart(*count as f64 / (until - from) / self.runs());
-            StackedBar { from, until, heights: self.chart_data.messages[bin].iter().map(rate).collect() }
+            StackedBar {
+                from,
+                until,
+                heights: self.chart_data.messages[bin].iter().map(rate).collect(),
+            }
         };
         let bars: Vec<StackedBar> = self.chart_data.bins().map(bar).collect();
         let rates = || bars.iter().map(|bar| bar.heights.iter().sum::<f64>());

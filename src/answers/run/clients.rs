@@ -8,7 +8,8 @@ use crate::model::faults::FaultConfig;
 use crate::model::metrics::Metric;
 
 impl RunReport<'_> {
-    /// Whether the scenario is about the consequences of verdicts. A preset is about its timeouts first.
+    /// Whether the scenario is about the consequences of verdicts. A preset is about its timeouts
+    /// first.
     pub(super) fn is_about_clients(&self) -> bool {
         self.scenario.clients.is_some() && self.scenario.parameters.is_empty()
     }
@@ -20,8 +21,11 @@ impl RunReport<'_> {
         }
         let failed = self.is_about_clients().then(|| self.failed_sentence());
         let (writes, failover) = (self.writes_sentence(), self.failover_sentence());
-        let sentences =
-            if self.has_leaves_or_joins() { [writes, failed, failover] } else { [writes, failover, failed] };
+        let sentences = if self.has_leaves_or_joins() {
+            [writes, failed, failover]
+        } else {
+            [writes, failover, failed]
+        };
         sentences.into_iter().flatten().collect()
     }
 
@@ -35,7 +39,8 @@ impl RunReport<'_> {
         })
     }
 
-    /// Whether most requests fail for a while although their nodes work, when that begins, and whether it ends.
+    /// Whether most requests fail for a while although their nodes work, when that begins, and
+    /// whether it ends.
     pub(super) fn collapse_sentences(&self) -> Option<String> {
         let (collapsed, unrecovered) =
             (self.value(Metric::CollapsedRuns)?, self.total(Metric::UnrecoveredRuns));
@@ -60,10 +65,14 @@ impl RunReport<'_> {
 
     pub(super) fn collapse_fact(&self) -> Option<String> {
         let start = with_margin(self.summary.estimate(Metric::CollapseStartMean)?, short_duration);
-        let length = short_duration(self.total(Metric::Collapsed) / self.total(Metric::CollapsedRuns));
+        let length =
+            short_duration(self.total(Metric::Collapsed) / self.total(Metric::CollapsedRuns));
         let at_least = if self.total(Metric::UnrecoveredRuns) > 0.0 { "at least " } else { "" };
-        let retries = if self.scenario.clients?.retries > 0 { "; retries add to the load" } else { "" };
-        Some(format!("most requests fail from {start} on; it lasts {at_least}{length} on average{retries}"))
+        let retries =
+            if self.scenario.clients?.retries > 0 { "; retries add to the load" } else { "" };
+        Some(format!(
+            "most requests fail from {start} on; it lasts {at_least}{length} on average{retries}"
+        ))
     }
 
     fn writes_sentence(&self) -> Option<String> {
@@ -72,7 +81,8 @@ impl RunReport<'_> {
             let writes = per_run(Metric::ConflictingWrites);
             Some(match self.scenario.clients?.async_replication {
                 true => format!(
-                    "An old leader accepts {writes} writes per run that are lost, because its successor lacks them."
+                    "An old leader accepts {writes} writes per run that are lost, because its \
+                     successor lacks them."
                 ),
                 false => format!("An old leader accepts {writes} conflicting writes per run."),
             })
@@ -80,7 +90,9 @@ impl RunReport<'_> {
             None
         } else if self.total(Metric::RejectedWrites) > 0.0 {
             let rejected = per_run(Metric::RejectedWrites);
-            Some(format!("No writes conflict: fencing tokens reject {rejected} late writes per run."))
+            Some(format!(
+                "No writes conflict: fencing tokens reject {rejected} late writes per run."
+            ))
         } else {
             let can_conflict =
                 self.scenario.clients?.need_leader() && self.total(Metric::FalsePositives) > 0.0;
@@ -95,9 +107,11 @@ impl RunReport<'_> {
         if self.total(Metric::CollapsedRuns) > 0.0 {
             return None;
         }
-        let (finished, unfinished) = (self.total(Metric::Failovers), self.total(Metric::UnfinishedFailovers));
+        let (finished, unfinished) =
+            (self.total(Metric::Failovers), self.total(Metric::UnfinishedFailovers));
         if finished == 0.0 {
-            return (unfinished > 0.0).then(|| "After a fault, requests fail until the run ends.".to_owned());
+            return (unfinished > 0.0)
+                .then(|| "After a fault, requests fail until the run ends.".to_owned());
         }
         let requests = match self.scenario.clients?.local_share {
             0.0 => "Requests",
@@ -106,7 +120,10 @@ impl RunReport<'_> {
         };
         let start = match self.value(Metric::FailoverMean)? {
             0.0 => "After a fault, retries go to another node at once".to_owned(),
-            mean => format!("{requests} succeed again {} after a fault on average", short_duration(mean)),
+            mean => format!(
+                "{requests} succeed again {} after a fault on average",
+                short_duration(mean)
+            ),
         };
         // A few faults are only too close to the end of the run.
         Some(match unfinished > 0.1 * finished {
@@ -122,8 +139,8 @@ impl RunReport<'_> {
         let (failed, cause) =
             (self.total(Metric::FailedRequests), main_cause_text(|metric| self.total(metric)));
         // A leave can also overload the other nodes.
-        let by_leaves =
-            self.total(Metric::FailedRequestsDeployment) + self.total(Metric::FailedRequestsOverload);
+        let by_leaves = self.total(Metric::FailedRequestsDeployment)
+            + self.total(Metric::FailedRequestsOverload);
         let others = if self.total(Metric::Leaves) > 0.0 && by_leaves == 0.0 {
             "Planned leaves cost no requests, but "
         } else {
@@ -131,40 +148,53 @@ impl RunReport<'_> {
         };
         match self.value(Metric::FailedRequestsPerMonth) {
             _ if failed == 0.0 => match self.too_rare_fault() {
-                Some(fault) => format!("No request fails in these runs, but they are too short for {fault}."),
+                Some(fault) => {
+                    format!("No request fails in these runs, but they are too short for {fault}.")
+                }
                 None => "No request fails.".to_owned(),
             },
             Some(per_month) => {
                 format!("{others}{} requests fail per month{cause}.", request_count(per_month))
             }
-            None => format!("{others}{} requests fail per run{cause}.", request_count(failed / self.runs())),
+            None => format!(
+                "{others}{} requests fail per run{cause}.",
+                request_count(failed / self.runs())
+            ),
         }
     }
 
     /// The name of a fault that recurs, but that the runs may not contain at all.
     fn too_rare_fault(&self) -> Option<String> {
-        /// With this many expected occurrences, runs without any are as rare as an interval that is wrong.
+        /// With this many expected occurrences, runs without any are as rare as an interval that is
+        /// wrong.
         const SURE_TO_OCCUR: f64 = 3.0;
         let (scenario, simulated) = (self.scenario, self.sum_over_runs(|run| run.counted_s));
         let is_too_rare = |fault: &FaultConfig| {
-            fault.long_term_rate(&scenario.cluster()).is_some_and(|rate| rate * simulated < SURE_TO_OCCUR)
+            fault
+                .long_term_rate(&scenario.cluster())
+                .is_some_and(|rate| rate * simulated < SURE_TO_OCCUR)
         };
         Some(scenario.fault_name(scenario.faults.iter().position(is_too_rare)?))
     }
 
     pub(super) fn failover_fact(&self) -> Option<String> {
-        let times = self.summary.estimate(Metric::FailoverMean).zip(self.value(Metric::FailoverMax));
+        let times =
+            self.summary.estimate(Metric::FailoverMean).zip(self.value(Metric::FailoverMax));
         let times = times.map(|(mean, max)| {
             format!("mean {}, max {}", with_margin(mean, short_duration), short_duration(max))
         });
         let unfinished = Some(self.total(Metric::UnfinishedFailovers)).filter(|count| *count > 0.0);
-        let unfinished =
-            unfinished.map(|count| format!("{} lasted until the end of the run", counted(count, "fault")));
-        [times, unfinished].into_iter().flatten().reduce(|times, unfinished| format!("{times}; {unfinished}"))
+        let unfinished = unfinished
+            .map(|count| format!("{} lasted until the end of the run", counted(count, "fault")));
+        [times, unfinished]
+            .into_iter()
+            .flatten()
+            .reduce(|times, unfinished| format!("{times}; {unfinished}"))
     }
 
     pub(super) fn failed_requests_fact(&self) -> Option<String> {
-        let (rate, failed) = (self.scenario.clients?.rate, self.summary.estimate(Metric::FailedRequests)?);
+        let (rate, failed) =
+            (self.scenario.clients?.rate, self.summary.estimate(Metric::FailedRequests)?);
         let retried = match self.total(Metric::RetriedRequests) {
             0.0 => String::new(),
             retried => format!("; {} per run need a retry", request_count(retried / self.runs())),
@@ -179,9 +209,11 @@ impl RunReport<'_> {
             Some(per_month) => (per_month, "month"),
             None => (failed.scaled(1.0 / self.runs()), "run"),
         };
-        let shares = FAILURE_CAUSES.iter().map(|cause| (cause.name, self.total(cause.total) / failed.value));
+        let shares =
+            FAILURE_CAUSES.iter().map(|cause| (cause.name, self.total(cause.total) / failed.value));
         let shares = shares.filter(|(_, share)| (0.005..0.995).contains(share));
-        let causes: String = shares.map(|(name, share)| format!("; {:.0} % {name}", 100.0 * share)).collect();
+        let causes: String =
+            shares.map(|(name, share)| format!("; {:.0} % {name}", 100.0 * share)).collect();
         let availability = availability_text(self.value(Metric::Availability)?);
         Some(format!(
             "{} per {period} at {rate}, availability {availability}{causes}{retried}",
@@ -195,7 +227,9 @@ impl RunReport<'_> {
                 .map(|metric| self.total(metric) / self.runs());
         (all > 0.0).then(|| {
             let [all, unnecessary, downtime] = [all, unnecessary, downtime].map(short_number);
-            format!("{all} per run, {unnecessary} of working nodes; {downtime} node-seconds of downtime")
+            format!(
+                "{all} per run, {unnecessary} of working nodes; {downtime} node-seconds of downtime"
+            )
         })
     }
 }

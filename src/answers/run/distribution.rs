@@ -9,13 +9,15 @@ const RESOLUTION: f64 = 400.0;
 /// The number of quantiles from which the confidence band is made.
 const QUANTILE_COUNT: u32 = 60;
 
-/// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be seen are merged, so the
-/// curve has at most about 2 × [`RESOLUTION`] points.
-/// Each value comes with the number of times that it occurs. If some values are infinite, the curve ends below 1.
+/// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be
+/// seen are merged, so the curve has at most about 2 × [`RESOLUTION`] points. Each value comes with
+/// the number of times that it occurs. If some values are infinite, the curve ends below 1.
 pub(in crate::answers) fn cumulative_steps(sorted: &[(f64, u64)]) -> Vec<[f64; 2]> {
     let total: u64 = sorted.iter().map(|(_, count)| count).sum();
     let sorted = &sorted[..sorted.partition_point(|(value, _)| value.is_finite())];
-    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else { return Vec::new() };
+    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else {
+        return Vec::new();
+    };
     let width = (last - first) / RESOLUTION;
     let mut points = vec![[round_for_chart(*first), 0.0]];
     let mut count = 0;
@@ -51,8 +53,8 @@ pub(in crate::answers) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
     bars
 }
 
-/// The 95 % confidence band of the distribution. It comes from the intervals of the quantiles, which
-/// account for differences between runs.
+/// The 95 % confidence band of the distribution. It comes from the intervals of the quantiles,
+/// which account for differences between runs.
 pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<BandPoint> {
     let levels = (1..QUANTILE_COUNT).map(|number| f64::from(number) / f64::from(QUANTILE_COUNT));
     let known: Vec<(f64, Interval)> =
@@ -66,10 +68,20 @@ pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<BandPoi
     points.sort_unstable_by(f64::total_cmp);
     points.dedup();
     let at = |position: f64| {
-        let low = known.iter().rev().find(|(_, ends)| ends.high <= position).map_or(0.0, |(level, _)| *level);
-        // The band holds up to the next position, so an interval that ends here no longer limits it.
-        let high = known.iter().find(|(_, ends)| ends.low > position).map_or(1.0, |(level, _)| *level);
-        BandPoint { x: round_for_chart(position), low: round_for_chart(low), high: round_for_chart(high) }
+        let low = known
+            .iter()
+            .rev()
+            .find(|(_, ends)| ends.high <= position)
+            .map_or(0.0, |(level, _)| *level);
+        // The band holds up to the next position, so an interval that ends here no longer limits
+        // it.
+        let high =
+            known.iter().find(|(_, ends)| ends.low > position).map_or(1.0, |(level, _)| *level);
+        BandPoint {
+            x: round_for_chart(position),
+            low: round_for_chart(low),
+            high: round_for_chart(high),
+        }
     };
     points.into_iter().map(at).collect()
 }
@@ -84,7 +96,8 @@ mod tests {
 
     #[test]
     fn a_histogram_counts_each_value_once() {
-        let heights: Vec<f64> = histogram(&[1.0, 1.5, 3.5, 8.0]).iter().map(|bar| bar.heights[0]).collect();
+        let heights: Vec<f64> =
+            histogram(&[1.0, 1.5, 3.5, 8.0]).iter().map(|bar| bar.heights[0]).collect();
         assert_eq!(heights, [2.0, 0.0, 1.0, 0.0, 0.0, 0.0, 1.0]);
     }
 
@@ -120,7 +133,8 @@ mod tests {
     #[test]
     fn confidence_band_contains_the_distribution() {
         let uniform = |count: u32| {
-            let run = |run: u32| (0..count).map(move |n| f64::from(n * 10 + run) / f64::from(count * 10));
+            let run =
+                |run: u32| (0..count).map(move |n| f64::from(n * 10 + run) / f64::from(count * 10));
             PooledSamples::new((0..10).map(|number| run(number).collect()))
         };
         let widest = |band: &[BandPoint]| {

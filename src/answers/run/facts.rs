@@ -6,7 +6,8 @@ use crate::answers::charts::{format_estimate, upper_bound, with_margin};
 use crate::answers::long_term::rate_fact;
 use crate::answers::setup::conditions_text;
 use crate::base::units::numbers::{
-    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration, short_number,
+    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
+    short_number,
 };
 use crate::engine::outcome::FLAP_WITHIN;
 use crate::model::metrics::Metric;
@@ -37,11 +38,10 @@ impl RunReport<'_> {
             ("restarts", self.restarts_fact()),
             (
                 "false positives",
-                Some(
-                    self.long_term()
-                        .as_ref()
-                        .map_or_else(|| self.false_positive_fact(), |rate| rate_fact(self.scenario, rate)),
-                ),
+                Some(self.long_term().as_ref().map_or_else(
+                    || self.false_positive_fact(),
+                    |rate| rate_fact(self.scenario, rate),
+                )),
             ),
             (
                 "in these runs",
@@ -71,7 +71,10 @@ impl RunReport<'_> {
                 })
                 .filter(|_| !scenario.topology_properties().elects_leader),
             ),
-            ("elections", if_any(Metric::Elections, &|total| format!("{} per run", per_run(total)))),
+            (
+                "elections",
+                if_any(Metric::Elections, &|total| format!("{} per run", per_run(total))),
+            ),
             (
                 "unmonitored",
                 if_any(Metric::Unmonitored, &|total| {
@@ -91,7 +94,11 @@ impl RunReport<'_> {
             ("cost", self.cost_fact()),
             (
                 "simulated",
-                Some(format!("{} of {duration} {}", counted(self.runs(), "run"), conditions_text(scenario))),
+                Some(format!(
+                    "{} of {duration} {}",
+                    counted(self.runs(), "run"),
+                    conditions_text(scenario)
+                )),
             ),
             ("followed", self.followed_fact()),
             ("changed", self.changes()),
@@ -110,10 +117,14 @@ impl RunReport<'_> {
         if mean.value.is_finite() {
             parts.push(format!("mean {}", with_margin(mean, short_duration)));
         }
-        for (quantile, metric) in
-            [("p50", Metric::DetectionP50), ("p99", Metric::DetectionP99), ("max", Metric::DetectionMax)]
-        {
-            parts.extend(self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))));
+        for (quantile, metric) in [
+            ("p50", Metric::DetectionP50),
+            ("p99", Metric::DetectionP99),
+            ("max", Metric::DetectionMax),
+        ] {
+            parts.extend(
+                self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))),
+            );
         }
         match self.total(Metric::AlreadyDead) {
             0.0 => parts.join(", "),
@@ -142,7 +153,8 @@ impl RunReport<'_> {
         let count = self.total(Metric::FalsePositives);
         let Some(rate) = self.false_positive_rate() else {
             let runs = counted(self.runs(), "run");
-            return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0) {
+            return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0)
+            {
                 Some(per_run)
                     if !self.is_sample()
                         && self
@@ -162,14 +174,18 @@ impl RunReport<'_> {
         };
         let watched = self.node_days();
         if count == 0.0 {
-            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate), 2));
+            return format!(
+                "none in {watched}: {} per node",
+                how_often_at_most(upper_bound(rate), 2)
+            );
         }
         let per_node = format!(
             "{} in {watched}: {} per node-day",
             format_number(count),
             format_estimate(rate, short_number)
         );
-        // Where many occur at once, a rate for the cluster would suggest that they are evenly spread.
+        // Where many occur at once, a rate for the cluster would suggest that they are evenly
+        // spread.
         if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {
             return per_node;
         }
@@ -181,16 +197,22 @@ impl RunReport<'_> {
 
     /// The time in which false positives could occur.
     pub(super) fn node_days(&self) -> String {
-        format!("{} node-days", short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0))
+        format!(
+            "{} node-days",
+            short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0)
+        )
     }
 
     /// The rate that theory gives, where the simulation is too short to show it.
     fn calculated_fact(&self) -> Option<String> {
-        let is_useful =
-            self.scenario.topology_model().has_single_observer && self.total(Metric::FalsePositives) < 10.0;
+        let is_useful = self.scenario.topology_model().has_single_observer
+            && self.total(Metric::FalsePositives) < 10.0;
         let rate = self.summary.calculated.filter(|rate| is_useful && *rate > 0.0)?;
-        let how_often =
-            if rate < 1e-9 { "less than once in a million years".to_owned() } else { how_often(rate) };
+        let how_often = if rate < 1e-9 {
+            "less than once in a million years".to_owned()
+        } else {
+            how_often(rate)
+        };
         Some(format!("a false positive {how_often} per node"))
     }
 
@@ -207,12 +229,14 @@ impl RunReport<'_> {
     /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
     fn flaps_fact(&self) -> Option<String> {
         let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
-        (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(|| {
-            format!(
-                "{} per run: an observer marks a node down again within {within}",
-                short_number(flaps / self.runs())
-            )
-        })
+        (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(
+            || {
+                format!(
+                    "{} per run: an observer marks a node down again within {within}",
+                    short_number(flaps / self.runs())
+                )
+            },
+        )
     }
 
     fn cost_fact(&self) -> Option<String> {
@@ -240,11 +264,15 @@ impl RunReport<'_> {
 
     fn changes(&self) -> Option<String> {
         let is_shown_elsewhere = |key: &str| {
-            key == "replications" || self.scenario.parameters.iter().any(|parameter| parameter.name == key)
+            key == "replications"
+                || self.scenario.parameters.iter().any(|parameter| parameter.name == key)
         };
         let mut changes = self.scenario.changed_parameters();
         changes.extend(
-            self.assignments.iter().filter(|set| !is_shown_elsewhere(&set.key)).map(ToString::to_string),
+            self.assignments
+                .iter()
+                .filter(|set| !is_shown_elsewhere(&set.key))
+                .map(ToString::to_string),
         );
         (!changes.is_empty()).then(|| changes.join(", "))
     }

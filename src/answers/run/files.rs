@@ -23,14 +23,23 @@ pub(crate) struct RunFiles<'a> {
 type CsvTable = csv::Writer<ResultFile>;
 
 impl<'a> RunFiles<'a> {
-    /// Creates all files in `folder`. `with_traffic` says whether there are message counts for each second.
+    /// Creates all files in `folder`. `with_traffic` says whether there are message counts for each
+    /// second.
     pub(crate) fn create(
         folder: &ResultsFolder,
         scenario: &'a Scenario,
         with_traffic: bool,
     ) -> io::Result<RunFiles<'a>> {
-        let detections =
-            ["run", "node", "crash_s", "observers", "outcome", "detection_s", "already_dead", "restart_s"];
+        let detections = [
+            "run",
+            "node",
+            "crash_s",
+            "observers",
+            "outcome",
+            "detection_s",
+            "already_dead",
+            "restart_s",
+        ];
         let wrong_opinions = [
             "run",
             "observer",
@@ -109,7 +118,12 @@ fn table(folder: &ResultsFolder, name: &str, columns: &[impl AsRef<[u8]>]) -> io
     Ok(table)
 }
 
-fn detection_cells(scenario: &Scenario, run: &str, crash: &CrashRecord, class: DetectedBy) -> [String; 8] {
+fn detection_cells(
+    scenario: &Scenario,
+    run: &str,
+    crash: &CrashRecord,
+    class: DetectedBy,
+) -> [String; 8] {
     let declared = class.detection_time(crash);
     let outcome = match crash.outcome(declared) {
         CrashOutcome::Detected => "detected",
@@ -128,8 +142,13 @@ fn detection_cells(scenario: &Scenario, run: &str, crash: &CrashRecord, class: D
     ]
 }
 
-fn wrong_opinion_cells(scenario: &Scenario, run: &str, wrong_opinion: &WrongOpinion) -> [String; 13] {
-    let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } = *wrong_opinion;
+fn wrong_opinion_cells(
+    scenario: &Scenario,
+    run: &str,
+    wrong_opinion: &WrongOpinion,
+) -> [String; 13] {
+    let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } =
+        *wrong_opinion;
     [
         run.to_owned(),
         scenario.node_name(pair.observer),

@@ -3,7 +3,9 @@
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::analysis::theory::Prediction;
 use crate::answers::long_term::{caveats, rate_sentence};
-use crate::base::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
+use crate::base::units::numbers::{
+    counted, format_number, how_often, percent, short_duration, short_number,
+};
 use crate::base::units::time::Time;
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
 use crate::engine::protocol::Authority;
@@ -53,7 +55,8 @@ impl RunReport<'_> {
             Question::Partition
         } else if self.total(Metric::Undetected) > false_positives {
             Question::Undetected
-        } else if self.has_leaves_or_joins() && false_positives + self.total(Metric::Crashes) == 0.0 {
+        } else if self.has_leaves_or_joins() && false_positives + self.total(Metric::Crashes) == 0.0
+        {
             Question::Membership
         } else if 10.0 * false_positives >= self.total(Metric::Crashes) {
             Question::FalsePositives
@@ -77,11 +80,14 @@ impl RunReport<'_> {
             }
             Question::Leader
                 if !self.has_only_partitions()
-                    && self.total(Metric::UnnecessaryElections) > 0.5 * self.total(Metric::Elections) =>
+                    && self.total(Metric::UnnecessaryElections)
+                        > 0.5 * self.total(Metric::Elections) =>
             {
                 vec![self.elections_sentence(), self.two_leaders_sentence(), detection]
             }
-            Question::Leader => vec![self.two_leaders_sentence(), detection, self.elections_sentence()],
+            Question::Leader => {
+                vec![self.two_leaders_sentence(), detection, self.elections_sentence()]
+            }
             Question::Partition => vec![Some(self.partition_sentence()), false_positives],
             Question::FalsePositives => vec![false_positives, detection],
             Question::Spread => vec![self.spread_sentence(), false_positives],
@@ -97,7 +103,8 @@ impl RunReport<'_> {
         }
         // A failure that is not detected explains what clients experience.
         let is_cause = question == Question::Undetected;
-        let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
+        let position =
+            if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
         sentences.splice(position..position, self.client_sentences());
         let alarms = [
             self.collapse_sentences(),
@@ -110,15 +117,20 @@ impl RunReport<'_> {
         sentences.splice(..0, alarms.into_iter().flatten());
         if let Some(rate) = self.long_term() {
             sentences.push(rate_sentence(self.scenario, &rate));
-            sentences.extend(caveats(self.scenario, "The rate", self.scenario.faults_without_rate()));
+            sentences.extend(caveats(
+                self.scenario,
+                "The rate",
+                self.scenario.faults_without_rate(),
+            ));
         }
         sentences.join(" ")
     }
 
-    /// The share of the time of all nodes that a metric in node-seconds has, if it is most of it. The other sentences then
-    /// describe only a small part of what happens.
+    /// The share of the time of all nodes that a metric in node-seconds has, if it is most of it.
+    /// The other sentences then describe only a small part of what happens.
     fn most_of_node_time(&self, metric: Metric) -> Option<String> {
-        let all = f64::from(self.scenario.watched_nodes()) * self.sum_over_runs(|run| run.counted_s);
+        let all =
+            f64::from(self.scenario.watched_nodes()) * self.sum_over_runs(|run| run.counted_s);
         let share = self.total(metric) / all;
         (share > 0.5).then(|| percent(share))
     }
@@ -138,9 +150,9 @@ impl RunReport<'_> {
             None => Some(sentence),
             // The nodes that a monitor watches are old leaders, which are meant to stay down.
             Some(_) if self.scenario.cluster().non_members() > 0 => None,
-            Some(_) => {
-                Some(format!("{sentence} The figures for clients assume standbys that are not among them."))
-            }
+            Some(_) => Some(format!(
+                "{sentence} The figures for clients assume standbys that are not among them."
+            )),
         }
     }
 
@@ -170,8 +182,10 @@ impl RunReport<'_> {
         }
         let crashes = counted(detected + undetected, crash);
         let longest = self.value(Metric::DetectedMax)?;
-        let (mean, max) = (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
-        // The longest time that was seen is a limit only if theory confirms it. It has none for an election.
+        let (mean, max) =
+            (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
+        // The longest time that was seen is a limit only if theory confirms it. It has none for an
+        // election.
         let limit = Prediction::of(self.scenario)
             .latest
             .number()
@@ -190,7 +204,8 @@ impl RunReport<'_> {
                 format!("A {crash} is detected after {mean} on average; the slowest took {max}.")
             }
             _ => format!(
-                "{} of {crashes} {} never detected{}. The others are detected after {mean} on average.",
+                "{} of {crashes} {} never detected{}. The others are detected after {mean} on \
+                 average.",
                 format_number(undetected),
                 if undetected == 1.0 { "is" } else { "are" },
                 if self.total(Metric::Missed) == undetected {
@@ -204,7 +219,8 @@ impl RunReport<'_> {
         })
     }
 
-    /// Whether there are undetected failures, but only so near the end of a run that their timeout had not expired.
+    /// Whether there are undetected failures, but only so near the end of a run that their timeout
+    /// had not expired.
     pub(super) fn are_undetected_too_late(&self) -> bool {
         let scale = self.scenario.time_scale();
         let is_late = |crash: &&CrashRecord| {
@@ -212,7 +228,8 @@ impl RunReport<'_> {
             crash.outcome(crash.declared) == CrashOutcome::Pending
                 && left.seconds() < scale.longest_timeout + scale.gap
         };
-        let late = self.sum_over_runs(|run| run.outcome.crashes.iter().filter(is_late).count() as f64);
+        let late =
+            self.sum_over_runs(|run| run.outcome.crashes.iter().filter(is_late).count() as f64);
         (1.0..=late).contains(&self.total(Metric::Undetected))
     }
 
@@ -221,13 +238,14 @@ impl RunReport<'_> {
         let [first, all] =
             [Metric::DetectionFirstMean, Metric::DetectionAllMean].map(|metric| self.value(metric));
         let (first, all) = (first?, all?);
-        let start = format!("The first node detects a crash after {} on average", short_duration(first));
-        (self.total(Metric::Undetected) == 0.0 && first < all && !self.is_by_majority()).then(|| {
-            match all.is_finite() {
+        let start =
+            format!("The first node detects a crash after {} on average", short_duration(first));
+        (self.total(Metric::Undetected) == 0.0 && first < all && !self.is_by_majority()).then(
+            || match all.is_finite() {
                 true => format!("{start}, the last one {} later.", short_duration(all - first)),
                 false => format!("{start}. Some crashes never become known to all nodes."),
-            }
-        })
+            },
+        )
     }
 
     fn is_by_majority(&self) -> bool {
@@ -239,7 +257,11 @@ impl RunReport<'_> {
         if count == 0.0 {
             return match self.scenario.conditions {
                 Some(_) => {
-                    format!("No false positives in {} {}.", self.node_days(), self.scenario.conditions_text())
+                    format!(
+                        "No false positives in {} {}.",
+                        self.node_days(),
+                        self.scenario.conditions_text()
+                    )
                 }
                 None => "No false positives.".to_owned(),
             };
@@ -254,28 +276,37 @@ impl RunReport<'_> {
         match (self.false_positive_rate(), count / self.runs()) {
             // A few events say little about a rate.
             (Some(_), _) if count < 10.0 => {
-                format!("{} occurred in {}{cause}.", counted(count, "false positive"), self.node_days())
+                format!(
+                    "{} occurred in {}{cause}.",
+                    counted(count, "false positive"),
+                    self.node_days()
+                )
             }
             (Some(rate), _) => {
                 format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
             }
             (None, 1.0) => format!("A living node is declared dead once per run{cause}."),
             (None, times) => {
-                format!("Living nodes are declared dead {} times per run{cause}.", short_number(times))
+                format!(
+                    "Living nodes are declared dead {} times per run{cause}.",
+                    short_number(times)
+                )
             }
         }
     }
 
     /// The cause of more than half of the wrong opinions, and its share.
     fn main_cause(&self) -> Option<(&'static str, f64)> {
-        let mut shares =
-            WRONG_OPINION_CAUSES[1..].iter().map(|(cause, count)| (*cause, self.share_of_cause(*count)));
+        let mut shares = WRONG_OPINION_CAUSES[1..]
+            .iter()
+            .map(|(cause, count)| (*cause, self.share_of_cause(*count)));
         shares.find(|(_, share)| *share > 0.5)
     }
 
     /// The share of the wrong opinions that a metric counts. Reports of others only pass them on.
     fn share_of_cause(&self, count: Metric) -> f64 {
-        self.total(count) / (self.total(Metric::WrongOpinions) - self.total(Metric::WrongOpinionsRelay))
+        self.total(count)
+            / (self.total(Metric::WrongOpinions) - self.total(Metric::WrongOpinionsRelay))
     }
 
     fn partition_sentence(&self) -> String {
@@ -286,18 +317,19 @@ impl RunReport<'_> {
             return "Individual observers consider living nodes dead, but the cluster does not act."
                 .to_owned();
         }
-        // When a partition ends, two nodes can mark each other down for a moment even with a quorum.
-        let brief =
-            self.value(Metric::WrongOpinionMean).map_or(0.0, |mean| 0.1 * mean * self.planned_faults());
+        // When a partition ends, two nodes can mark each other down for a moment even with a
+        // quorum.
+        let brief = self
+            .value(Metric::WrongOpinionMean)
+            .map_or(0.0, |mean| 0.1 * mean * self.planned_faults());
         let is_split = self.total(Metric::SplitBrain) > brief;
         match is_split {
             true => format!(
                 "The two sides mark each other down for {}: a split brain.",
                 self.time_per_fault(self.total(Metric::SplitBrain))
             ),
-            false => {
-                "One side of the partition marks the other down, with no lasting split brain.".to_owned()
-            }
+            false => "One side of the partition marks the other down, with no lasting split brain."
+                .to_owned(),
         }
     }
 
@@ -319,14 +351,17 @@ impl RunReport<'_> {
                 "After the first election, the cluster always has a leader.".to_owned()
             }
             0.0 => "The cluster always has a leader.".to_owned(),
-            _ if self.is_leaderless_until_detection() => "Until then, the cluster has no leader.".to_owned(),
+            _ if self.is_leaderless_until_detection() => {
+                "Until then, the cluster has no leader.".to_owned()
+            }
             total => format!("The cluster has no leader for {}.", self.time_per_fault(total)),
         };
         Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
             // That would be no comfort if the elections fail.
             0.0 if self.long_term().is_some()
-                || 2.0 * self.total(Metric::Leaderless) > self.sum_over_runs(|run| run.counted_s) =>
+                || 2.0 * self.total(Metric::Leaderless)
+                    > self.sum_over_runs(|run| run.counted_s) =>
             {
                 leaderless
             }
@@ -338,16 +373,19 @@ impl RunReport<'_> {
         })
     }
 
-    /// The time without a leader. If only crashes can cause it, the first election is left out: it belongs to none.
+    /// The time without a leader. If only crashes can cause it, the first election is left out: it
+    /// belongs to none.
     fn leaderless_by_faults(&self) -> f64 {
         self.sum_over_runs(|run| {
             let leadership = run.leadership();
-            let at_start = if self.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
+            let at_start =
+                if self.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
             leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
         })
     }
 
-    /// Whether the cluster has no leader only until a crash is detected, within the three digits that are shown.
+    /// Whether the cluster has no leader only until a crash is detected, within the three digits
+    /// that are shown.
     fn is_leaderless_until_detection(&self) -> bool {
         let per_crash = self.leaderless_by_faults() / self.total(Metric::Crashes);
         let is_same = |detection: f64| (per_crash - detection).abs() <= 0.001 * per_crash;
@@ -358,11 +396,13 @@ impl RunReport<'_> {
         self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
     }
 
-    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
+    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share
+    /// of all time.
     pub(super) fn time_per_fault(&self, total: f64) -> String {
         /// A smaller share has too many zeros to be read.
         const SMALLEST_SHARE: f64 = 1e-5;
-        let (crashes, share) = (self.total(Metric::Crashes), total / self.sum_over_runs(|run| run.counted_s));
+        let (crashes, share) =
+            (self.total(Metric::Crashes), total / self.sum_over_runs(|run| run.counted_s));
         if self.has_only_partitions()
             && self.planned_faults() > 0.0
             && !self.scenario.network.can_lose_messages()
@@ -392,7 +432,9 @@ impl RunReport<'_> {
             let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
             events
                 .iter()
-                .filter(|(at, event)| counted.contains(at) && matches!(event, FaultEvent::Begin { .. }))
+                .filter(|(at, event)| {
+                    counted.contains(at) && matches!(event, FaultEvent::Begin { .. })
+                })
                 .count() as f64
         })
     }

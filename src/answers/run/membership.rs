@@ -20,9 +20,16 @@ impl RunReport<'_> {
             )
         });
         let leave = self.value(Metric::LeaveMean).map(short_duration).map(|known| {
-            match self.value(Metric::LeaveAllMean).map(short_duration).filter(|to_all| *to_all != known) {
+            match self
+                .value(Metric::LeaveAllMean)
+                .map(short_duration)
+                .filter(|to_all| *to_all != known)
+            {
                 Some(to_all) => {
-                    format!("A leave is known after {known} on average, and to all observers after {to_all}.")
+                    format!(
+                        "A leave is known after {known} on average, and to all observers after \
+                        {to_all}."
+                    )
                 }
                 None => format!("A leave is known after {known} on average."),
             }

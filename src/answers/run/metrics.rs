@@ -7,8 +7,8 @@ use crate::answers::formats::ReportTable;
 use crate::base::units::numbers::{format_number, format_seconds};
 use crate::model::metrics::Metric;
 
-/// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
-/// belong to.
+/// The labels and the metrics. Indented rows are details, which are left out if they are zero or
+/// repeat the row that they belong to.
 const ROWS: [(&str, Metric); 55] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
@@ -97,13 +97,16 @@ impl RunReport<'_> {
             return Some(vec![label.to_owned(), rough, String::new()]);
         }
         let format = if metric.is_duration() { format_seconds } else { format_number };
-        let value = if estimate.value.is_finite() { format(estimate.value) } else { "never".to_owned() };
+        let value =
+            if estimate.value.is_finite() { format(estimate.value) } else { "never".to_owned() };
         Some(vec![label.to_owned(), value, interval_text(estimate, format)])
     }
 
     fn causes(&self, causes: &[(&str, Metric)]) -> Vec<Vec<String>> {
         let causes = causes.iter().filter(|(_, metric)| self.total(*metric) > 0.0);
-        causes.filter_map(|(cause, metric)| self.row(&format!("  because of {cause}"), *metric)).collect()
+        causes
+            .filter_map(|(cause, metric)| self.row(&format!("  because of {cause}"), *metric))
+            .collect()
     }
 
     /// The messages per second of each kind, if there are several.
@@ -112,7 +115,11 @@ impl RunReport<'_> {
             let rate = self.sum_over_runs(|run| run.traffic.sent[kind] as f64)
                 / self.sum_over_runs(|run| run.counted_s);
             (rate > 0.0).then(|| {
-                vec![format!("  of kind {}", name.replace('_', " ")), format_number(rate), String::new()]
+                vec![
+                    format!("  of kind {}", name.replace('_', " ")),
+                    format_number(rate),
+                    String::new(),
+                ]
             })
         };
         let rows: Vec<_> =

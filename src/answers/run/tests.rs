@@ -12,16 +12,25 @@ fn shipped(name: &str) -> &'static str {
 #[test]
 fn the_question_decides_the_answer() {
     let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
-    let overload = ["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
+    let overload =
+        ["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
     for (scenario, changes, start) in [
         (SMALL, &[][..], "A crash is detected after "),
         (SMALL, &["faults=[]"], "No false positives."),
         (SMALL, &["network.loss=0.2"], "A false positive occurs "),
         (SMALL, &[monitor_crash], "3 of 6 crashes are never detected. The others "),
         (SMALL, &overload, "10 living nodes per run stay marked down"),
-        (SMALL, &["topology.kind=gossip", "detector.timeout=9s"], "The first node detects a crash after "),
+        (
+            SMALL,
+            &["topology.kind=gossip", "detector.timeout=9s"],
+            "The first node detects a crash after ",
+        ),
         (shipped("split-brain"), &[], "The two sides mark each other down for 5"),
-        (shipped("split-brain"), &["topology.quorum=3"], "One side of the partition marks the other down"),
+        (
+            shipped("split-brain"),
+            &["topology.quorum=3"],
+            "One side of the partition marks the other down",
+        ),
         (
             shipped("split-brain"),
             &["topology.quorum=4"],
@@ -52,7 +61,11 @@ fn sentences_say_only_what_the_numbers_show() {
         (SMALL, &[], "B/s, all through one monitor", "busiest"),
         (
             SMALL,
-            &["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"],
+            &[
+                "topology.capacity={per_message='100ms',queue=2}",
+                "topology.phase=aligned",
+                "faults=[]",
+            ],
             "times per run",
             "a day",
         ),
@@ -73,10 +86,25 @@ fn sentences_say_only_what_the_numbers_show() {
             "to the active one of 2 monitors",
             "to 2 monitors",
         ),
-        (SMALL, &["topology.kind=peers", "topology.direction=pull"], "12 nodes are probed every 1 s", "send"),
+        (
+            SMALL,
+            &["topology.kind=peers", "topology.direction=pull"],
+            "12 nodes are probed every 1 s",
+            "send",
+        ),
         (SMALL, &["detector.check={every='5s'}"], "of silence (checked every 5 s)", "silence."),
-        (SMALL, &["faults.0.for=20s"], "until restarted nodes are marked up", "A false positive occurs"),
-        (shipped("leader"), &["duration=3m"], "Until then, the cluster has no leader.", "per crash"),
+        (
+            SMALL,
+            &["faults.0.for=20s"],
+            "until restarted nodes are marked up",
+            "A false positive occurs",
+        ),
+        (
+            shipped("leader"),
+            &["duration=3m"],
+            "Until then, the cluster has no leader.",
+            "per crash",
+        ),
         (
             SMALL,
             &["detector={kind='misses',margin='9s'}"],
@@ -84,7 +112,12 @@ fn sentences_say_only_what_the_numbers_show() {
             "heartbeats.",
         ),
         (SMALL, &["network.loss=0.03"], " occurred in 0.04", "A false positive occurs"),
-        (shipped("kubernetes-readiness"), &[], "node-days on a quiet network.", "No false positives."),
+        (
+            shipped("kubernetes-readiness"),
+            &[],
+            "node-days on a quiet network.",
+            "No false positives.",
+        ),
         (SMALL, &["detector.timeout=7s"], "declared dead after 7 s of silence", "2.5 s"),
         (shipped("split-brain"), &[], "5 times per run", "day"),
         (
@@ -103,8 +136,10 @@ fn sentences_say_only_what_the_numbers_show() {
 fn the_chart_of_an_isolated_leader_shows_two_leaders_and_one_partitioned_node() {
     let report = run_report(shipped("isolated-leader"), &["duration=1m"]);
     let Some(Drawing::Lanes { lanes, .. }) = main_chart(&report) else { panic!("no lanes") };
-    let after_5_s =
-        lanes.iter().flat_map(|lane| &lane.states).filter(|state| state.from < 5.0 && state.until > 5.0);
+    let after_5_s = lanes
+        .iter()
+        .flat_map(|lane| &lane.states)
+        .filter(|state| state.from < 5.0 && state.until > 5.0);
     let count = |condition| after_5_s.clone().filter(|state| state.condition == condition).count();
     assert_eq!([NodeCondition::Leader, NodeCondition::Partitioned].map(count), [2, 1]);
 }

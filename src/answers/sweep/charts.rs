@@ -2,9 +2,13 @@
 
 use super::keys::{SweptKey, lines};
 use crate::answers::alternatives::{Alternatives, Criterion, FAILED_PER_MONTH, evenly_spaced};
-use crate::answers::charts::{curve_through, is_bound, number_axis, plotted_value, round_for_chart};
+use crate::answers::charts::{
+    curve_through, is_bound, number_axis, plotted_value, round_for_chart,
+};
 use crate::answers::clients::FAILURE_CAUSES;
-use crate::answers::formats::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell, VerticalLine};
+use crate::answers::formats::chart::{
+    CategoryAxis, Chart, Curve, Drawing, HeatmapCell, VerticalLine,
+};
 use crate::base::statistics::Bounds;
 
 /// The maximum number of rows and of columns of a heat map.
@@ -35,7 +39,11 @@ pub(super) fn heatmap(
             column: x.categories.iter().position(|value| *value == across.labels[index])?,
             value: round_for_chart(plotted_value(estimate)),
             // An upper limit would look worse than a small value next to it. The tooltip has it.
-            text: if is_bound(estimate) { "none".to_owned() } else { (criterion.format)(estimate.value) },
+            text: if is_bound(estimate) {
+                "none".to_owned()
+            } else {
+                (criterion.format)(estimate.value)
+            },
             is_bound: is_bound(estimate),
             tooltip: settings.tooltip(index),
         })
@@ -59,11 +67,16 @@ pub(super) fn curves(
     if groups.len() > MAX_CURVES {
         y.label += &format!(" ({MAX_CURVES} of {} curves)", groups.len());
     }
-    let chart = settings.chart(criterion, Drawing::Curves { x, y, curves, vertical_lines: Vec::new() })?;
-    Some(Chart { title: trend(settings, across, &groups, criterion).unwrap_or(chart.title), ..chart })
+    let chart =
+        settings.chart(criterion, Drawing::Curves { x, y, curves, vertical_lines: Vec::new() })?;
+    Some(Chart {
+        title: trend(settings, across, &groups, criterion).unwrap_or(chart.title),
+        ..chart
+    })
 }
 
-/// Says that false positives go down or up, if each of several lines ends clearly below or above its start.
+/// Says that false positives go down or up, if each of several lines ends clearly below or above
+/// its start.
 fn trend(
     settings: &Alternatives<'_>,
     across: &SweptKey<'_>,
@@ -73,13 +86,16 @@ fn trend(
     let direction = |(_, cells): &(_, Vec<usize>)| {
         let mut known = cells.iter().filter_map(|index| settings.estimate(*index, criterion));
         let [first, last] = [known.next(), known.next_back()].map(Bounds::from);
-        [(last.high < first.low, "fewer"), (first.high < last.low, "more")].into_iter().find(|(is, _)| *is)
+        [(last.high < first.low, "fewer"), (first.high < last.low, "more")]
+            .into_iter()
+            .find(|(is, _)| *is)
     };
     let (first, others) = lines.split_first().filter(|(_, others)| !others.is_empty())?;
-    let (_, change) =
-        direction(first).filter(|first| others.iter().all(|line| direction(line) == Some(*first)))?;
+    let (_, change) = direction(first)
+        .filter(|first| others.iter().all(|line| direction(line) == Some(*first)))?;
     let is_about_false_positives = criterion.metric == settings.false_positives().metric;
-    is_about_false_positives.then(|| format!("There are {change} false positives as {} grows", across.name))
+    is_about_false_positives
+        .then(|| format!("There are {change} false positives as {} grows", across.name))
 }
 
 /// The failed requests over one key, and a curve for each of their causes.
@@ -89,8 +105,10 @@ pub(super) fn curves_by_cause(settings: &Alternatives<'_>, across: &SweptKey<'_>
         curve(settings, across, name.to_owned(), &indices, Criterion { metric, ..FAILED_PER_MONTH })
     };
     let all = curve("all causes", FAILED_PER_MONTH.metric);
-    let [at, fewest] = all.points.iter().copied().min_by(|one, other| one[1].total_cmp(&other[1]))?;
-    let y = number_axis(FAILED_PER_MONTH.label).fitted_to(all.points.iter().map(|[_, failed]| *failed));
+    let [at, fewest] =
+        all.points.iter().copied().min_by(|one, other| one[1].total_cmp(&other[1]))?;
+    let y =
+        number_axis(FAILED_PER_MONTH.label).fitted_to(all.points.iter().map(|[_, failed]| *failed));
     let mut curves = vec![all];
     for cause in FAILURE_CAUSES {
         let mut points = curve(cause.name, cause.per_month).points;
@@ -119,6 +137,7 @@ fn curve(
     indices: &[usize],
     criterion: Criterion,
 ) -> Curve {
-    let point = |index: usize| Some((across.number_at(index), settings.estimate(index, criterion)?));
+    let point =
+        |index: usize| Some((across.number_at(index), settings.estimate(index, criterion)?));
     curve_through(name, evenly_spaced(indices, MAX_POINTS_PER_CURVE).into_iter().filter_map(point))
 }

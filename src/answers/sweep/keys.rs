@@ -33,7 +33,8 @@ impl SweptKey<'_> {
         // Values with about equal ratios would be crowded at the left end of a linear axis.
         let value = |position: usize| number(&self.values[position]);
         let [first, middle, last] = [0, self.values.len() / 2, self.values.len() - 1].map(value);
-        let is_crowded = first > 0.0 && last >= MIN_LOGARITHMIC_RATIO * first && middle < last / 3.0;
+        let is_crowded =
+            first > 0.0 && last >= MIN_LOGARITHMIC_RATIO * first && middle < last / 3.0;
         let axis = axis.fitted_to([first, last].into_iter());
         NumberAxis { logarithmic: axis.logarithmic || is_crowded, ..axis }
     }
@@ -54,7 +55,11 @@ impl SweptKey<'_> {
             // A swept table has several columns, which become one label: `phi 8 normal`.
             columns = columns.end..columns.end + axis.column_count();
             let label = |row: &Alternative| {
-                row.labels[columns.clone()].join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
+                row.labels[columns.clone()]
+                    .join(" ")
+                    .split_whitespace()
+                    .collect::<Vec<_>>()
+                    .join(" ")
             };
             let labels: Vec<String> = rows.iter().map(label).collect();
             let mut seen = std::collections::BTreeSet::new();
@@ -84,8 +89,12 @@ fn number(label: &str) -> f64 {
     label.parse::<Span>().map(Span::seconds).or_else(|_| label.parse()).unwrap_or(f64::NAN)
 }
 
-/// The values of some keys in a cell: `interval 5s, timeout 10s`. The name of a case speaks for itself.
-pub(super) fn setting_name<'a>(keys: impl Iterator<Item = &'a SweptKey<'a>>, index: usize) -> Option<String> {
+/// The values of some keys in a cell: `interval 5s, timeout 10s`. The name of a case speaks for
+/// itself.
+pub(super) fn setting_name<'a>(
+    keys: impl Iterator<Item = &'a SweptKey<'a>>,
+    index: usize,
+) -> Option<String> {
     let value = |key: &SweptKey<'_>| match key.path {
         SweepAxis::CASE_COLUMN => key.labels[index].clone(),
         _ => format!("{} {}", key.name, key.labels[index]),
@@ -93,15 +102,19 @@ pub(super) fn setting_name<'a>(keys: impl Iterator<Item = &'a SweptKey<'a>>, ind
     keys.map(value).reduce(|name, more| format!("{name}, {more}"))
 }
 
-/// The key on the horizontal axis: the size of the cluster, or else the numeric key with the most values. The interval comes
-/// last, because it is read best as one line for each value.
+/// The key on the horizontal axis: the size of the cluster, or else the numeric key with the most
+/// values. The interval comes last, because it is read best as one line for each value.
 pub(super) fn horizontal_key<'k, 'a>(keys: &'k [SweptKey<'a>]) -> Option<&'k SweptKey<'a>> {
     let numeric = keys.iter().filter(|key| key.is_numeric);
     numeric.max_by_key(|key| (key.is_size(), key.path != "topology.interval", key.values.len()))
 }
 
 /// The name of the line through a cell: the values of all keys but `across`.
-pub(super) fn line_name(keys: &[SweptKey<'_>], across: &SweptKey<'_>, index: usize) -> Option<String> {
+pub(super) fn line_name(
+    keys: &[SweptKey<'_>],
+    across: &SweptKey<'_>,
+    index: usize,
+) -> Option<String> {
     setting_name(keys.iter().filter(|key| key.path != across.path), index)
 }
 

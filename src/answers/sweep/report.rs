@@ -41,19 +41,29 @@ impl SweepReport {
         }
     }
 
-    /// The report. `scenario` is that of the first cell. `is_changed` says whether the request has changed the file.
-    pub(crate) fn finish(mut self, scenario: &Scenario, is_changed: bool, axes: &[SweepAxis]) -> Report {
+    /// The report. `scenario` is that of the first cell. `is_changed` says whether the request has
+    /// changed the file.
+    pub(crate) fn finish(
+        mut self,
+        scenario: &Scenario,
+        is_changed: bool,
+        axes: &[SweepAxis],
+    ) -> Report {
         let keys = SweptKey::varied(axes, &self.settings);
         for (index, setting) in self.settings.iter_mut().enumerate() {
-            setting.name = setting_name(keys.iter(), index).unwrap_or_else(|| scenario.name.clone());
+            setting.name =
+                setting_name(keys.iter(), index).unwrap_or_else(|| scenario.name.clone());
             setting.labels = keys.iter().map(|key| key.labels[index].clone()).collect();
         }
         let columns = keys
             .iter()
-            .map(|key| format!("{}{}", if key.is_numeric { "#" } else { "" }, key.name.replace('.', ".\n")))
+            .map(|key| {
+                format!("{}{}", if key.is_numeric { "#" } else { "" }, key.name.replace('.', ".\n"))
+            })
             .collect();
         let given = ["network", "faults", "conditions", "case", "cluster", "seed"];
-        let is_choice = !axes.iter().any(|axis| given.iter().any(|table| axis.path.starts_with(table)));
+        let is_choice =
+            !axes.iter().any(|axis| given.iter().any(|table| axis.path.starts_with(table)));
         let settings = Alternatives {
             noun: "setting",
             is_choice,
@@ -64,12 +74,20 @@ impl SweepReport {
 
         let growth = Growth::of(&settings, &keys);
         let (overview, more_charts) = match &growth {
-            Some(growth) => {
-                (growth.overview(), Vec::from_iter(chart(&settings, &keys, settings.false_positives())))
-            }
+            Some(growth) => (
+                growth.overview(),
+                Vec::from_iter(chart(&settings, &keys, settings.false_positives())),
+            ),
             None => {
                 let [main, more] = charts(&settings, &keys);
-                (settings.overview().into_iter().chain(main.into_iter().map(Block::Chart)).collect(), more)
+                (
+                    settings
+                        .overview()
+                        .into_iter()
+                        .chain(main.into_iter().map(Block::Chart))
+                        .collect(),
+                    more,
+                )
             }
         };
         let names: Vec<&str> = keys.iter().map(|key| key.name).collect();
@@ -105,10 +123,13 @@ fn charts(settings: &Alternatives<'_>, keys: &[SweptKey<'_>]) -> [Vec<Chart>; 2]
     let line = |index| across.and_then(|across| line_name(keys, across, index)).unwrap_or_default();
     let mut trade_off = settings.trade_off(&line);
     // With more keys, the traffic mostly depends on one of them alone.
-    let criteria = if keys.len() == 1 { &[wrong, DETECTION, BYTES][..] } else { &[wrong, DETECTION] };
+    let criteria =
+        if keys.len() == 1 { &[wrong, DETECTION, BYTES][..] } else { &[wrong, DETECTION] };
     let mut others = criteria.iter().filter_map(|criterion| chart(settings, keys, *criterion));
     let main = match (keys, across) {
-        ([key], Some(_)) if settings.is_about_failed_requests() => [curves_by_cause(settings, key), None],
+        ([key], Some(_)) if settings.is_about_failed_requests() => {
+            [curves_by_cause(settings, key), None]
+        }
         _ if settings.is_about_failed_requests() => [chart(settings, keys, FAILED_PER_MONTH), None],
         ([_, _], Some(across)) => [curves(settings, keys, across, wrong), others.next()],
         ([_, _, ..], Some(_)) => [others.next(), None],
@@ -118,7 +139,11 @@ fn charts(settings: &Alternatives<'_>, keys: &[SweptKey<'_>]) -> [Vec<Chart>; 2]
 }
 
 /// A criterion over all keys: a heat map over two, or curves over a numeric one, or error bars.
-fn chart(settings: &Alternatives<'_>, keys: &[SweptKey<'_>], criterion: Criterion) -> Option<Chart> {
+fn chart(
+    settings: &Alternatives<'_>,
+    keys: &[SweptKey<'_>],
+    criterion: Criterion,
+) -> Option<Chart> {
     match (keys, horizontal_key(keys)) {
         ([down, across], _) => heatmap(settings, [down, across], criterion),
         (_, Some(across)) => curves(settings, keys, across, criterion),

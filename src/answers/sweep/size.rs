@@ -1,9 +1,11 @@
-//! What a sweep over the size of the cluster says: how much the busiest node has to do, and where it is overloaded.
+//! What a sweep over the size of the cluster says: how much the busiest node has to do, and where
+//! it is overloaded.
 
 use super::charts::curves;
 use super::keys::{SweptKey, lines};
 use crate::answers::alternatives::{
-    Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, Criterion, DETECTION, OVERVIEW_ROWS, evenly_spaced,
+    Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, Criterion, DETECTION, OVERVIEW_ROWS,
+    evenly_spaced,
 };
 use crate::answers::formats::Block;
 use crate::answers::formats::chart::Drawing;
@@ -20,11 +22,15 @@ pub(super) struct Growth<'a> {
 
 impl<'a> Growth<'a> {
     /// `None` if the sweep does not vary the size, or is mainly about something else.
-    pub(super) fn of(settings: &'a Alternatives<'a>, keys: &'a [SweptKey<'a>]) -> Option<Growth<'a>> {
+    pub(super) fn of(
+        settings: &'a Alternatives<'a>,
+        keys: &'a [SweptKey<'a>],
+    ) -> Option<Growth<'a>> {
         let size = keys.iter().find(|key| key.is_size())?;
         let lines = lines(keys, size);
-        let is_about_size =
-            lines.len() <= OVERVIEW_ROWS && !settings.is_about_failed_requests() && !settings.have_backlogs();
+        let is_about_size = lines.len() <= OVERVIEW_ROWS
+            && !settings.is_about_failed_requests()
+            && !settings.have_backlogs();
         is_about_size.then_some(Growth { settings, keys, size, lines })
     }
 
@@ -57,7 +63,8 @@ impl<'a> Growth<'a> {
                 self.settings.without_overload().answer()
             )),
         };
-        Vec::from_iter(self.overloads().into_iter().chain(results).chain(self.without_limit())).join("\n")
+        Vec::from_iter(self.overloads().into_iter().chain(results).chain(self.without_limit()))
+            .join("\n")
     }
 
     /// A sentence for each size at which some lines are overloaded first.
@@ -83,8 +90,10 @@ impl<'a> Growth<'a> {
     }
 
     fn without_limit(&self) -> Option<String> {
-        let unlimited =
-            self.lines.iter().filter(|(_, cells)| !self.settings.all[cells[0]].metrics.has_queues());
+        let unlimited = self
+            .lines
+            .iter()
+            .filter(|(_, cells)| !self.settings.all[cells[0]].metrics.has_queues());
         let unlimited: Vec<&str> = unlimited.map(|(name, _)| name.as_str()).collect();
         (!unlimited.is_empty()).then(|| {
             format!(
@@ -94,14 +103,17 @@ impl<'a> Growth<'a> {
         })
     }
 
-    /// The load of all sizes, or of the largest that works in each line. Then how load and detection time grow
-    /// until overload.
+    /// The load of all sizes, or of the largest that works in each line. Then how load and
+    /// detection time grow until overload.
     pub(super) fn overview(&self) -> Vec<Block> {
-        let largest =
-            |(_, cells): &(_, Vec<usize>)| *self.split_at_overload(cells).0.last().unwrap_or(&cells[0]);
+        let largest = |(_, cells): &(_, Vec<usize>)| {
+            *self.split_at_overload(cells).0.last().unwrap_or(&cells[0])
+        };
         let (shown, note) = match &self.lines[..] {
             _ if self.settings.all.len() <= OVERVIEW_ROWS => (self.settings.indices(), ""),
-            [(_, cells)] => (evenly_spaced(cells, OVERVIEW_ROWS), "The rows are a sample of the sizes."),
+            [(_, cells)] => {
+                (evenly_spaced(cells, OVERVIEW_ROWS), "The rows are a sample of the sizes.")
+            }
             lines => (
                 lines.iter().map(largest).collect(),
                 "Each row has the largest simulated size without overload.",
@@ -113,7 +125,8 @@ impl<'a> Growth<'a> {
         let chart = |criterion: Criterion| {
             let mut chart = curves(&healthy, self.keys, self.size, criterion)?;
             if let Drawing::Curves { x, y, .. } = &mut chart.drawing {
-                // A load that grows with the size would look like a knee on a single logarithmic axis.
+                // A load that grows with the size would look like a knee on a single logarithmic
+                // axis.
                 y.logarithmic |= x.logarithmic && criterion.metric != DETECTION.metric;
                 if self.has_overload() {
                     x.label += "; a line ends before its overload";
@@ -122,7 +135,10 @@ impl<'a> Growth<'a> {
             Some(chart)
         };
         blocks.extend(
-            [BUSIEST_MESSAGES, BUSIEST_BYTES, DETECTION].into_iter().filter_map(chart).map(Block::Chart),
+            [BUSIEST_MESSAGES, BUSIEST_BYTES, DETECTION]
+                .into_iter()
+                .filter_map(chart)
+                .map(Block::Chart),
         );
         blocks
     }

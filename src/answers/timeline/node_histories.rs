@@ -68,13 +68,21 @@ impl NodeHistories {
                 Event::FaultStarted(fault) => {
                     let (condition, note) = describe(&fault);
                     for node in affected_nodes(&fault, nodes) {
-                        let value =
-                            NodeProblem { node, condition, note: note.clone(), by_action: fault.by_action };
+                        let value = NodeProblem {
+                            node,
+                            condition,
+                            note: note.clone(),
+                            by_action: fault.by_action,
+                        };
                         histories.problems.push(Lasting { from, until, value });
                     }
                 }
-                Event::OpinionChanged(value) => histories.opinions.push(Lasting { from, until, value }),
-                Event::DeclaredDead(value) => histories.verdicts.push(Lasting { from, until, value }),
+                Event::OpinionChanged(value) => {
+                    histories.opinions.push(Lasting { from, until, value })
+                }
+                Event::DeclaredDead(value) => {
+                    histories.verdicts.push(Lasting { from, until, value })
+                }
                 Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
                     histories.leadership.push(Lasting { from, until, value });
                 }
@@ -92,12 +100,18 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
             (NodeCondition::Away, "the node drains its requests, and stops as planned")
         }
         FaultEffect::NotJoined => (NodeCondition::Away, "the node has not joined yet"),
-        FaultEffect::Hang if fault.as_planned => (NodeCondition::Away, "the application is starting"),
+        FaultEffect::Hang if fault.as_planned => {
+            (NodeCondition::Away, "the application is starting")
+        }
         FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
-        FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but the process runs"),
+        FaultEffect::Hang => {
+            (NodeCondition::Crashed, "the application hangs, but the process runs")
+        }
         FaultEffect::Pause(pause) => match pause.scope {
             PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
-            PauseScope::Io => (NodeCondition::Paused, "input and output are blocked, but timers go on"),
+            PauseScope::Io => {
+                (NodeCondition::Paused, "input and output are blocked, but timers go on")
+            }
             PauseScope::Application => {
                 (NodeCondition::Paused, "the application is paused, but the process runs")
             }
@@ -105,14 +119,19 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
         FaultEffect::Partition(_) => {
             (NodeCondition::Partitioned, "messages from or to other nodes are blocked")
         }
-        FaultEffect::SlowProcessing(_) => (NodeCondition::Degraded, "the node handles messages slowly"),
+        FaultEffect::SlowProcessing(_) => {
+            (NodeCondition::Degraded, "the node handles messages slowly")
+        }
         FaultEffect::ClockDrift { ppm } => {
             let direction = if *ppm < 0.0 { "slow" } else { "fast" };
             let note = format!("its clock runs {} ppm {direction}", format_number(ppm.abs()));
             return (NodeCondition::Degraded, note);
         }
         FaultEffect::Degradation(degradation) => {
-            return (NodeCondition::Degraded, format!("its links {}", degradation_text(degradation)));
+            return (
+                NodeCondition::Degraded,
+                format!("its links {}", degradation_text(degradation)),
+            );
         }
     };
     (condition, note.to_owned())
@@ -122,7 +141,10 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
 pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String {
     let mut effects = Vec::new();
     if degradation.loss > 0.0 {
-        effects.push(format!("lose another {} % of messages", format_number(degradation.loss * 100.0)));
+        effects.push(format!(
+            "lose another {} % of messages",
+            format_number(degradation.loss * 100.0)
+        ));
     }
     if degradation.latency_factor != 1.0 {
         effects.push(format!("take {} times as long", format_number(degradation.latency_factor)));
@@ -136,9 +158,14 @@ pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String 
 /// Those of `nodes` that are affected by a fault.
 fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
     if let FaultEffect::Partition(partition) = &fault.effect {
-        return partition.cut_off(fault.node).into_iter().filter(|node| nodes.contains(node)).collect();
+        return partition
+            .cut_off(fault.node)
+            .into_iter()
+            .filter(|node| nodes.contains(node))
+            .collect();
     }
-    let contains = |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
+    let contains =
+        |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {
         FaultEffect::Degradation(degradation) => match &degradation.links {
             DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),

@@ -26,7 +26,8 @@ use selection::{Fate, Selection, fate};
 const MAX_WHOLE_S: f64 = 300.0;
 /// With short intervals, that length is less.
 const MAX_WHOLE_INTERVALS: f64 = 2000.0;
-/// The backlogs are read this often. That is about one value for each position of the slider for the time.
+/// The backlogs are read this often. That is about one value for each position of the slider for
+/// the time.
 const BACKLOG_READINGS: u64 = 500;
 
 /// A run, and the part of it that is shown.
@@ -53,7 +54,8 @@ struct Recording {
     /// How many members the cluster has. Those of a very large one are not all listed.
     members: u32,
     nodes: Vec<Node>,
-    /// The share of the messages that is recorded, besides those among the detailed nodes and their monitors.
+    /// The share of the messages that is recorded, besides those among the detailed nodes and their
+    /// monitors.
     message_share: f64,
     messages: Vec<Message>,
     heartbeats: Vec<Heartbeat>,
@@ -72,7 +74,8 @@ struct Node {
     states: Vec<ConditionPeriod>,
     verdicts: Vec<Verdict>,
     opinions: Vec<OpinionPeriod>,
-    /// How long a new request waits in its backlog, at equal distances from the start to the end of the recording.
+    /// How long a new request waits in its backlog, at equal distances from the start to the end of
+    /// the recording.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waits: Vec<f64>,
 }
@@ -125,9 +128,15 @@ struct WrongOpinion {
 
 impl<'a> Replay<'a> {
     /// Chooses the nodes, and the time unless it is given.
-    pub(crate) fn new(scenario: &'a Scenario, record: RunRecord, window: Option<TimeRange>) -> Replay<'a> {
-        let TimeRange { from, until } = window.unwrap_or_else(|| around_first_incident(scenario, &record));
-        let [from, until] = [from, until].map(|seconds| Time::from_nanos((seconds * 1e9).round() as u64));
+    pub(crate) fn new(
+        scenario: &'a Scenario,
+        record: RunRecord,
+        window: Option<TimeRange>,
+    ) -> Replay<'a> {
+        let TimeRange { from, until } =
+            window.unwrap_or_else(|| around_first_incident(scenario, &record));
+        let [from, until] =
+            [from, until].map(|seconds| Time::from_nanos((seconds * 1e9).round() as u64));
         let selection = Selection::of(scenario, &record, TimeRange { from, until });
         Replay { scenario, record, selection }
     }
@@ -145,7 +154,10 @@ impl<'a> Replay<'a> {
         let until = last_event.map_or(self.selection.window.until, |last| last.at);
         let window = TimeRange { until, ..self.selection.window };
         let metric = |metric: &Metric| {
-            Some((metric.name(), summary.estimates.value(*metric).filter(|value| value.is_finite())?))
+            Some((
+                metric.name(),
+                summary.estimates.value(*metric).filter(|value| value.is_finite())?,
+            ))
         };
         let mut recording = Recording {
             seed: scenario.seed,
@@ -190,7 +202,11 @@ impl<'a> Replay<'a> {
                 is_detailed,
                 verdicts: verdicts(history, node, &states, seconds),
                 states,
-                opinions: if is_detailed { timeline.opinions(node, seconds).collect() } else { Vec::new() },
+                opinions: if is_detailed {
+                    timeline.opinions(node, seconds).collect()
+                } else {
+                    Vec::new()
+                },
                 waits: waits.remove(&node).unwrap_or_default(),
             }
         };
@@ -200,11 +216,13 @@ impl<'a> Replay<'a> {
     /// The waits in the backlogs of the detailed members, if there are backlogs.
     fn waits(&self, history: &History, window: TimeRange<Time>) -> BTreeMap<NodeId, Vec<f64>> {
         let mut waits: BTreeMap<NodeId, Vec<f64>> = BTreeMap::new();
-        let Some(clients) = self.scenario.clients.filter(|clients| clients.backlog.is_some()) else {
+        let Some(clients) = self.scenario.clients.filter(|clients| clients.backlog.is_some())
+        else {
             return waits;
         };
         let mut backlogs = clients.empty_backlogs();
-        let members = self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
+        let members =
+            self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
         for reading in 0..=BACKLOG_READINGS {
             let share = reading as f64 / BACKLOG_READINGS as f64;
             let time = window.from + (window.until - window.from).scaled(share);
@@ -230,7 +248,12 @@ impl<'a> Replay<'a> {
 }
 
 /// When a node is marked down within a window.
-fn verdicts(history: &History, node: NodeId, states: &[ConditionPeriod], window: TimeRange) -> Vec<Verdict> {
+fn verdicts(
+    history: &History,
+    node: NodeId,
+    states: &[ConditionPeriod],
+    window: TimeRange,
+) -> Vec<Verdict> {
     let is_gone_at = |time: f64| {
         states.iter().any(|&ConditionPeriod { from, until, condition, by_action, .. }| {
             matches!(condition, NodeCondition::Crashed | NodeCondition::Away)
@@ -239,7 +262,9 @@ fn verdicts(history: &History, node: NodeId, states: &[ConditionPeriod], window:
     };
     let marked_down = history.of(node).iter().filter(|(status, _)| *status == Status::MarkedDown);
     marked_down
-        .map(|(_, period)| (period.start.seconds().max(window.from), period.end.seconds().min(window.until)))
+        .map(|(_, period)| {
+            (period.start.seconds().max(window.from), period.end.seconds().min(window.until))
+        })
         .filter(|(from, until)| from < until)
         .map(|(from, until)| Verdict { from, until, wrong: !is_gone_at(from) })
         .collect()
@@ -250,17 +275,24 @@ impl Recording {
     fn add(&mut self, TimedEvent { at, event }: &TimedEvent, scenario: &Scenario) {
         let (at, name) = (*at, |node| scenario.node_name(node));
         match *event {
-            Event::Message { message, step } => self.messages.extend(fate(step).map(|fate| Message {
-                from: name(message.from),
-                to: name(message.to),
-                kind: message.kind,
-                sent: message.sent,
-                at,
-                is_lost: fate == Fate::Lost,
-            })),
+            Event::Message { message, step } => {
+                self.messages.extend(fate(step).map(|fate| Message {
+                    from: name(message.from),
+                    to: name(message.to),
+                    kind: message.kind,
+                    sent: message.sent,
+                    at,
+                    is_lost: fate == Fate::Lost,
+                }))
+            }
             Event::DeadlineSet { pair, silence } => {
                 let (observer, subject) = (name(pair.observer), name(pair.subject));
-                self.heartbeats.push(Heartbeat { observer, subject, at, deadline: silence.deadline });
+                self.heartbeats.push(Heartbeat {
+                    observer,
+                    subject,
+                    at,
+                    deadline: silence.deadline,
+                });
             }
             Event::OpinionChanged(change) if change.opinion == Opinion::Dead => {
                 let (to, subject) = (name(change.pair.observer), name(change.pair.subject));
@@ -276,9 +308,11 @@ impl Recording {
     }
 }
 
-/// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong opinion.
+/// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong
+/// opinion.
 fn around_first_incident(scenario: &Scenario, RunRecord { outcome, .. }: &RunRecord) -> TimeRange {
-    let (duration, interval) = (scenario.duration.seconds(), scenario.heartbeat_timing().interval.seconds());
+    let (duration, interval) =
+        (scenario.duration.seconds(), scenario.heartbeat_timing().interval.seconds());
     if duration <= MAX_WHOLE_S.min(MAX_WHOLE_INTERVALS * interval) {
         return TimeRange { from: 0.0, until: duration };
     }
@@ -296,7 +330,8 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
     let count = |metric, noun: &str| {
         Some(estimates.total(metric)).filter(|n| *n > 0.0).map(|n| counted(n.round(), noun))
     };
-    let time = |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
+    let time =
+        |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
     let (detection, by_all) = (time(Metric::DetectedMean), time(Metric::DetectionAllMean));
     let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());

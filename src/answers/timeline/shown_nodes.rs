@@ -20,8 +20,14 @@ const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
 
-/// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were wrongly considered dead.
-pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome, at_most: usize) -> Vec<NodeId> {
+/// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were
+/// wrongly considered dead.
+pub(super) fn choose(
+    scenario: &Scenario,
+    run: u32,
+    outcome: &Outcome,
+    at_most: usize,
+) -> Vec<NodeId> {
     let cluster = scenario.cluster();
     let all = || (0..cluster.nodes()).map(NodeId);
     let lists = [
@@ -31,18 +37,24 @@ pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome, at_most: 
     ];
     let in_turn = (0..MAX_LANES)
         .flat_map(|position| lists.iter().filter_map(move |nodes| nodes.get(position).copied()));
-    let mut nodes =
-        distinct(all().skip(cluster.members as usize).take(MAX_OBSERVERS).chain(in_turn).chain(all()));
+    let mut nodes = distinct(
+        all().skip(cluster.members as usize).take(MAX_OBSERVERS).chain(in_turn).chain(all()),
+    );
     nodes.truncate(at_most);
     nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
     nodes
 }
 
-/// Selects what happens to these nodes, and what others believe about them. It also selects the last heartbeats before the
-/// first crash.
-pub(super) fn event_filter(scenario: &Scenario, nodes: &[NodeId], outcome: &Outcome) -> EventFilter {
+/// Selects what happens to these nodes, and what others believe about them. It also selects the
+/// last heartbeats before the first crash.
+pub(super) fn event_filter(
+    scenario: &Scenario,
+    nodes: &[NodeId],
+    outcome: &Outcome,
+) -> EventFilter {
     let nodes = nodes.to_vec();
-    let (crash, before) = (outcome.crashes.first().copied(), scenario.heartbeat_timing().interval.times(4));
+    let (crash, before) =
+        (outcome.crashes.first().copied(), scenario.heartbeat_timing().interval.times(4));
     let selects = move |event: &Event| match event {
         Event::DeadlineSet { pair, silence } => crash.is_some_and(|crash| {
             pair.subject == crash.node
@@ -61,7 +73,12 @@ pub(super) fn event_filter(scenario: &Scenario, nodes: &[NodeId], outcome: &Outc
         }
         _ => false,
     };
-    EventFilter { from: Time::ZERO, until: Time::NEVER, max_events: MAX_EVENTS, selects: Arc::new(selects) }
+    EventFilter {
+        from: Time::ZERO,
+        until: Time::NEVER,
+        max_events: MAX_EVENTS,
+        selects: Arc::new(selects),
+    }
 }
 
 /// The nodes without repetitions, in the order in which they first occur.
@@ -97,9 +114,13 @@ fn fault_targets(scenario: &Scenario, run: u32) -> Vec<Vec<Range<u32>>> {
         FaultEvent::Begin { effect: FaultEffect::Partition(partition), .. } => {
             partition.sides.first().cloned()
         }
-        FaultEvent::Begin { effect: FaultEffect::Degradation(degradation), .. } => match &degradation.links {
-            DegradedLinks::ToAndFrom(ranges) | DegradedLinks::Between(ranges, _) => Some(ranges.clone()),
-        },
+        FaultEvent::Begin { effect: FaultEffect::Degradation(degradation), .. } => {
+            match &degradation.links {
+                DegradedLinks::ToAndFrom(ranges) | DegradedLinks::Between(ranges, _) => {
+                    Some(ranges.clone())
+                }
+            }
+        }
         FaultEvent::Begin { .. } | FaultEvent::End { .. } => None,
     });
     targets.collect()
@@ -107,7 +128,8 @@ fn fault_targets(scenario: &Scenario, run: u32) -> Vec<Vec<Range<u32>>> {
 
 /// The nodes with faults. Only a few nodes are taken from a fault that affects many.
 fn faulty_nodes(targets: &[Vec<Range<u32>>]) -> Vec<NodeId> {
-    let few = |ranges: &Vec<Range<u32>>| ranges.clone().into_iter().flatten().take(MAX_NODES_PER_FAULT);
+    let few =
+        |ranges: &Vec<Range<u32>>| ranges.clone().into_iter().flatten().take(MAX_NODES_PER_FAULT);
     distinct(targets.iter().flat_map(few).map(NodeId))
 }
 

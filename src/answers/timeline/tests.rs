@@ -16,7 +16,8 @@ fn scenario(text: &str) -> Scenario {
 /// The lanes of the first run of a scenario.
 fn lanes_of(text: &str) -> Vec<Lane> {
     let scenario = scenario(text);
-    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default()).expect("a timeline");
+    let timeline =
+        crate::commands::timeline(&scenario, &[], &RunControl::default()).expect("a timeline");
     timeline.lanes(TimeRange { from: 0.0, until: timeline.end })
 }
 
@@ -62,7 +63,8 @@ fn timeline_shows_crash_and_detection() {
 
 #[test]
 fn timeline_marks_the_smaller_side_of_a_partition() {
-    let partition = "[[faults]]\nkind = \"partition\"\nisolate = \"n0\"\nat = \"20s\"\nfor = \"10s\"\n";
+    let partition =
+        "[[faults]]\nkind = \"partition\"\nisolate = \"n0\"\nat = \"20s\"\nfor = \"10s\"\n";
     let lanes = lanes_of(&central(3, partition));
     for (name, expected) in [("n0", 1), ("m0", 0), ("n1", 0), ("n2", 0)] {
         let seen = states(lane(&lanes, name));
@@ -116,7 +118,8 @@ fn timeline_limits_observers() {
     "#;
     let lanes = lanes_of(text);
     let n3 = lane(&lanes, "n3");
-    let observers: BTreeSet<&str> = n3.opinions.iter().map(|opinion| opinion.observer.as_str()).collect();
+    let observers: BTreeSet<&str> =
+        n3.opinions.iter().map(|opinion| opinion.observer.as_str()).collect();
     assert_eq!(observers.len(), MAX_OBSERVERS);
 }
 
@@ -143,8 +146,9 @@ fn filtered_log_has_the_same_opinions() {
     let (from, until) = (Time::ZERO, Time::ZERO + scenario.duration);
     let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
         let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
-        let event_log =
-            run_in_detail(&scenario, 0, event_filter, &RunControl::default()).expect("an outcome").event_log;
+        let event_log = run_in_detail(&scenario, 0, event_filter, &RunControl::default())
+            .expect("an outcome")
+            .event_log;
         let mut opinions =
             NodeHistories::of(&event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
         opinions.retain(|range| range.value.pair.subject == NodeId(1));

@@ -26,7 +26,10 @@ const CRITERIA: [Criterion; 6] = [
         name: "spreading the load",
         of: |_, row| row.point.bounds(Metric::BusiestNodeMessagesPerSecond),
     },
-    Criterion { name: "fault tolerance", of: |_, row| row.undetected_without_busiest().unwrap_or(UNKNOWN) },
+    Criterion {
+        name: "fault tolerance",
+        of: |_, row| row.undetected_without_busiest().unwrap_or(UNKNOWN),
+    },
 ];
 
 fn exactly(value: f64) -> Bounds {
@@ -54,8 +57,8 @@ impl TopologiesReport<'_> {
         self.rows.iter().enumerate().map(sentence).collect()
     }
 
-    /// The criteria in which a topology is clearly beyond some other, and none seems to be beyond it. `low_and_high` orders
-    /// two results as they should be if the first is beyond the second.
+    /// The criteria in which a topology is clearly beyond some other, and none seems to be beyond
+    /// it. `low_and_high` orders two results as they should be if the first is beyond the second.
     fn extremes_of(
         &self,
         position: usize,
@@ -66,8 +69,9 @@ impl TopologiesReport<'_> {
         for Criterion { name, of } in CRITERIA {
             let all: Vec<Bounds> = self.rows.iter().map(|row| of(self, row)).collect();
             let pairs = || all.iter().map(|other| low_and_high(all[position], *other));
-            let passed =
-                pairs().filter(|[low, high]| low.high < high.low && seems_lower(*low, *high)).count();
+            let passed = pairs()
+                .filter(|[low, high]| low.high < high.low && seems_lower(*low, *high))
+                .count();
             if passed > 0 && !pairs().any(|[low, high]| seems_lower(high, low)) {
                 if passed + 1 == all.len() { &mut alone } else { &mut shared }.push(name);
             }
@@ -79,8 +83,8 @@ impl TopologiesReport<'_> {
             .collect()
     }
 
-    /// The detection time that a topology needs for the target. A shorter timeout may have missed that only by chance, or
-    /// one that lies between those that were tried may meet it.
+    /// The detection time that a topology needs for the target. A shorter timeout may have missed
+    /// that only by chance, or one that lies between those that were tried may meet it.
     pub(super) fn detection_at_target(&self, row: &Row<'_>) -> Bounds {
         let (target, curve) = (self.comparison.target, &row.topology.curve);
         let mut bounds = Bounds::from(detection(row.point));
@@ -90,9 +94,13 @@ impl TopologiesReport<'_> {
         if row.point.bounds(Metric::Undetected).value > 0.0 {
             bounds.high = f64::INFINITY;
         }
-        // A curve can rise again, as that of SWIM does after a partition. So each point counts, not only the neighbours.
+        // A curve can rise again, as that of SWIM does after a partition. So each point counts, not
+        // only the neighbours.
         let points = &curve.points;
-        let first = points.iter().take_while(|point| point.bounds(target.metric).low > target.value).count();
+        let first = points
+            .iter()
+            .take_while(|point| point.bounds(target.metric).low > target.value)
+            .count();
         let low_of = |point| Bounds::from(detection(point)).low;
         let low = match (points[..first].last(), points.get(first)) {
             (None, _) if curve.could_be_shorter() => 0.0,

@@ -7,7 +7,9 @@ use crate::answers::formats::{Block, DataTable, ReportTable};
 use crate::answers::setup::list_text;
 use crate::answers::{CsvColumns, RateBasis, Summary};
 use crate::base::statistics::Estimate;
-use crate::base::units::numbers::{byte_rate, percent, precise_number, short_duration, short_number};
+use crate::base::units::numbers::{
+    byte_rate, percent, precise_number, short_duration, short_number,
+};
 use crate::engine::protocol::Authority;
 use crate::model::metrics::Metric;
 
@@ -31,7 +33,9 @@ fn value(point: &Point, metric: Metric, format: fn(f64) -> String) -> String {
 
 fn false_positives(point: &Point, metric: Metric, text: fn(Estimate) -> String) -> String {
     let basis = RateBasis::of(&point.scenario);
-    cell(point.estimates.get(metric), |rate| basis.rough_cell(metric, rate).unwrap_or_else(|| text(rate)))
+    cell(point.estimates.get(metric), |rate| {
+        basis.rough_cell(metric, rate).unwrap_or_else(|| text(rate))
+    })
 }
 
 impl TopologiesReport<'_> {
@@ -57,7 +61,8 @@ impl TopologiesReport<'_> {
                 row.extra_nodes().to_string(),
                 row.topology.busiest_node.clone(),
                 value(row.point, Metric::BusiestNodeMessagesPerSecond, short_number),
-                row.undetected_without_busiest().map_or("-".to_owned(), |share| percent(share.value)),
+                row.undetected_without_busiest()
+                    .map_or("-".to_owned(), |share| percent(share.value)),
             ]
         };
         let false_positives = format!("#false\npositives\n{}", unit_of(target));
@@ -84,19 +89,22 @@ impl TopologiesReport<'_> {
             Block::Note(self.meaning_of_verdicts()),
             Block::Table(ReportTable::new(&of_cost, self.rows.iter().map(cost).collect())),
             Block::Note(
-                "The last two columns show how well the load is spread, and the fault tolerance.".to_owned(),
+                "The last two columns show how well the load is spread, and the fault tolerance."
+                    .to_owned(),
             ),
         ]
     }
 
     fn meaning_of_verdicts(&self) -> String {
-        let by_majority = self
-            .rows
-            .iter()
-            .filter(|row| row.point.scenario.topology_properties().authority == Authority::Majority);
+        let by_majority = self.rows.iter().filter(|row| {
+            row.point.scenario.topology_properties().authority == Authority::Majority
+        });
         let majority = match by_majority.map(|row| row.kind).collect::<Vec<_>>() {
             names if names.is_empty() => String::new(),
-            names => format!("With {}, a node counts as dead when most others agree. ", list_text(&names)),
+            names => format!(
+                "With {}, a node counts as dead when most others agree. ",
+                list_text(&names)
+            ),
         };
         majority
             + "A wrong opinion is that of one observer, even if the cluster does not act on it. \
@@ -120,15 +128,18 @@ impl TopologiesReport<'_> {
     }
 
     fn all_points(&self) -> impl Iterator<Item = (&Row<'_>, &Point, &String)> {
-        self.rows.iter().flat_map(|row| row.points().map(move |(point, command)| (row, point, command)))
+        self.rows
+            .iter()
+            .flat_map(|row| row.points().map(move |(point, command)| (row, point, command)))
     }
 
     /// `summary.csv`: a row for each topology.
     pub(super) fn summary_table(&self) -> DataTable {
         let shown = self.all_points().filter(|(row, point, _)| row.is_shown(point));
         let row = |(row, point, command): (&Row<'_>, _, &String)| {
-            let undetected =
-                row.undetected_without_busiest().map_or(String::new(), |share| precise_number(share.value));
+            let undetected = row
+                .undetected_without_busiest()
+                .map_or(String::new(), |share| precise_number(share.value));
             (
                 point,
                 vec![
@@ -147,19 +158,32 @@ impl TopologiesReport<'_> {
 
     /// `curves.csv`: a row for each timeout of each topology.
     pub(crate) fn curves_table(&self) -> DataTable {
-        data_table(&["command"], self.all_points().map(|(_, point, command)| (point, vec![command.clone()])))
+        data_table(
+            &["command"],
+            self.all_points().map(|(_, point, command)| (point, vec![command.clone()])),
+        )
     }
 }
 
 /// The timeout and the metrics of each point, followed by further columns.
-fn data_table<'a>(further: &[&str], rows: impl Iterator<Item = (&'a Point, Vec<String>)>) -> DataTable {
-    let names =
-        [vec!["timeout_s".to_owned()], Summary::columns(), further.iter().map(ToString::to_string).collect()];
+fn data_table<'a>(
+    further: &[&str],
+    rows: impl Iterator<Item = (&'a Point, Vec<String>)>,
+) -> DataTable {
+    let names = [
+        vec!["timeout_s".to_owned()],
+        Summary::columns(),
+        further.iter().map(ToString::to_string).collect(),
+    ];
     let mut columns = CsvColumns::new(names.concat());
     SHOWN_METRICS.iter().for_each(|metric| columns.include(metric.name()));
     let row = |(point, further): (&Point, _)| {
-        [vec![precise_number(point.timeout())], Summary::of(&point.scenario, &point.runs).cells(), further]
-            .concat()
+        [
+            vec![precise_number(point.timeout())],
+            Summary::of(&point.scenario, &point.runs).cells(),
+            further,
+        ]
+        .concat()
     };
     let rows: Vec<Vec<String>> = rows.map(row).collect();
     rows.iter().for_each(|row| columns.inspect(row));

@@ -10,7 +10,8 @@ use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::simulation::EngineOutput;
 
-/// Calls `check` with a trace of each scenario in the test folders, from 20 s to 80 s, and with the result of the run.
+/// Calls `check` with a trace of each scenario in the test folders, from 20 s to 80 s, and with the
+/// result of the run.
 fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)) {
     for folder in ["tests/data/all-keys", "tests/data/trace"] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
@@ -22,13 +23,16 @@ fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)
             let name = path.to_string_lossy();
             let text = std::fs::read_to_string(&path).expect("a text");
             let document = Document::parse(&name, &text).expect("a document");
-            let Ok(scenario) = Scenario::read(&document, FileLoader::from(&*folder)) else { continue };
+            let Ok(scenario) = Scenario::read(&document, FileLoader::from(&*folder)) else {
+                continue;
+            };
             let end = Time::ZERO + scenario.duration;
             let window = [20, 80].map(|seconds| Time::from_nanos(seconds * 1_000_000_000).min(end));
             let (from, until) = (window[0], window[1]);
-            let event_filter = Some(EventFilter { from, until, max_events, selects: Arc::new(|_| true) });
-            let outcome =
-                run_in_detail(&scenario, 0, event_filter, &RunControl::default()).expect("an outcome");
+            let event_filter =
+                Some(EventFilter { from, until, max_events, selects: Arc::new(|_| true) });
+            let outcome = run_in_detail(&scenario, 0, event_filter, &RunControl::default())
+                .expect("an outcome");
             let window = TimeRange { from, until };
             let event_log = &outcome.event_log;
             let trace = Trace { scenario: &scenario, run: 0, window, nodes: None, event_log };
@@ -52,17 +56,25 @@ fn json_trace_is_complete_and_sorted() {
         assert_eq!(text(&lines[0], "scenario"), trace.scenario.name);
         assert!(lines[0]["omitted_events"].is_null(), "{name}");
         let event_log = trace.event_log;
-        assert_eq!(lines.len(), 1 + event_log.active_before.len() + event_log.events.len(), "{name}");
+        assert_eq!(
+            lines.len(),
+            1 + event_log.active_before.len() + event_log.events.len(),
+            "{name}"
+        );
         let (before, after) = lines[1..].split_at(event_log.active_before.len());
         let times = |lines: &[Value]| -> Vec<f64> {
-            lines.iter().map(|line| line["t_s"].as_f64().unwrap_or_else(|| panic!("{line}"))).collect()
+            lines
+                .iter()
+                .map(|line| line["t_s"].as_f64().unwrap_or_else(|| panic!("{line}")))
+                .collect()
         };
         for (lines, is_before) in [(before, true), (after, false)] {
             assert!(times(lines).is_sorted(), "{name}");
             assert!(lines.iter().all(|line| (line["before"] == true) == is_before), "{name}");
         }
         assert!(
-            times(before).iter().all(|time| *time < 20.0) && times(after).iter().all(|time| *time >= 20.0)
+            times(before).iter().all(|time| *time < 20.0)
+                && times(after).iter().all(|time| *time >= 20.0)
         );
     });
 }
@@ -77,7 +89,8 @@ fn trace_counts_omitted_events() {
         }
         assert_eq!(active_before.len() + events.len(), 50, "{name}");
         let lines = trace.to_json_lines().expect("a text");
-        let head: Value = serde_json::from_str(lines.lines().next().expect("a line")).expect("an object");
+        let head: Value =
+            serde_json::from_str(lines.lines().next().expect("a line")).expect("an object");
         assert_eq!(head["omitted_events"], *omitted, "{name}");
         assert_eq!(head["omitted_earlier_events"].as_u64().unwrap_or(0), *omitted_before, "{name}");
         let last = events.last().expect("at least half of the events").at;

@@ -74,7 +74,8 @@ struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
 impl Goal {
     fn of(goal: Option<impl ToString>, met: Option<bool>, unit: String, bounds: Bounds) -> Goal {
-        let [value, low, high] = [bounds.value, bounds.low, bounds.high].map(|number| Number(Some(number)));
+        let [value, low, high] =
+            [bounds.value, bounds.low, bounds.high].map(|number| Number(Some(number)));
         Goal { met, goal: goal.map(|goal| goal.to_string()), unit, value, low, high }
     }
 }
@@ -82,8 +83,8 @@ impl Goal {
 impl<'a> JsonSetting<'a> {
     fn of(tuning @ Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
         let Candidate { setting, detection, risks, baseline } = candidate;
-        let [is_fast, is_safe] =
-            [GoalKind::Detection, GoalKind::FalsePositives].map(|kind| candidate.meets(kind, goals));
+        let [is_fast, is_safe] = [GoalKind::Detection, GoalKind::FalsePositives]
+            .map(|kind| candidate.meets(kind, goals));
         let rate_unit = format!("per {}", goals.rate_or_default().unit());
         let causes = risks.false_positives.causes.iter();
         JsonSetting {
@@ -149,12 +150,15 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
     ]
     .map(str::to_owned)
     .to_vec();
-    for name in [format!("detection_s_{}", detection.label()), format!("false_positives_per_{}", rate.unit())]
-    {
+    for name in [
+        format!("detection_s_{}", detection.label()),
+        format!("false_positives_per_{}", rate.unit()),
+    ] {
         columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
     }
     columns.extend(tuning.current.detection.failover.map(|_| "failover_s_mean".to_owned()));
-    let number = |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
+    let number =
+        |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
     let row = |name: &str, candidate: &Candidate| {
         let Candidate { setting, risks, baseline, .. } = candidate;
         let setting = [
@@ -167,10 +171,12 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
         ];
         let results = [candidate.detection.time, candidate.false_positives(&tuning.goals)]
             .map(|bounds| [bounds.value, bounds.low, bounds.high]);
-        let numbers = setting.into_iter().chain(results.concat()).chain(candidate.detection.failover);
+        let numbers =
+            setting.into_iter().chain(results.concat()).chain(candidate.detection.failover);
         [name.to_owned()].into_iter().chain(numbers.map(number)).collect()
     };
-    let mut rows = vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
+    let mut rows =
+        vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
     rows.push(row("current", &tuning.current));
     rows.extend(tuning.for_stall.iter().map(|for_stall| row("for_stall", for_stall)));
     rows.extend(tuning.slower.iter().map(|slower| row("slower", slower)));
@@ -179,14 +185,19 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
 }
 
 /// Writes the result to a folder, with the recommended scenario if there is one.
-pub(crate) fn write_tuning(folder: &ResultsFolder, tuning: &Tuning, report: &Report) -> io::Result<()> {
+pub(crate) fn write_tuning(
+    folder: &ResultsFolder,
+    tuning: &Tuning,
+    report: &Report,
+) -> io::Result<()> {
     folder.write("result.json", &report.to_json())?;
     folder.write("settings.csv", &report.to_csv(true))?;
     if !tuning.meets_goals() {
         return Ok(());
     }
     let mut scenario = tuning.scenario.clone();
-    (scenario.about, scenario.notice, scenario.suggestion) = (answer(tuning), String::new(), String::new());
+    (scenario.about, scenario.notice, scenario.suggestion) =
+        (answer(tuning), String::new(), String::new());
     write_scenario(
         folder,
         "recommended.toml",

@@ -5,7 +5,8 @@ use crate::analysis::tuning::{Advice, Candidate, GoalKind, Goals, Setting, Tunin
 use crate::answers::formats::ReportTable;
 use crate::answers::long_term::{RateBasis, is_only_limit};
 use crate::base::units::numbers::{
-    byte_rate, format_number, format_seconds, round_to_two_digits, round_with, short_duration, short_number,
+    byte_rate, format_number, format_seconds, round_to_two_digits, round_with, short_duration,
+    short_number,
 };
 use crate::model::metrics::Disturbance;
 use crate::model::scenario::Parameter;
@@ -47,11 +48,13 @@ pub(super) fn comparison(tuning: &Tuning) -> ReportTable {
         (false, true) => "recommended",
         (false, false) => "nearest",
     };
-    let mut columns: Vec<(&str, Vec<String>)> = vec![("", rows.iter().map(|row| row.label(goals)).collect())];
+    let mut columns: Vec<(&str, Vec<String>)> =
+        vec![("", rows.iter().map(|row| row.label(goals)).collect())];
     columns.extend(for_stall.map(|candidate| ("for a stall", cells(candidate, false))));
     columns.push((heading, cells(chosen, for_stall.is_none())));
     columns.extend(
-        (goals.count() > 0).then(|| ("goal", rows.iter().map(|row| row.judgement(tuning)).collect())),
+        (goals.count() > 0)
+            .then(|| ("goal", rows.iter().map(|row| row.judgement(tuning)).collect())),
     );
     columns.extend((!is_current).then(|| ("before", cells(current, false))));
     let (headings, columns): (Vec<&str>, Vec<Vec<String>>) = columns.into_iter().unzip();
@@ -63,7 +66,8 @@ fn changed_for_stall(tuning: &Tuning) -> Option<&Candidate> {
     for_stall(tuning).filter(|candidate| !candidate.setting.assignments.is_empty())
 }
 
-/// A review has its main figures in the headline. An advice leaves out what neither changes nor has a goal.
+/// A review has its main figures in the headline. An advice leaves out what neither changes nor has
+/// a goal.
 fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
     let Tuning { chosen, current, goals, .. } = tuning;
     let mut rows = setting_rows(tuning);
@@ -76,10 +80,16 @@ fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
     if goals.count() > 0 {
         rows.push(Row::Detection);
         rows.extend(for_stall(tuning).map(|_| Row::Survival(Some(Disturbance::Stall))));
-        rows.extend([Row::Survival(goals.survival.and_then(|goal| goal.disturbance)), Row::FalsePositives]);
+        rows.extend([
+            Row::Survival(goals.survival.and_then(|goal| goal.disturbance)),
+            Row::FalsePositives,
+        ]);
     }
     let is_current = chosen.setting.assignments.is_empty();
-    if is_current || goals.messages.is_some() || chosen.setting.interval() != current.setting.interval() {
+    if is_current
+        || goals.messages.is_some()
+        || chosen.setting.interval() != current.setting.interval()
+    {
         rows.push(Row::Messages);
     }
     rows.extend(chosen.detection.failover.map(|_| Row::Failover));
@@ -88,10 +98,13 @@ fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
 
 /// The parameters that change, or else the interval and the timeout.
 fn setting_rows(tuning: &Tuning) -> Vec<Row<'_>> {
-    let [chosen, current] = [&tuning.chosen, &tuning.current].map(|candidate| &candidate.setting.scenario);
-    let changed: Vec<&str> = chosen.parameters_unlike(current).map(|(changed, _)| &*changed.name).collect();
-    let is_shown =
-        |one: &Parameter| if changed.is_empty() { one.role.is_some() } else { changed.contains(&&*one.name) };
+    let [chosen, current] =
+        [&tuning.chosen, &tuning.current].map(|candidate| &candidate.setting.scenario);
+    let changed: Vec<&str> =
+        chosen.parameters_unlike(current).map(|(changed, _)| &*changed.name).collect();
+    let is_shown = |one: &Parameter| {
+        if changed.is_empty() { one.role.is_some() } else { changed.contains(&&*one.name) }
+    };
     let shown = chosen.parameters.iter().enumerate().filter(|(_, one)| is_shown(one));
     let rows = shown.map(|(position, one)| one.value.map(|_| Row::Parameter(position, &one.name)));
     rows.collect::<Option<Vec<_>>>()
@@ -134,7 +147,11 @@ impl Row<'_> {
             },
             Row::FalsePositives => false_positives_cell(tuning, candidate, is_main),
             Row::Messages if is_main => {
-                format!("{}/s, {}", short_number(baseline.messages_per_s), byte_rate(baseline.bytes_per_s))
+                format!(
+                    "{}/s, {}",
+                    short_number(baseline.messages_per_s),
+                    byte_rate(baseline.bytes_per_s)
+                )
             }
             Row::Messages => format!("{}/s", short_number(baseline.messages_per_s)),
             Row::Failover => candidate.detection.failover.map(in_seconds).unwrap_or_default(),
@@ -145,7 +162,9 @@ impl Row<'_> {
     fn judgement(self, Tuning { chosen, goals, .. }: &Tuning) -> String {
         let judged = match self {
             Row::Detection => {
-                let limit = goals.detection.map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
+                let limit = goals
+                    .detection
+                    .map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
                 limit.zip(chosen.meets(GoalKind::Detection, goals))
             }
             Row::Survival(kind) => goals.survival.map(|goal| {
@@ -156,9 +175,10 @@ impl Row<'_> {
                 .false_positives
                 .map(|goal| goal.to_string())
                 .zip(chosen.meets(GoalKind::FalsePositives, goals)),
-            Row::Messages => {
-                goals.messages.map(|goal| goal.to_string()).zip(chosen.meets(GoalKind::Messages, goals))
-            }
+            Row::Messages => goals
+                .messages
+                .map(|goal| goal.to_string())
+                .zip(chosen.meets(GoalKind::Messages, goals)),
             Row::Parameter(..) | Row::Interval | Row::Timeout | Row::Failover => None,
         };
         judged.map_or(String::new(), |(goal, is_met)| {
@@ -181,7 +201,8 @@ fn in_seconds(time: f64) -> String {
     }
 }
 
-/// Without `has_limit`, an upper limit is only shown if the estimate would seem to meet a goal that is missed.
+/// Without `has_limit`, an upper limit is only shown if the estimate would seem to meet a goal that
+/// is missed.
 fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> String {
     let (time, limit) = (candidate.detection.time, goals.detection_or_default().limit.seconds());
     // More digits show on which side of the goal a time is.
@@ -189,7 +210,11 @@ fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> Stri
         if in_seconds(time) == in_seconds(limit) { format_seconds(time) } else { in_seconds(time) }
     };
     match [time.value, time.high].map(duration) {
-        [value, high] if value == high || !(has_limit || (time.value..=time.high).contains(&limit)) => value,
+        [value, high]
+            if value == high || !(has_limit || (time.value..=time.high).contains(&limit)) =>
+        {
+            value
+        }
         [value, _] if time.high.is_infinite() => format!("{value} or more"),
         [value, high] => format!("{value}, at most {high}"),
     }
@@ -205,12 +230,14 @@ pub(super) fn rate_text(tuning @ Tuning { goals, scenario, .. }: &Tuning, rate: 
         // A rate below the goal must not seem to miss it.
         let nearest = round_with(rate, basis.digits(), f64::round);
         let is_misleading = rate < goal.limit && nearest >= goal.limit;
-        let rounded = if is_misleading { round_with(rate, basis.digits(), f64::floor) } else { nearest };
+        let rounded =
+            if is_misleading { round_with(rate, basis.digits(), f64::floor) } else { nearest };
         return format!("{}/{}", format_number(rounded), goal.unit());
     }
     let negligible = NEGLIGIBLE * goal.limit.min(1.0);
     // More digits show on which side of the goal a rate is.
-    let rounded = Some(round_to_two_digits(rate)).filter(|rounded| *rounded != goal.limit).unwrap_or(rate);
+    let rounded =
+        Some(round_to_two_digits(rate)).filter(|rounded| *rounded != goal.limit).unwrap_or(rate);
     match rate < negligible {
         true => format!("< {}/{}", format_number(negligible), goal.unit()),
         false => format!("{}/{}", format_number(rounded), goal.unit()),
@@ -238,7 +265,9 @@ fn false_positives_cell(tuning: &Tuning, candidate: &Candidate, has_limit: bool)
                 false => value,
             }
         }
-        [value, high] if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') => {
+        [value, high]
+            if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') =>
+        {
             format!("at most {high}")
         }
         [value, high] if has_limit || decides => {

@@ -1,4 +1,5 @@
-//! The chart of the settings in an answer: what each gains in speed, and what it pays in false positives.
+//! The chart of the settings in an answer: what each gains in speed, and what it pays in false
+//! positives.
 
 use super::changes_text;
 use super::table::{lowest_rate, rate_text};
@@ -19,7 +20,8 @@ pub(super) fn chart(tuning: &Tuning) -> Option<Chart> {
         let candidate = candidate.filter(|candidate| !candidate.setting.assignments.is_empty())?;
         point(tuning, candidate, name, changes_text(tuning, candidate))
     });
-    let points: Vec<_> = point(tuning, current, "before", String::new()).into_iter().chain(others).collect();
+    let points: Vec<_> =
+        point(tuning, current, "before", String::new()).into_iter().chain(others).collect();
     let summary: Vec<&str> = points.iter().map(|point| point.tooltip.as_str()).collect();
     let goal = GoalArea {
         x: goals.detection.map(|goal| goal.limit.seconds()),
@@ -39,7 +41,12 @@ pub(super) fn chart(tuning: &Tuning) -> Option<Chart> {
 }
 
 /// A rate that is too low to be claimed is drawn as an upper limit.
-fn point(tuning: &Tuning, candidate: &Candidate, name: &str, label: String) -> Option<ScatterPoint> {
+fn point(
+    tuning: &Tuning,
+    candidate: &Candidate,
+    name: &str,
+    label: String,
+) -> Option<ScatterPoint> {
     let time = Some(candidate.detection.time.value).filter(|time| time.is_finite())?;
     let (rate, lowest) = (candidate.false_positives(&tuning.goals), lowest_rate(tuning));
     let is_bound = rate.value < lowest || is_only_limit(rate);

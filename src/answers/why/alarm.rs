@@ -28,37 +28,52 @@ pub(crate) struct Reproduction {
 }
 
 impl IncidentReport {
-    /// Turns the explanation of a simulated wrong opinion into that of the alarm that it reproduces.
-    pub(crate) fn for_alarm(mut self, excerpt: &Excerpt, found: &Reproduction, runs: u32) -> IncidentReport {
+    /// Turns the explanation of a simulated wrong opinion into that of the alarm that it
+    /// reproduces.
+    pub(crate) fn for_alarm(
+        mut self,
+        excerpt: &Excerpt,
+        found: &Reproduction,
+        runs: u32,
+    ) -> IncidentReport {
         let opinion = &found.wrong_opinion;
         let declared = opinion.start.seconds();
         let silent_since = opinion.last_heartbeat.map_or(0.0, |time| time.seconds());
-        let causes =
-            excerpt.events.iter().filter(|event| event.start.at <= declared && event.end() >= silent_since);
+        let causes = excerpt
+            .events
+            .iter()
+            .filter(|event| event.start.at <= declared && event.end() >= silent_since);
         let causes = events_text(causes)
             .unwrap_or_else(|| "no event: the settings are too tight even without one".to_owned());
         let remedy = match &found.remedy {
             Some(setting) => {
-                format!("{} would have tolerated it in all runs.", setting.assignments.join(" with "))
+                format!(
+                    "{} would have tolerated it in all runs.",
+                    setting.assignments.join(" with ")
+                )
             }
             None => "No timeout that the system allows would have tolerated it.".to_owned(),
         };
         let mut paragraphs = vec![format!(
-            "The logs do not show when heartbeats were sent, so they were replayed with different times. The node (n0) was \
-             declared dead in {} of {}. In the one nearest to the alarm, {}",
+            "The logs do not show when heartbeats were sent, so they were replayed with different \
+             times. The node (n0) was declared dead in {} of {}. In the one nearest to the alarm, \
+             {}",
             found.affected_runs,
             counted(runs.into(), "run"),
             self.answer
         )];
         let distance = (excerpt.start.unix + declared - excerpt.alarm.unix).abs();
         if distance > NOTABLE_SECONDS {
-            paragraphs[0] +=
-                &format!(" That was {} away from the alarm: check the clocks.", short_duration(distance));
+            paragraphs[0] += &format!(
+                " That was {} away from the alarm: check the clocks.",
+                short_duration(distance)
+            );
         }
         paragraphs.push(self.explanation.join(" "));
         paragraphs.push(excerpt.notes.join(" "));
         if let Some(setting) = &found.remedy {
-            paragraphs.extend(setting.scenario.traps().iter().map(|trap| format!("Warning: {trap}.")));
+            paragraphs
+                .extend(setting.scenario.traps().iter().map(|trap| format!("Warning: {trap}.")));
             self.settings = vec![setting.assignments.join(" --set ")];
             self.lines_to_paste = setting.scenario.lines_to_paste();
         }
@@ -73,14 +88,15 @@ impl IncidentReport {
     /// Says that the logs do not explain an alarm.
     pub(crate) fn of_unexplained_alarm(excerpt: &Excerpt, runs: u32) -> IncidentReport {
         let events = events_text(excerpt.events.iter());
-        let events =
-            events.map_or("no loss, delay or pause".to_owned(), |text| format!("nothing worse than {text}"));
-        let others = "Logs of this kind cannot show a frozen machine, a broken connection, or a monitor that was paused or \
-                      overloaded. Also check the settings and the time zone.";
+        let events = events.map_or("no loss, delay or pause".to_owned(), |text| {
+            format!("nothing worse than {text}")
+        });
+        let others = "Logs of this kind cannot show a frozen machine, a broken connection, or a \
+            monitor that was paused or overloaded. Also check the settings and the time zone.";
         IncidentReport {
             answer: format!(
-                "The logs do not explain the alarm of {}. Within {} of it, they show {events}. The node was declared dead \
-                 in none of {}.",
+                "The logs do not explain the alarm of {}. Within {} of it, they show {events}. The \
+                 node was declared dead in none of {}.",
                 excerpt.alarm,
                 short_duration(ALARM_MARGIN_SECONDS),
                 counted(runs.into(), "run")

@@ -4,7 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::repetitions::collapse;
-use super::{Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration};
+use super::{
+    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration,
+};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
@@ -14,7 +16,8 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{FaultEffect, Opinion};
 use crate::model::scenario::Scenario;
 
-/// The observer that first detected the crash. If none did, the node that received most messages from it before.
+/// The observer that first detected the crash. If none did, the node that received most messages
+/// from it before.
 pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {
     let first = event_log.events.iter().find_map(|logged| match logged.event {
         Event::OpinionChanged(change) if change.opinion == Opinion::Dead => {
@@ -31,11 +34,15 @@ pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) ->
                 *received.entry(message.to).or_default() += 1;
             }
         }
-        received.into_iter().max_by_key(|(node, times)| (*times, Reverse(*node))).map(|(node, _)| node)
+        received
+            .into_iter()
+            .max_by_key(|(node, times)| (*times, Reverse(*node)))
+            .map(|(node, _)| node)
     })
 }
 
-/// The last monitor or coordinator that crashed. It may be the reason why no node received any message.
+/// The last monitor or coordinator that crashed. It may be the reason why no node received any
+/// message.
 pub(super) fn crashed_observer(scenario: &Scenario, event_log: &RecordedEvents) -> Option<NodeId> {
     let crashed = event_log.all().filter_map(|logged| match &logged.event {
         Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
@@ -64,7 +71,10 @@ pub(super) fn explain_crash(
         }
         (Some(_), _) => "It had already been declared dead, wrongly.".to_owned(),
         (None, Some(restarted)) => {
-            format!("It {recovered} {} later without being detected.", format_duration(restarted - crash.at))
+            format!(
+                "It {recovered} {} later without being detected.",
+                format_duration(restarted - crash.at)
+            )
         }
         (None, None) => format!(
             "It was still undetected when the run ended {} later.",
@@ -72,7 +82,11 @@ pub(super) fn explain_crash(
         ),
     };
     IncidentReport {
-        answer: format!("{} {failed} at {}. {result}", context.subject(), context.clock.format(crash.at)),
+        answer: format!(
+            "{} {failed} at {}. {result}",
+            context.subject(),
+            context.clock.format(crash.at)
+        ),
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
         explanation: CrashExplanation { crash, context }.conclusion(),
@@ -116,12 +130,17 @@ impl DetectionSteps {
             _ if duration == Span::ZERO => (),
             Some(step) => step.duration += duration,
             None => {
-                self.steps.push(DetectionStep { duration, name: name.to_owned(), advice: advice.to_owned() });
+                self.steps.push(DetectionStep {
+                    duration,
+                    name: name.to_owned(),
+                    advice: advice.to_owned(),
+                });
             }
         }
     }
 
-    /// Adds a step that needs an action of the observer. Pauses of the observer become a step of their own.
+    /// Adds a step that needs an action of the observer. Pauses of the observer become a step of
+    /// their own.
     fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
         for TimeRange { from: start, until: end } in self.pauses.clone() {
             if end > self.until && start < until {
@@ -130,7 +149,9 @@ impl DetectionSteps {
                 self.add(
                     end.min(until),
                     &format!("while {observer} was paused"),
-                    &format!("Most of it was a pause of {observer}. Only a shorter pause would help."),
+                    &format!(
+                        "Most of it was a pause of {observer}. Only a shorter pause would help."
+                    ),
                 );
             }
         }
@@ -142,12 +163,14 @@ impl CrashExplanation<'_, '_> {
     fn conclusion(&self) -> Vec<String> {
         let CrashRecord { at, declared, .. } = *self.crash;
         let subject = self.context.subject();
-        let detected = self.crash.first_detected.filter(|_| declared.is_some_and(|declared| declared > at));
+        let detected =
+            self.crash.first_detected.filter(|_| declared.is_some_and(|declared| declared > at));
         let Some(first) = detected else { return vec![self.undetected_text()] };
         let mut conclusion = Vec::new();
         if first <= at {
             conclusion.push(format!(
-                "When {subject} crashed, some observers already considered it dead, wrongly, but the cluster did not."
+                "When {subject} crashed, some observers already considered it dead, wrongly, but \
+                 the cluster did not."
             ));
         }
         let steps = self.steps(first).steps;
@@ -157,7 +180,8 @@ impl CrashExplanation<'_, '_> {
         });
         let texts: Vec<String> = texts.collect();
         conclusion.push(format!("After the crash, {}.", texts.join(", then ")));
-        conclusion.extend(steps.into_iter().max_by_key(|step| step.duration).map(|step| step.advice));
+        conclusion
+            .extend(steps.into_iter().max_by_key(|step| step.duration).map(|step| step.advice));
         conclusion
     }
 
@@ -171,7 +195,8 @@ impl CrashExplanation<'_, '_> {
         }
         if let Some(first) = crash.first_detected {
             return format!(
-                "An observer considered {subject} dead after {}, but the cluster never declared it dead.",
+                "An observer considered {subject} dead after {}, but the cluster never declared it \
+                 dead.",
                 format_duration(first - crash.at)
             );
         }
@@ -180,25 +205,29 @@ impl CrashExplanation<'_, '_> {
             && down.until > crash.at
         {
             return format!(
-                "Its observer {} crashed at {}. Another observer, such as a standby monitor, would help.",
+                "Its observer {} crashed at {}. Another observer, such as a standby monitor, would \
+                 help.",
                 self.context.name(observer),
                 self.context.clock.format(down.from)
             );
         }
         if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
             return format!(
-                "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: the topology \"pull\" \
-                 with answered_by = \"application\"."
+                "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: \
+                 the topology \"pull\" with answered_by = \"application\"."
             );
         }
         let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());
-        let timeout = timeout.map_or(String::new(), |silence| format!(" The timeout is {}.", silence.max));
+        let timeout =
+            timeout.map_or(String::new(), |silence| format!(" The timeout is {}.", silence.max));
         match crash.restarted {
             Some(restarted) => format!(
                 "{subject} was down for {}, which is too short to be detected.{timeout}",
                 format_duration(restarted - crash.at)
             ),
-            None => format!("The run ended before the crash was detected.{timeout} Use a longer run."),
+            None => {
+                format!("The run ended before the crash was detected.{timeout} Use a longer run.")
+            }
         }
     }
 
@@ -206,15 +235,17 @@ impl CrashExplanation<'_, '_> {
     fn steps(&self, first: Time) -> DetectionSteps {
         let CrashRecord { at, declared, majority_detected, all_detected, .. } = *self.crash;
         let context = self.context;
-        let observer = context.observer.map_or("the observer".to_owned(), |node| context.name(node));
+        let observer =
+            context.observer.map_or("the observer".to_owned(), |node| context.name(node));
         let pauses = context.periods.iter().filter(|period| {
             matches!(&period.event, Event::FaultStarted(fault)
                 if fault.node == context.observer && matches!(fault.effect, FaultEffect::Pause(_)))
         });
-        let pauses = pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
+        let pauses =
+            pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
         let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
-        if let Some(withdrawn) =
-            self.last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))
+        if let Some(withdrawn) = self
+            .last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))
         {
             steps.add(
                 withdrawn,
@@ -233,12 +264,12 @@ impl CrashExplanation<'_, '_> {
             }
             _ => self.add_protocol_steps(&mut steps, first),
         }
-        let dissemination =
-            "Most of it was the dissemination. Faster messages, or messages to more nodes, would help.";
+        let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
+            more nodes, would help.";
         if let Some(declared) = declared {
             let advice = if first > at {
-                "Most of it was the agreement between observers. A smaller quorum, or fewer steps between the \
-                 observers and the node that decides, would help."
+                "Most of it was the agreement between observers. A smaller quorum, or fewer steps \
+                 between the observers and the node that decides, would help."
             } else {
                 "Most of it passed before the node that decides for the cluster declared it dead."
             };
@@ -257,7 +288,9 @@ impl CrashExplanation<'_, '_> {
     fn last_event(&self, until: Time, is_wanted: impl Fn(&Event) -> bool) -> Option<Time> {
         let mut events = self.context.events.iter().rev();
         events
-            .find(|logged| logged.at > self.crash.at && logged.at < until && is_wanted(&logged.event))
+            .find(|logged| {
+                logged.at > self.crash.at && logged.at < until && is_wanted(&logged.event)
+            })
             .map(|logged| logged.at)
     }
 
@@ -272,11 +305,13 @@ impl CrashExplanation<'_, '_> {
         let scenario = self.context.scenario;
         let expired = if suspected > deadline.just_after() { deadline } else { suspected };
         let (name, advice) = ("until the timeout expired", self.timeout_advice());
-        // A timeout also runs during a pause, unless the observer sends probes or has a pause guard.
+        // A timeout also runs during a pause, unless the observer sends probes or has a pause
+        // guard.
         let stops_during_pause = since >= deadline
             || scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());
         if !stops_during_pause {
-            // The observer handled earlier messages only after the pause, and its timeout started then.
+            // The observer handled earlier messages only after the pause, and its timeout started
+            // then.
             steps.add_with_pauses(since.min(expired), name, &advice);
             steps.add(expired, name, &advice);
         }
@@ -284,7 +319,8 @@ impl CrashExplanation<'_, '_> {
         let advice = match scenario.detector.check {
             CheckSchedule::Timer => "Most of it passed before the next check.",
             CheckSchedule::Scan { .. } | CheckSchedule::Grid(_) => {
-                "Most of it passed before the next periodic check. More frequent checks or check = \"timer\" would help."
+                "Most of it passed before the next periodic check. More frequent checks or check = \
+                 \"timer\" would help."
             }
         };
         steps.add_with_pauses(suspected, "until the next check", advice);
@@ -295,12 +331,14 @@ impl CrashExplanation<'_, '_> {
         steps.add(
             delayed.unwrap_or(declared),
             "while it was only suspected",
-            "Most of it was the confirmation. A shorter confirm_after would help, but leaves less time for a late heartbeat.",
+            "Most of it was the confirmation. A shorter confirm_after would help, but leaves less \
+             time for a late heartbeat.",
         );
         steps.add(
             declared,
             "while the verdict was delayed by verdict.limit",
-            "Most of it was the delay by verdict.limit. A higher rate would help, but limits false positives less.",
+            "Most of it was the delay by verdict.limit. A higher rate would help, but limits false \
+             positives less.",
         );
     }
 
@@ -314,23 +352,26 @@ impl CrashExplanation<'_, '_> {
             steps.add_with_pauses(
                 suspected.at,
                 "until an observer suspected it",
-                "Most of it passed before a probe failed. A shorter interval or a shorter probe timeout would help.",
+                "Most of it passed before a probe failed. A shorter interval or a shorter probe \
+                 timeout would help.",
             );
             steps.add(
                 declared,
                 "while it was only suspected",
-                "Most of it was the suspicion. A shorter one would help, but leaves less time to refute it.",
+                "Most of it was the suspicion. A shorter one would help, but leaves less time to \
+                 refute it.",
             );
         }
         steps.add_with_pauses(
             declared,
             "until the first observer declared it dead",
-            "Most of it passed before the first observer declared it dead. A shorter timeout would help.",
+            "Most of it passed before the first observer declared it dead. A shorter timeout would \
+             help.",
         );
     }
 
-    /// Says what a shorter timeout would save, and which timeout would have been too short for the heartbeats before the
-    /// crash.
+    /// Says what a shorter timeout would save, and which timeout would have been too short for the
+    /// heartbeats before the crash.
     fn timeout_advice(&self) -> String {
         let context = self.context;
         let interval = context.scenario.heartbeat_timing().interval;
@@ -348,8 +389,9 @@ impl CrashExplanation<'_, '_> {
         let longest_gap = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max();
         match (longest_gap, context.observer) {
             (Some(gap), Some(observer)) => format!(
-                "Most of it was the timeout: {setting}. The longest gap between the last {} messages that {} received from \
-                 {} was {}, and a timeout shorter than that causes wrong opinions.",
+                "Most of it was the timeout: {setting}. The longest gap between the last {} \
+                 messages that {} received from {} was {}, and a timeout shorter than that causes \
+                 wrong opinions.",
                 arrivals.len(),
                 context.name(observer),
                 context.subject(),

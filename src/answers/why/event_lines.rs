@@ -37,7 +37,8 @@ impl EventDescriber<'_, '_> {
         let subject = context.subject();
         // Lines about other observers can be collapsed.
         let of_observer = |observer: NodeId, text: String| {
-            let group = if context.is_observer(observer) { "" } else { "event at another observer" };
+            let group =
+                if context.is_observer(observer) { "" } else { "event at another observer" };
             (group, format!("{} {text}", name(observer)))
         };
         let (group, text) = match event {
@@ -48,18 +49,24 @@ impl EventDescriber<'_, '_> {
             }
             Event::FaultStarted(fault) => ("", self.fault(fault, true)),
             Event::FaultEnded(fault) => ("", self.fault(fault, false)),
-            Event::WatchingStarted(pair) => of_observer(pair.observer, format!("starts to watch {subject}")),
-            Event::WatchingEnded(pair) => of_observer(pair.observer, format!("stops watching {subject}")),
-            Event::ConnectionClosed(pair) => {
-                of_observer(pair.observer, format!("learns that its connection to {subject} is closed"))
+            Event::WatchingStarted(pair) => {
+                of_observer(pair.observer, format!("starts to watch {subject}"))
             }
+            Event::WatchingEnded(pair) => {
+                of_observer(pair.observer, format!("stops watching {subject}"))
+            }
+            Event::ConnectionClosed(pair) => of_observer(
+                pair.observer,
+                format!("learns that its connection to {subject} is closed"),
+            ),
             Event::OpinionChanged(change) => return Some(self.opinion(position, change)),
             Event::VerdictDelayed(pair) => of_observer(
                 pair.observer,
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),
             Event::HeartbeatReceived { pair, sent } => {
-                let mut now = context.events[..position].iter().rev().take_while(|logged| logged.at == at);
+                let mut now =
+                    context.events[..position].iter().rev().take_while(|logged| logged.at == at);
                 let is_direct = now.any(|logged| {
                     matches!(logged.event, Event::Message { message, step: MessageStep::Received }
                         if message.from == pair.subject && message.to == pair.observer)
@@ -67,15 +74,17 @@ impl EventDescriber<'_, '_> {
                 if is_direct || !context.is_observer(pair.observer) {
                     return None;
                 }
-                let text = format!("learns that {subject} was alive at {}", context.clock.format(*sent));
+                let text =
+                    format!("learns that {subject} was alive at {}", context.clock.format(*sent));
                 ("heartbeat through another node", format!("{} {text}", name(pair.observer)))
             }
             Event::DeclaredDead(pair) => {
                 of_observer(pair.observer, format!("declares {subject} dead for the cluster"))
             }
-            Event::DeclaredAlive(pair) => {
-                of_observer(pair.observer, format!("declares {subject} alive again for the cluster"))
-            }
+            Event::DeclaredAlive(pair) => of_observer(
+                pair.observer,
+                format!("declares {subject} alive again for the cluster"),
+            ),
             Event::ElectionRoleChanged { node, role } => {
                 let action = match role {
                     ElectionRole::Leader => "becomes leader",
@@ -88,7 +97,12 @@ impl EventDescriber<'_, '_> {
         Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
     }
 
-    fn message(&mut self, position: usize, message: &MessageInfo, step: MessageStep) -> Option<EventLine> {
+    fn message(
+        &mut self,
+        position: usize,
+        message: &MessageInfo,
+        step: MessageStep,
+    ) -> Option<EventLine> {
         let context = self.context;
         let at = context.events[position].at;
         let [from, to] = [message.from, message.to].map(|node| context.name(node));
@@ -104,7 +118,8 @@ impl EventDescriber<'_, '_> {
         let kind = kind_text(message.kind);
         let hangs = message.to == context.subject && context.subject_hangs(at);
         let (step, text) = if step == MessageStep::Sent {
-            // The result of sending is part of the same line, unless something important happens in between.
+            // The result of sending is part of the same line, unless something important happens in
+            // between.
             let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
             match self.result_of_sending(position, message) {
                 None => (step, sending),
@@ -112,11 +127,16 @@ impl EventDescriber<'_, '_> {
                     let latency = format_duration(arrived - at);
                     (MessageStep::Received, format!("{sending}; it arrives {latency} later"))
                 }
-                Some((_, result)) => (result, format!("{sending}: it {}", step_text(result, &to, hangs))),
+                Some((_, result)) => {
+                    (result, format!("{sending}: it {}", step_text(result, &to, hangs)))
+                }
             }
         } else {
             let sent = context.clock.format(message.sent);
-            (step, format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)))
+            (
+                step,
+                format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)),
+            )
         };
         let key = if is_between {
             format!("{step:?} {kind} {from} {to}{over}")
@@ -126,12 +146,18 @@ impl EventDescriber<'_, '_> {
         Some(EventLine { at, group: group_of(step), key, text })
     }
 
-    /// The next event of a message that is sent now, if the observer does not change its opinion and no fault starts or
-    /// ends before it.
-    fn result_of_sending(&mut self, position: usize, sent: &MessageInfo) -> Option<(Time, MessageStep)> {
+    /// The next event of a message that is sent now, if the observer does not change its opinion
+    /// and no fault starts or ends before it.
+    fn result_of_sending(
+        &mut self,
+        position: usize,
+        sent: &MessageInfo,
+    ) -> Option<(Time, MessageStep)> {
         for (next, logged) in self.context.events.iter().enumerate().skip(position + 1) {
             match &logged.event {
-                Event::Message { message, step } if message == sent && !self.described.contains(&next) => {
+                Event::Message { message, step }
+                    if message == sent && !self.described.contains(&next) =>
+                {
                     self.described.insert(next);
                     return Some((logged.at, *step));
                 }
@@ -178,8 +204,12 @@ impl EventDescriber<'_, '_> {
             Opinion::Dead => format!("declares {subject} dead{is_for_cluster}"),
         };
         let text = match (change.silence, change.reported_by) {
-            (Some(silence), _) => format!("{who} {action}, because {}", self.silence_text(silence, at)),
-            (None, Some(node)) => format!("{who} {action}, because {} reported it", context.name(node)),
+            (Some(silence), _) => {
+                format!("{who} {action}, because {}", self.silence_text(silence, at))
+            }
+            (None, Some(node)) => {
+                format!("{who} {action}, because {} reported it", context.name(node))
+            }
             (None, None) => format!("{who} {action}"),
         };
         let group = if context.is_observer(observer) { "" } else { "opinion of another observer" };
@@ -189,9 +219,13 @@ impl EventDescriber<'_, '_> {
     /// Why a detector suspects the subject.
     fn silence_text(&self, Silence { since, deadline }: Silence, now: Time) -> String {
         if self.context.scenario.detector.counts_late_replies() && since < deadline {
-            return format!("a probe was unanswered for {}", format_duration(now.max(since) - since));
+            return format!(
+                "a probe was unanswered for {}",
+                format_duration(now.max(since) - since)
+            );
         }
-        if self.context.scenario.detector.kind.implementation().counts_probes() || since >= deadline {
+        if self.context.scenario.detector.kind.implementation().counts_probes() || since >= deadline
+        {
             return "it missed too many replies".to_owned();
         }
         let [silent, timeout] = [now, deadline].map(|end| format_duration(end.max(since) - since));
@@ -211,10 +245,14 @@ impl EventDescriber<'_, '_> {
             context.subject()
         );
         match (&fault.effect, starts) {
-            (FaultEffect::Crash { .. }, true) if fault.by_action => format!("an action kills {node}"),
+            (FaultEffect::Crash { .. }, true) if fault.by_action => {
+                format!("an action kills {node}")
+            }
             (FaultEffect::Crash { .. }, true) if fault.as_planned => format!("{node} stops"),
             (FaultEffect::Crash { .. }, false) if fault.as_planned => format!("{node} starts"),
-            (FaultEffect::Hang, true) if fault.as_planned => format!("the application of {node} is starting"),
+            (FaultEffect::Hang, true) if fault.as_planned => {
+                format!("the application of {node} is starting")
+            }
             (FaultEffect::Hang, false) if fault.as_planned => {
                 format!("the application of {node} has started")
             }
@@ -228,7 +266,11 @@ impl EventDescriber<'_, '_> {
             (FaultEffect::Pause(pause), _) if pause.scope == PauseScope::Io => {
                 format!(
                     "{node} {}",
-                    if starts { "is blocked in input and output" } else { "can send and receive again" }
+                    if starts {
+                        "is blocked in input and output"
+                    } else {
+                        "can send and receive again"
+                    }
                 )
             }
             (FaultEffect::Pause(pause), _) => {
@@ -240,9 +282,14 @@ impl EventDescriber<'_, '_> {
             (FaultEffect::SlowProcessing(_), false) => format!("{node} is no longer slow"),
             (FaultEffect::ClockDrift { ppm }, true) => {
                 let direction = if *ppm < 0.0 { "slow" } else { "fast" };
-                format!("the clock of {node} starts to run {} ppm {direction}", format_number(ppm.abs()))
+                format!(
+                    "the clock of {node} starts to run {} ppm {direction}",
+                    format_number(ppm.abs())
+                )
             }
-            (FaultEffect::ClockDrift { .. }, false) => format!("the clock of {node} is correct again"),
+            (FaultEffect::ClockDrift { .. }, false) => {
+                format!("the clock of {node} is correct again")
+            }
             (FaultEffect::Partition(_), true) => format!("a partition {link} starts"),
             (FaultEffect::Partition(_), false) => format!("the partition {link} ends"),
             (FaultEffect::Degradation(degradation), true) => {
@@ -274,7 +321,9 @@ fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
         MessageStep::Lost => "is lost".to_owned(),
         MessageStep::Blocked => "is blocked by a partition".to_owned(),
         MessageStep::AttemptLost => "is lost, and TCP will send it again".to_owned(),
-        MessageStep::AttemptBlocked => "is blocked by a partition, and TCP will send it again".to_owned(),
+        MessageStep::AttemptBlocked => {
+            "is blocked by a partition, and TCP will send it again".to_owned()
+        }
         MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
         MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
         MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
@@ -284,7 +333,9 @@ fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
         }
         MessageStep::Queued => format!("must wait in the queue of {to}"),
         MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
-        MessageStep::ReceiverDown | MessageStep::DiscardedUnread => format!("is lost, because {to} is down"),
+        MessageStep::ReceiverDown | MessageStep::DiscardedUnread => {
+            format!("is lost, because {to} is down")
+        }
         MessageStep::ConnectionRefused => format!("is refused, because {to} is down"),
         MessageStep::Received => format!("reaches {to}"),
     }
@@ -303,9 +354,9 @@ fn group_of(step: MessageStep) -> &'static str {
         MessageStep::ReceiveBufferFull | MessageStep::QueueFull | MessageStep::ConnectionClosed => {
             "dropped message"
         }
-        MessageStep::ReceiverDown | MessageStep::DiscardedUnread | MessageStep::ConnectionRefused => {
-            "undeliverable message"
-        }
+        MessageStep::ReceiverDown
+        | MessageStep::DiscardedUnread
+        | MessageStep::ConnectionRefused => "undeliverable message",
         MessageStep::Received => "delivered message",
     }
 }

@@ -18,7 +18,8 @@ impl IncidentReport {
         let names = list_text(&Vec::from_iter(values.iter().map(String::as_str)));
         self.explanation.push(format!("{names} would have prevented it in this run."));
         self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
-        let quoted = |value: &String| if value.contains(' ') { format!("'{value}'") } else { value.clone() };
+        let quoted =
+            |value: &String| if value.contains(' ') { format!("'{value}'") } else { value.clone() };
         self.settings = vec![values.iter().map(quoted).collect::<Vec<_>>().join(" --set ")];
         self.lines_to_paste = changed.lines_of(parameters());
     }

@@ -15,18 +15,23 @@ pub(super) struct Remedy {
 
 /// A quorum that keeps the smaller side of a partition from acting.
 pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
-    let (text, setting, harm): (_, _, fn(&Outcome) -> u128) = match incident.scenario.topology_model().detection {
+    let (text, setting, harm): (_, _, fn(&Outcome) -> u128) = match incident
+        .scenario
+        .topology_model()
+        .detection
+    {
         DetectionModel::Observers { observers, quorum, .. } if quorum <= observers / 2 => {
             let majority = observers / 2 + 1;
             let text = format!(
-                "A quorum of {majority} of the {observers} observers would have kept the smaller side from declaring \
-                 nodes dead. A node that {majority} observers cannot reach is still marked down."
+                "A quorum of {majority} of the {observers} observers would have kept the smaller \
+                 side from declaring nodes dead. A node that {majority} observers cannot reach is \
+                 still marked down."
             );
             (text, format!("topology.quorum={majority}"), |outcome| outcome.false_downtime_nanos)
         }
         DetectionModel::ElectionTimeout { .. } => (
-            "With a quorum check, a leader steps down when it cannot reach a majority. This would have shortened the \
-             time with two leaders."
+            "With a quorum check, a leader steps down when it cannot reach a majority. This would \
+             have shortened the time with two leaders."
                 .to_owned(),
             "topology.check_quorum=true".to_owned(),
             |outcome| outcome.leadership.unwrap_or_default().two_leaders_nanos,
@@ -34,21 +39,26 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
         _ => return None,
     };
     let before = harm(incident.outcome);
-    (before > 0 && helps(&setting, &|outcome| harm(outcome) < before)).then_some(Remedy { text, setting })
+    (before > 0 && helps(&setting, &|outcome| harm(outcome) < before))
+        .then_some(Remedy { text, setting })
 }
 
-/// A faster observer: one with spare capacity or, if messages come in bursts, up to eight times as fast as that.
+/// A faster observer: one with spare capacity or, if messages come in bursts, up to eight times as
+/// fast as that.
 pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
     const TARGET_UTILISATION: f64 = 0.8;
     let scenario = incident.scenario;
     let current = scenario.topology_properties().capacity?.per_message;
-    let received = scenario.topology_model().traffic.and_then(|traffic| traffic.received_per_observer);
+    let received =
+        scenario.topology_model().traffic.and_then(|traffic| traffic.received_per_observer);
     let interval = scenario.heartbeat_timing().interval;
-    let sufficient =
-        received.map_or(current, |messages| interval.fraction(TARGET_UTILISATION / messages).min(current));
+    let sufficient = received
+        .map_or(current, |messages| interval.fraction(TARGET_UTILISATION / messages).min(current));
     let times = [1.0, 0.5, 0.25, 0.125].map(|share| rounded_up(sufficient.fraction(share)));
     let mut remedies = times.into_iter().filter(|time| *time < current).map(|time| Remedy {
-        text: format!("More capacity would have prevented it: {time} per message instead of {current}."),
+        text: format!(
+            "More capacity would have prevented it: {time} per message instead of {current}."
+        ),
         setting: format!("topology.capacity.per_message={time}"),
     });
     remedies.find(|remedy| helps(&remedy.setting, &|outcome| incident.is_prevented_in(outcome)))

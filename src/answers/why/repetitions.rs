@@ -9,7 +9,8 @@ use crate::base::units::time::Time;
 #[derive(Clone, Debug)]
 pub(super) struct EventLine {
     pub(super) at: Time,
-    /// What the event counts as in a summary, such as `lost message`. Empty if the line must not be collapsed.
+    /// What the event counts as in a summary, such as `lost message`. Empty if the line must not be
+    /// collapsed.
     pub(super) group: &'static str,
     /// Lines of the same group with the same key count as repetitions.
     pub(super) key: String,
@@ -21,8 +22,8 @@ const MAX_PATTERN_LENGTH: usize = 4;
 /// The minimum number of repetitions to collapse a pattern.
 const MIN_REPETITIONS: usize = 4;
 
-/// Collapses repeated patterns. If more than `max_lines` lines remain, collapses all lines between the important ones
-/// instead, and then leaves out lines in the middle.
+/// Collapses repeated patterns. If more than `max_lines` lines remain, collapses all lines between
+/// the important ones instead, and then leaves out lines in the middle.
 pub(super) fn collapse(lines: &[EventLine], max_lines: usize, clock: Clock) -> Vec<IncidentEvent> {
     let mut collapsed = collapse_patterns(lines, clock);
     if collapsed.len() > max_lines {
@@ -87,8 +88,10 @@ fn collapse_unimportant(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent>
         }
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         chunk.iter().for_each(|line| *counts.entry(line.group).or_default() += 1);
-        let counts: Vec<String> = counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
-        let text = format!("{}, until {}", counts.join(", "), clock.format(chunk[chunk.len() - 1].at));
+        let counts: Vec<String> =
+            counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
+        let text =
+            format!("{}, until {}", counts.join(", "), clock.format(chunk[chunk.len() - 1].at));
         collapsed.push(IncidentEvent { at: None, text });
     }
     collapsed

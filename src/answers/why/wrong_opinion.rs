@@ -6,8 +6,8 @@ use super::event_lines::{is_role_of_other, kind_text};
 use super::remedies::{self, Remedy};
 use super::repetitions::collapse;
 use super::{
-    Clock, Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text, event_lines,
-    format_duration,
+    Clock, Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
+    event_lines, format_duration,
 };
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
@@ -36,10 +36,13 @@ pub(super) fn explain_wrong_opinion(
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
     };
     let is_verdict = |period: &Period| {
-        matches!(period.event, Event::DeclaredDead(_)) && period.from <= end && start <= period.until
+        matches!(period.event, Event::DeclaredDead(_))
+            && period.from <= end
+            && start <= period.until
     };
     let authority = context.scenario.topology_properties().authority;
-    let is_false_positive = authority == Authority::FirstObserver || context.periods.iter().any(is_verdict);
+    let is_false_positive =
+        authority == Authority::FirstObserver || context.periods.iter().any(is_verdict);
     let effect = match authority {
         _ if is_false_positive => "",
         Authority::Majority => " That is only a false positive if most nodes agreed.",
@@ -48,7 +51,8 @@ pub(super) fn explain_wrong_opinion(
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
-        own_doing(context, start, &subject).unwrap_or_else(|| cause_text(cause, &observer, &subject)),
+        own_doing(context, start, &subject)
+            .unwrap_or_else(|| cause_text(cause, &observer, &subject)),
     );
     let title = format!(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
@@ -57,7 +61,8 @@ pub(super) fn explain_wrong_opinion(
         context.clock.format(start),
         context.clock.format(end),
     );
-    let reasons = WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
+    let reasons =
+        WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
     let mut settings = Vec::new();
     IncidentReport {
         answer,
@@ -80,10 +85,12 @@ fn has_given_up(context: &IncidentContext<'_>, now: Time) -> bool {
             .any(|logged| logged.at == now && matches!(logged.event, Event::ConnectionClosed(_)))
 }
 
-/// The stall that has stopped the heartbeats or the replies of the subject at this time, if there is one.
+/// The stall that has stopped the heartbeats or the replies of the subject at this time, if there
+/// is one.
 fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'a Period> {
     let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application)?;
-    (context.scenario.topology_properties().needs_application() && now <= stall.until).then_some(stall)
+    (context.scenario.topology_properties().needs_application() && now <= stall.until)
+        .then_some(stall)
 }
 
 /// A cause in the subject that the engine counts as a pause or as latency.
@@ -123,7 +130,8 @@ impl WrongOpinionExplanation<'_, '_> {
     fn paragraphs(&self, is_false_positive: bool, settings: &mut Vec<String>) -> Vec<String> {
         if has_given_up(self.context, self.wrong_opinion.start) {
             return vec![format!(
-                "{} had read no acknowledgement between two of its own checks, so it gave up before {} did.",
+                "{} had read no acknowledgement between two of its own checks, so it gave up \
+                 before {} did.",
                 self.subject, self.observer
             )];
         }
@@ -136,7 +144,8 @@ impl WrongOpinionExplanation<'_, '_> {
             Cause::Loss => self.loss(),
             Cause::StartUp => self.start_up(),
             Cause::Latency => match self.other_monitor() {
-                // The subject sends its heartbeats to another monitor now, so a longer timeout would not help.
+                // The subject sends its heartbeats to another monitor now, so a longer timeout
+                // would not help.
                 Some(reason) => return vec![reason],
                 None => self.latency(),
             },
@@ -155,8 +164,9 @@ impl WrongOpinionExplanation<'_, '_> {
             (None, _) if self.context.clock.0.is_some() => self.timeout_advice(settings),
             (None, Cause::Partition) if !is_false_positive => return vec![reason],
             (None, Cause::Partition) => format!(
-                "A partition looks like a crash. A quorum helps only if most observers can still reach the node. {} \
-                 A timeout that outlasts the partition also delays the detection of every crash.",
+                "A partition looks like a crash. A quorum helps only if most observers can still \
+                 reach the node. {} A timeout that outlasts the partition also delays the \
+                 detection of every crash.",
                 self.timeout_advice(settings)
             ),
             (None, _) => self.timeout_advice(settings),
@@ -175,7 +185,8 @@ impl WrongOpinionExplanation<'_, '_> {
         silence.map(|silence| silence.since).or(self.wrong_opinion.last_heartbeat)
     }
 
-    /// When the last heartbeat before the wrong opinion was sent. Only later messages could have prevented it.
+    /// When the last heartbeat before the wrong opinion was sent. Only later messages could have
+    /// prevented it.
     fn last_heartbeat(&self) -> Time {
         self.wrong_opinion.last_heartbeat.or(self.silent_since()).unwrap_or(Time::ZERO)
     }
@@ -185,7 +196,8 @@ impl WrongOpinionExplanation<'_, '_> {
         self.context.suspected.unwrap_or(self.wrong_opinion.start)
     }
 
-    /// Says which longer timeout would have prevented the wrong opinion, and adds the setting for it.
+    /// Says which longer timeout would have prevented the wrong opinion, and adds the setting for
+    /// it.
     fn timeout_advice(&self, settings: &mut Vec<String>) -> String {
         let (context, observer, subject) = (self.context, &self.observer, &self.subject);
         let is_heartbeat = |event: &Event| match event {
@@ -196,23 +208,26 @@ impl WrongOpinionExplanation<'_, '_> {
             _ => false,
         };
         let mut events = context.events.iter();
-        let next = events.find(|logged| logged.at >= self.suspected_at() && is_heartbeat(&logged.event));
+        let next =
+            events.find(|logged| logged.at >= self.suspected_at() && is_heartbeat(&logged.event));
         let silent_since = self.silent_since().unwrap_or(Time::ZERO);
         let Some(returned) = next.map(|logged| logged.at) else {
             let silent_for = format_duration(self.wrong_opinion.end - silent_since);
             if context.subject_is_killed(self.wrong_opinion.end) {
                 return format!(
-                    "{subject} was killed after {silent_for} of silence, so it is unknown which timeout would have been enough."
+                    "{subject} was killed after {silent_for} of silence, so it is unknown which \
+                     timeout would have been enough."
                 );
             }
             return format!(
-                "No heartbeat from {subject} arrived while {observer} considered it dead, so only a timeout of more than \
-                 {silent_for} would have prevented it."
+                "No heartbeat from {subject} arrived while {observer} considered it dead, so only \
+                 a timeout of more than {silent_for} would have prevented it."
             );
         };
         let silent_for = format_duration(returned.max(silent_since) - silent_since);
         let text = format!(
-            "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of silence",
+            "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of \
+             silence",
             self.context.clock.format(returned)
         );
         let Some(silence) = context.silence else { return format!("{text}.") };
@@ -220,7 +235,8 @@ impl WrongOpinionExplanation<'_, '_> {
         let clock_speed = 1.0 + self.clock_drift() / 1e6;
         let timeout = silence.deadline.max(silence.since) - silence.since;
         // A heartbeat is still in time while the suspicion waits for its confirmation.
-        let confirmation = context.scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+        let confirmation =
+            context.scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
         let confirmed = silence.deadline + confirmation;
         let extra = returned.max(confirmed) - confirmed;
         let longer_timeout = context.scenario.detector.kind.implementation().to_wait_longer(
@@ -241,7 +257,8 @@ impl WrongOpinionExplanation<'_, '_> {
     fn clock_drift(&self) -> f64 {
         let now = self.wrong_opinion.start;
         let drifts = self.context.periods.iter().map(|period| match &period.event {
-            Event::FaultStarted(fault) if fault.node == self.context.observer => match fault.effect {
+            Event::FaultStarted(fault) if fault.node == self.context.observer => match fault.effect
+            {
                 FaultEffect::ClockDrift { ppm } if period.from <= now && now < period.until => ppm,
                 _ => 0.0,
             },
@@ -253,20 +270,24 @@ impl WrongOpinionExplanation<'_, '_> {
     fn relayed(&self) -> String {
         let (context, subject, now) = (self.context, &self.subject, self.wrong_opinion.start);
         let opinions = || {
-            context.events.iter().filter(|logged| logged.at <= now).filter_map(|logged| match logged.event {
-                Event::OpinionChanged(change) => Some((logged.at, change)),
-                _ => None,
-            })
+            context.events.iter().filter(|logged| logged.at <= now).filter_map(
+                |logged| match logged.event {
+                    Event::OpinionChanged(change) => Some((logged.at, change)),
+                    _ => None,
+                },
+            )
         };
         let own = opinions().rfind(|(_, change)| context.is_observer(change.pair.observer));
         let source = own.and_then(|(_, change)| change.reported_by);
         let source = source.map_or("another node".to_owned(), |node| context.name(node));
-        let text =
-            format!("{} did not detect this itself, but accepted the opinion of {source}.", self.observer);
+        let text = format!(
+            "{} did not detect this itself, but accepted the opinion of {source}.",
+            self.observer
+        );
         if let Some((number, origin)) = self.incident.original_opinion() {
             return format!(
-                "{text} The first wrong opinion was that of {}, which declared {subject} dead at {} (cause: {}). \
-                 --wrong-opinion {number} explains it.",
+                "{text} The first wrong opinion was that of {}, which declared {subject} dead at \
+                 {} (cause: {}). --wrong-opinion {number} explains it.",
                 context.name(origin.pair.observer),
                 self.context.clock.format(origin.start),
                 origin.cause.name(),
@@ -285,12 +306,14 @@ impl WrongOpinionExplanation<'_, '_> {
         }
         match first {
             Some((at, change)) => format!(
-                "{text} {} was the first to suspect {subject}, at {}. A longer timeout there would have prevented it, or a \
-                 longer suspicion, so that {subject} can refute it.",
+                "{text} {} was the first to suspect {subject}, at {}. A longer timeout there would \
+                 have prevented it, or a longer suspicion, so that {subject} can refute it.",
                 context.name(change.pair.observer),
                 self.context.clock.format(at),
             ),
-            None => format!("{text} A longer timeout of the first observer would have prevented it."),
+            None => {
+                format!("{text} A longer timeout of the first observer would have prevented it.")
+            }
         }
     }
 
@@ -304,13 +327,15 @@ impl WrongOpinionExplanation<'_, '_> {
         let is_from_subject = |message: &MessageInfo| message.from == self.context.subject;
         let is_direct = |message: &MessageInfo| {
             let ends = [message.from, message.to];
-            ends.contains(&self.context.subject) && ends.iter().any(|node| self.context.is_observer(*node))
+            ends.contains(&self.context.subject)
+                && ends.iter().any(|node| self.context.is_observer(*node))
         };
         let verb = if number == 1 { "was" } else { "were" };
         let count = count_text(number, &common_kind(&lost));
         if !lost.iter().all(is_direct) {
             return format!(
-                "{count} from or to {observer} or {subject} {verb} lost. Heartbeats may also arrive through other nodes."
+                "{count} from or to {observer} or {subject} {verb} lost. Heartbeats may also \
+                 arrive through other nodes."
             );
         }
         if lost.iter().all(is_from_subject) {
@@ -322,7 +347,8 @@ impl WrongOpinionExplanation<'_, '_> {
 
     /// The messages to which this happened before the subject was declared dead.
     fn messages(&self, is_wanted: impl Fn(&MessageInfo, MessageStep) -> bool) -> Vec<MessageInfo> {
-        let events = self.context.events.iter().filter(|logged| logged.at <= self.wrong_opinion.start);
+        let events =
+            self.context.events.iter().filter(|logged| logged.at <= self.wrong_opinion.start);
         let messages = events.filter_map(|logged| match logged.event {
             Event::Message { message, step } if is_wanted(&message, step) => Some(message),
             _ => None,
@@ -341,7 +367,9 @@ impl WrongOpinionExplanation<'_, '_> {
         let mut late = from_subject.clone().filter(|(at, message, step)| {
             *at >= suspected && message.sent < suspected && *step == MessageStep::Received
         });
-        if let Some((at, message, _)) = late.find(|(_, message, _)| message.sent > self.last_heartbeat()) {
+        if let Some((at, message, _)) =
+            late.find(|(_, message, _)| message.sent > self.last_heartbeat())
+        {
             return format!(
                 "No message was lost, but a {} that {subject} sent at {} took {}.",
                 kind_text(message.kind),
@@ -351,7 +379,8 @@ impl WrongOpinionExplanation<'_, '_> {
         }
         match from_subject.clone().find(|(_, message, _)| message.sent >= suspected) {
             Some((_, message, _)) => format!(
-                "No message was lost or late: {subject} sent no {} before {}, and the timeout had already expired then.",
+                "No message was lost or late: {subject} sent no {} before {}, and the timeout had \
+                 already expired then.",
                 kind_text(message.kind),
                 self.context.clock.format(message.sent),
             ),
@@ -359,19 +388,23 @@ impl WrongOpinionExplanation<'_, '_> {
         }
     }
 
-    /// Explains that the subject learned during the silence that another monitor is active, if it did.
+    /// Explains that the subject learned during the silence that another monitor is active, if it
+    /// did.
     fn other_monitor(&self) -> Option<String> {
         let during_silence = self.last_heartbeat()..=self.wrong_opinion.start;
-        let (node, at) = self.context.events.iter().rev().find_map(|logged| match &logged.event {
-            Event::Message { message, step }
-                if is_role_of_other(self.context, message, *step) && during_silence.contains(&logged.at) =>
-            {
-                Some((message.from, logged.at))
-            }
-            _ => None,
-        })?;
+        let (node, at) =
+            self.context.events.iter().rev().find_map(|logged| match &logged.event {
+                Event::Message { message, step }
+                    if is_role_of_other(self.context, message, *step)
+                        && during_silence.contains(&logged.at) =>
+                {
+                    Some((message.from, logged.at))
+                }
+                _ => None,
+            })?;
         Some(format!(
-            "No message was lost. At {}, {} learned from {} which monitor is active, and stopped sending heartbeats to {}.",
+            "No message was lost. At {}, {} learned from {} which monitor is active, and stopped \
+             sending heartbeats to {}.",
             self.context.clock.format(at),
             self.subject,
             self.context.name(node),
@@ -383,21 +416,27 @@ impl WrongOpinionExplanation<'_, '_> {
         let (context, now) = (self.context, self.wrong_opinion.start);
         let (observer, subject) = (&self.observer, &self.subject);
         let restart = context
-            .last_fault(Some(context.subject), now, |effect| matches!(effect, FaultEffect::Crash { .. }))
+            .last_fault(Some(context.subject), now, |effect| {
+                matches!(effect, FaultEffect::Crash { .. })
+            })
             .map(|crash| crash.until);
         let watched_since = context.events.iter().rev().find_map(|logged| match logged.event {
-            Event::WatchingStarted(pair) if context.is_observer(pair.observer) && logged.at <= now => {
+            Event::WatchingStarted(pair)
+                if context.is_observer(pair.observer) && logged.at <= now =>
+            {
                 Some(logged.at)
             }
             _ => None,
         });
         match restart.filter(|restart| watched_since.is_none_or(|since| since <= *restart)) {
             Some(restart) => format!(
-                "{subject} had restarted at {}, and {observer} had not received a heartbeat since then.",
+                "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
+                 then.",
                 self.context.clock.format(restart)
             ),
             None => format!(
-                "{observer} had received no heartbeat from {subject} since it started to watch it at {}.",
+                "{observer} had received no heartbeat from {subject} since it started to watch it \
+                 at {}.",
                 self.context.clock.format(watched_since.unwrap_or(Time::ZERO))
             ),
         }
@@ -406,8 +445,8 @@ impl WrongOpinionExplanation<'_, '_> {
     fn partition(&self) -> String {
         let is_partition = |effect: &FaultEffect| matches!(effect, FaultEffect::Partition(_));
         let partition = self.context.last_fault(None, self.wrong_opinion.start, is_partition);
-        let blocked =
-            self.messages(|_, step| matches!(step, MessageStep::Blocked | MessageStep::AttemptBlocked));
+        let blocked = self
+            .messages(|_, step| matches!(step, MessageStep::Blocked | MessageStep::AttemptBlocked));
         format!(
             "A partition separated {} and {}{}. It blocked {} before the timeout expired.",
             self.observer,
@@ -461,8 +500,9 @@ impl WrongOpinionExplanation<'_, '_> {
             duration_text(self.context.clock, pause),
             self.subject
         );
-        let pause =
-            pause.filter(|pause| pause.until < Time::NEVER && !self.context.scenario.detector.is_disabled());
+        let pause = pause.filter(|pause| {
+            pause.until < Time::NEVER && !self.context.scenario.detector.is_disabled()
+        });
         let Some(length) = pause.map(|pause| pause.until - pause.from) else { return text };
         let guard = in_one_unit(rounded_up(length.fraction(0.5)));
         let setting = format!("verdict.local_pause_guard={guard}");
@@ -471,13 +511,15 @@ impl WrongOpinionExplanation<'_, '_> {
         }
         settings.push(setting);
         format!(
-            "{text} A local_pause_guard shorter than {}, such as {guard}, would have prevented the wrong opinion.",
+            "{text} A local_pause_guard shorter than {}, such as {guard}, would have prevented the \
+             wrong opinion.",
             format_duration(length)
         )
     }
 
     fn overload(&self) -> String {
-        let (context, WrongOpinion { pair, start, missing, .. }) = (self.context, *self.wrong_opinion);
+        let (context, WrongOpinion { pair, start, missing, .. }) =
+            (self.context, *self.wrong_opinion);
         let text = format!(
             "{} between {} and {} waited in a queue or arrived when it was full.",
             count_text(missing.queued, "message"),
@@ -496,14 +538,18 @@ impl WrongOpinionExplanation<'_, '_> {
                 );
             }
         }
-        if let Some(capacity) =
-            context.scenario.load().and(context.scenario.clients).and_then(|clients| clients.capacity)
+        if let Some(capacity) = context
+            .scenario
+            .load()
+            .and(context.scenario.clients)
+            .and_then(|clients| clients.capacity)
             && !self
                 .messages(|message, step| message.to == pair.subject && step == MessageStep::Queued)
                 .is_empty()
         {
             return format!(
-                "Requests had piled up at {}, which serves {capacity}. {} of {} waited behind them for too long.",
+                "Requests had piled up at {}, which serves {capacity}. {} of {} waited behind them \
+                 for too long.",
                 self.subject,
                 count_text(missing.queued, "probe"),
                 self.observer
@@ -523,7 +569,9 @@ impl WrongOpinionExplanation<'_, '_> {
 fn duration_text(clock: Clock, period: Option<&Period>) -> String {
     match period {
         None => String::new(),
-        Some(period) if period.until == Time::NEVER => format!(" from {} on", clock.format(period.from)),
+        Some(period) if period.until == Time::NEVER => {
+            format!(" from {} on", clock.format(period.from))
+        }
         Some(Period { from, until, .. }) => format!(
             " for {}, from {} to {}",
             format_duration(*until - *from),
@@ -536,7 +584,9 @@ fn duration_text(clock: Clock, period: Option<&Period>) -> String {
 /// The kind of these messages, or `message` if they have different kinds.
 fn common_kind(messages: &[MessageInfo]) -> String {
     match messages {
-        [first, others @ ..] if others.iter().all(|other| other.kind == first.kind) => kind_text(first.kind),
+        [first, others @ ..] if others.iter().all(|other| other.kind == first.kind) => {
+            kind_text(first.kind)
+        }
         _ => "message".to_owned(),
     }
 }

@@ -10,9 +10,11 @@ use crate::base::error::Error;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Assignment {
-    /// A path such as `topology.interval`, or a setting of a real system such as `session.timeout.ms`.
+    /// A path such as `topology.interval`, or a setting of a real system such as
+    /// `session.timeout.ms`.
     pub key: String,
-    /// A TOML value, in which a string needs no quotes: `2s`. Values to try are written as `1s,2s` or `1s..5s`.
+    /// A TOML value, in which a string needs no quotes: `2s`. Values to try are written as `1s,2s`
+    /// or `1s..5s`.
     pub value: String,
 }
 
@@ -26,8 +28,9 @@ impl Assignment {
     pub(crate) fn parse(option: &str, text: &str) -> Result<Assignment, Error> {
         let (key, value) = text.split_once('=').ok_or_else(|| {
             let example = if option == "--set" { "5s" } else { "1s,2s,5s" };
-            Error::in_argument(&format!("{option} {text}"), "`=` is missing")
-                .with_help(format!("write {option} path=value, such as {option} topology.interval={example}"))
+            Error::in_argument(&format!("{option} {text}"), "`=` is missing").with_help(format!(
+                "write {option} path=value, such as {option} topology.interval={example}"
+            ))
         })?;
         Ok(Assignment::new(key.trim(), value.trim()))
     }

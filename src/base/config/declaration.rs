@@ -1,5 +1,5 @@
-//! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the tables of
-//! `docs/reference/scenario.md` follow from the declaration.
+//! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the
+//! tables of `docs/reference/scenario.md` follow from the declaration.
 
 use std::marker::PhantomData;
 use std::ops::Bound;
@@ -30,17 +30,20 @@ use super::values::FromValue;
 /// A field is one of these:
 ///
 /// - `name: Type = key` is a key of the table. See [`required`], [`default`] and [`optional`].
-/// - `name: Type = key => expression` is a key whose value is converted. The expression can use the value (by its name),
-///   all fields above it, and the context. Such a key needs its own type: `optional::<Span>()`.
+/// - `name: Type = key => expression` is a key whose value is converted. The expression can use the
+///   value (by its name), all fields above it, and the context. Such a key needs its own type:
+///   `optional::<Span>()`.
 /// - `name: Type => expression` is not a key.
-/// - `name: Type` stands for the keys of another table, which are written in the same table. It needs
-///   `#[serde(flatten)]`. With a conversion, write `name: Type = keys_of::<Table>() => expression`.
+/// - `name: Type` stands for the keys of another table, which are written in the same table. It
+///   needs `#[serde(flatten)]`. With a conversion, write
+///   `name: Type = keys_of::<Table>() => expression`.
 ///
-/// The context in parentheses is what the table needs to know about the rest of the scenario. It can be left out.
+/// The context in parentheses is what the table needs to know about the rest of the scenario. It
+/// can be left out.
 ///
-/// Rules between keys follow the struct. `one_of [every] or [bucket];` says which keys must be given together.
-/// `check function;` names a function that is called if all keys are valid. It reports what is wrong otherwise, and can
-/// complete the value.
+/// Rules between keys follow the struct. `one_of [every] or [bucket];` says which keys must be
+/// given together. `check function;` names a function that is called if all keys are valid. It
+/// reports what is wrong otherwise, and can complete the value.
 macro_rules! table {
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
@@ -129,7 +132,8 @@ macro_rules! table {
 
 pub(crate) use table;
 
-/// A table of the scenario file. Implemented by [`table!`](crate::table) and [`family!`](crate::family).
+/// A table of the scenario file. Implemented by [`table!`](crate::table) and
+/// [`family!`](crate::family).
 ///
 /// `Context` is what it needs to know about the rest of the scenario.
 pub(crate) trait Table<Context = ()>: Sized {
@@ -202,7 +206,8 @@ impl TableDeclaration {
 
     /// The keys that depend on `kind`; empty without this key.
     pub(crate) fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
-        let kinds = || self.parts.iter().map(TableDeclaration::all_kinds).find(|kinds| !kinds.is_empty());
+        let kinds =
+            || self.parts.iter().map(TableDeclaration::all_kinds).find(|kinds| !kinds.is_empty());
         if self.kinds.is_empty() { kinds().unwrap_or_default() } else { &self.kinds }
     }
 
@@ -242,7 +247,8 @@ pub(crate) struct Key<T> {
     pub(super) wrong_name: Option<&'static str>,
 }
 
-/// A key that must be given. The error message shows the example, which is TOML; a text needs no quotes.
+/// A key that must be given. The error message shows the example, which is TOML; a text needs no
+/// quotes.
 pub(crate) fn required<T>(example: &'static str) -> Key<T> {
     Key { example: Some(example), ..Key::new(None) }
 }
@@ -264,7 +270,14 @@ impl<T> Key<T> {
     }
 
     fn new(default: Option<T>) -> Key<T> {
-        Key { default, default_text: None, bounds: UNBOUNDED, example: None, needs: None, wrong_name: None }
+        Key {
+            default,
+            default_text: None,
+            bounds: UNBOUNDED,
+            example: None,
+            needs: None,
+            wrong_name: None,
+        }
     }
 
     /// The value must be above `limit`. Durations are compared in seconds, lists by their length.
@@ -313,8 +326,12 @@ impl<T> Key<T> {
     }
 
     /// Adds the key to a declaration.
-    pub(crate) fn declare<C>(self, table: &mut TableDeclaration, name: &'static str, about: &'static str)
-    where
+    pub(crate) fn declare<C>(
+        self,
+        table: &mut TableDeclaration,
+        name: &'static str,
+        about: &'static str,
+    ) where
         T: FromValue<C> + Serialize,
     {
         let default = match (self.default_text, self.default.map(serde_json::to_value)) {

@@ -71,7 +71,11 @@ impl Document {
         let text = String::from_utf8_lossy(bytes).into_owned();
         let Some(start) = not_utf_8.into_iter().chain(nul).min() else { return Ok(text) };
         let diagnostic = Diagnostic {
-            location: SourceLocation::File { file: SourceFile::new(name, &text), start, end: start },
+            location: SourceLocation::File {
+                file: SourceFile::new(name, &text),
+                start,
+                end: start,
+            },
             reason: "this is not UTF-8 text".to_owned(),
             help: Some("a scenario is a TOML file; save it as UTF-8".to_owned()),
         };
@@ -126,7 +130,8 @@ impl Document {
         self.set_value(&format!("--set {argument}"), &key, &value)
     }
 
-    /// Sets the value at `path`. `source` is the argument that asks for it, as error messages show it.
+    /// Sets the value at `path`. `source` is the argument that asks for it, as error messages show
+    /// it.
     pub(crate) fn set_value(&mut self, source: &str, path: &str, text: &str) -> Result<(), Error> {
         let to_error = |reason: String| Error::in_argument(source, reason);
         let origin = SourceLocation::Argument(source.into());
@@ -135,7 +140,8 @@ impl Document {
         insert_at(&mut self.root, &steps, value, &origin).map_err(to_error)
     }
 
-    /// Sets the value at the path `steps`. Tables that are created on the way get the location `key`.
+    /// Sets the value at the path `steps`. Tables that are created on the way get the location
+    /// `key`.
     pub(crate) fn insert(
         &mut self,
         steps: &[String],
@@ -171,7 +177,12 @@ pub(crate) fn parse_path(path: &str) -> Result<Vec<String>, String> {
 }
 
 /// Inserts `value` at the path `steps` and creates missing tables.
-fn insert_at(at: &mut Value, steps: &[String], value: Value, origin: &SourceLocation) -> Result<(), String> {
+fn insert_at(
+    at: &mut Value,
+    steps: &[String],
+    value: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
     let [step, rest @ ..] = steps else {
         *at = value;
         return Ok(());
@@ -191,9 +202,14 @@ fn insert_at(at: &mut Value, steps: &[String], value: Value, origin: &SourceLoca
                 items.push(value);
                 return Ok(());
             }
-            let item = step.parse().ok().and_then(|index: usize| items.get_mut(index)).ok_or_else(|| {
-                format!("there is no item `{}`: the list has {count} items, counted from 0", printable(step))
-            })?;
+            let item = step.parse().ok().and_then(|index: usize| items.get_mut(index)).ok_or_else(
+                || {
+                    format!(
+                        "there is no item `{}`: the list has {count} items, counted from 0",
+                        printable(step)
+                    )
+                },
+            )?;
             insert_at(item, rest, value, origin)
         }
         other => Err(format!(
@@ -218,10 +234,13 @@ fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
 /// Help for common syntax errors whose message does not say what to write.
 fn syntax_help(message: &str) -> Option<String> {
     let help = match message.split(',').next()? {
-        "duplicate key" => "write each key and each [table] only once; only [[lists]] can be repeated",
-        "string values must be quoted" | "invalid boolean" | "invalid float" | "invalid integer" => {
-            "write texts and durations in quotes: \"5s\""
+        "duplicate key" => {
+            "write each key and each [table] only once; only [[lists]] can be repeated"
         }
+        "string values must be quoted"
+        | "invalid boolean"
+        | "invalid float"
+        | "invalid integer" => "write texts and durations in quotes: \"5s\"",
         _ => return None,
     };
     Some(help.to_owned())
@@ -232,7 +251,8 @@ fn too_large_error(name: &str) -> Error {
         location: SourceLocation::Document,
         reason: "the file is larger than 1 MiB, the limit for a scenario".to_owned(),
         help: Some(
-            "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }".to_owned(),
+            "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }"
+                .to_owned(),
         ),
     };
     Error::in_document(name, vec![diagnostic])
@@ -246,7 +266,10 @@ fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String
         .map(|(key, value)| {
             let entry = TableEntry {
                 key: locate(&key.span()),
-                value: Value { kind: read_kind(value.get_ref(), locate), origin: locate(&value.span()) },
+                value: Value {
+                    kind: read_kind(value.get_ref(), locate),
+                    origin: locate(&value.span()),
+                },
             };
             (key.get_ref().to_string(), entry)
         })
@@ -265,7 +288,10 @@ fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
         DeValue::Array(items) => ValueKind::List(
             items
                 .iter()
-                .map(|item| Value { kind: read_kind(item.get_ref(), locate), origin: locate(&item.span()) })
+                .map(|item| Value {
+                    kind: read_kind(item.get_ref(), locate),
+                    origin: locate(&item.span()),
+                })
                 .collect(),
         ),
         DeValue::Table(table) => ValueKind::Table(read_entries(table, locate)),
@@ -299,7 +325,8 @@ impl Value {
 
     /// The location of a part of this string, or of the whole string if it contains escapes.
     pub(crate) fn location_of(&self, part: &Range<usize>) -> SourceLocation {
-        if let (ValueKind::Text(text), SourceLocation::File { file, start, end }) = (&self.kind, &self.origin)
+        if let (ValueKind::Text(text), SourceLocation::File { file, start, end }) =
+            (&self.kind, &self.origin)
             && *end == start + text.len() + 2
             && file.text.get(start + 1..end - 1) == Some(text)
         {
@@ -340,7 +367,9 @@ impl ValueKind {
     pub(super) fn number_with_unit(&self, units: &[&str]) -> Option<f64> {
         let ValueKind::Text(text) = self else { return None };
         let stripped = units.iter().filter_map(|unit| text.trim().strip_suffix(unit));
-        stripped.filter_map(|number| number.trim_end().parse().ok()).find(|number: &f64| number.is_finite())
+        stripped
+            .filter_map(|number| number.trim_end().parse().ok())
+            .find(|number: &f64| number.is_finite())
     }
 
     /// The number of a percentage: 5 for `5` and for `"5%"`.

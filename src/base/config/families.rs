@@ -1,11 +1,13 @@
 //! Macros that list the members of a family, such as all detectors, one per line.
 
-/// Declares a family: the modules of its members, and an enum with one variant for each (see [`kinds!`](crate::kinds)).
+/// Declares a family: the modules of its members, and an enum with one variant for each (see
+/// [`kinds!`](crate::kinds)).
 ///
-/// Each line `"kind" => module::Member,` names a file `module.rs` beside the list. It contains a type `Member` that is
-/// declared with [`table!`](crate::table).
-/// `seen as dyn Trait` adds the method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
-/// the method `visit()`, which passes the member with its own type, so that code is compiled separately for each member.
+/// Each line `"kind" => module::Member,` names a file `module.rs` beside the list. It contains a
+/// type `Member` that is declared with [`table!`](crate::table). `seen as dyn Trait` adds the
+/// method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
+/// the method `visit()`, which passes the member with its own type, so that code is compiled
+/// separately for each member.
 macro_rules! family {
     (
         $(#[doc = $about:literal])+
@@ -54,8 +56,8 @@ macro_rules! family {
     };
 }
 
-/// Declares an enum of tables that differ by their `kind`. Each variant is a type that is declared with
-/// [`table!`](crate::table).
+/// Declares an enum of tables that differ by their `kind`. Each variant is a type that is declared
+/// with [`table!`](crate::table).
 macro_rules! kinds {
     (
         $(#[doc = $about:literal])+

@@ -1,7 +1,9 @@
-//! Formulas of the keys of a scenario: the conditions of `where` in a sweep, and the formulas of parameters.
+//! Formulas of the keys of a scenario: the conditions of `where` in a sweep, and the formulas of
+//! parameters.
 //!
-//! Not every cell has every path: `detector.timeout` is missing if the detector is `phi`. A comparison with a missing path
-//! is neither true nor false, and so is an expression that depends on it. Only a condition that is false excludes a cell.
+//! Not every cell has every path: `detector.timeout` is missing if the detector is `phi`. A
+//! comparison with a missing path is neither true nor false, and so is an expression that depends
+//! on it. Only a condition that is false excludes a cell.
 
 mod parser;
 mod tokens;
@@ -76,7 +78,9 @@ impl PathLookup for toml::Value {
     fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
         let found = steps.iter().try_fold(self, |value, step| match value {
             toml::Value::Table(table) => table.get(step),
-            toml::Value::Array(items) => step.parse().ok().and_then(|index: usize| items.get(index)),
+            toml::Value::Array(items) => {
+                step.parse().ok().and_then(|index: usize| items.get(index))
+            }
             _ => None,
         });
         found.map(FormulaValue::from_toml)
@@ -90,13 +94,17 @@ impl Formula {
     }
 
     /// The result; `None` if it depends on missing paths.
-    pub(crate) fn evaluate(&self, context: &dyn PathLookup) -> Result<Option<FormulaValue>, FormulaError> {
+    pub(crate) fn evaluate(
+        &self,
+        context: &dyn PathLookup,
+    ) -> Result<Option<FormulaValue>, FormulaError> {
         self.value(&self.expression, context)
     }
 
     /// The path, if the formula consists of nothing else.
     pub(crate) fn as_path(&self) -> Option<String> {
-        matches!(self.expression.kind, ExpressionKind::Path(_)).then(|| self.paths[0].steps.join("."))
+        matches!(self.expression.kind, ExpressionKind::Path(_))
+            .then(|| self.paths[0].steps.join("."))
     }
 
     /// Evaluates a part that must be true or false.
@@ -110,7 +118,8 @@ impl Formula {
             None => Ok(None),
             Some(other) => {
                 let reason = format!("expected true or false, found {}", other.describe());
-                Err(FormulaError::new(node.span.clone(), reason).with_help("compare it with a value"))
+                Err(FormulaError::new(node.span.clone(), reason)
+                    .with_help("compare it with a value"))
             }
         }
     }
@@ -124,7 +133,9 @@ impl Formula {
         match &node.kind {
             ExpressionKind::Value(value) => Ok(Some(value.clone())),
             ExpressionKind::Path(number) => Ok(context.lookup(&self.paths[*number].steps)),
-            ExpressionKind::Not(inner) => truth(self.evaluate_bool(inner, context)?.map(|truth| !truth)),
+            ExpressionKind::Not(inner) => {
+                truth(self.evaluate_bool(inner, context)?.map(|truth| !truth))
+            }
             ExpressionKind::Operation(operator @ ("and" | "or"), sides) => {
                 // One side is enough if it is false in `and`, or true in `or`.
                 let deciding = Some(*operator == "or");
@@ -136,7 +147,8 @@ impl Formula {
                 truth(if right == deciding || left.is_some() { right } else { None })
             }
             ExpressionKind::Operation(operator, sides) => {
-                let [left, right] = [self.value(&sides[0], context)?, self.value(&sides[1], context)?];
+                let [left, right] =
+                    [self.value(&sides[0], context)?, self.value(&sides[1], context)?];
                 let (Some(left), Some(right)) = (left, right) else { return Ok(None) };
                 let are_mixed = matches!(
                     (&left, &right),
@@ -150,7 +162,11 @@ impl Formula {
                 };
                 result.map(Some).map_err(|reason| {
                     let error = FormulaError::new(node.span.clone(), reason);
-                    if are_mixed { error.with_help("write durations with a unit: 5s") } else { error }
+                    if are_mixed {
+                        error.with_help("write durations with a unit: 5s")
+                    } else {
+                        error
+                    }
                 })
             }
         }

@@ -14,7 +14,9 @@ impl Display for ValueKind {
                     let separator = if index == 0 { "" } else { ", " };
                     match is_bare_key(key) {
                         true => write!(f, "{separator}{key} = {}", entry.value.kind)?,
-                        false => write!(f, "{separator}{} = {}", QuotedText(key), entry.value.kind)?,
+                        false => {
+                            write!(f, "{separator}{} = {}", QuotedText(key), entry.value.kind)?
+                        }
                     }
                 }
                 f.write_str(" }")
@@ -78,7 +80,10 @@ mod tests {
         for (written, inline) in [
             ("a=1", "{ a = 1 }"),
             ("a.z='x'\na.kind='phi'", "{ a = { kind = \"phi\", z = \"x\" } }"),
-            ("a=[1.0,1e-9,-inf,nan,true]\n\"b c\"={}", "{ a = [1.0, 1e-9, -inf, nan, true], \"b c\" = {} }"),
+            (
+                "a=[1.0,1e-9,-inf,nan,true]\n\"b c\"={}",
+                "{ a = [1.0, 1e-9, -inf, nan, true], \"b c\" = {} }",
+            ),
             ("\"\"=\"\\u0001\\n\\\"\\\\\"", "{ \"\" = \"\\u0001\\n\\\"\\\\\" }"),
         ] {
             let document = Document::parse("a.toml", written).expect("TOML");

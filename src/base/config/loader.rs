@@ -126,27 +126,42 @@ fn read(name: &str, folder: &Path) -> Result<String, FileError> {
     // Checked before the file is opened, because opening a pipe would block.
     let size = match path.metadata() {
         Ok(metadata) if metadata.is_file() => metadata.len(),
-        Ok(_) => return failed(format!("{name} is not a file"), "name a file with measured values"),
+        Ok(_) => {
+            return failed(format!("{name} is not a file"), "name a file with measured values");
+        }
         Err(error) if error.kind() == ErrorKind::NotFound => {
             let folder = folder.to_string_lossy();
             let folder = if folder.is_empty() { ".".into() } else { folder };
-            let help = format!("files are searched in the folder of the scenario: {}", folder.escape_debug());
+            let help = format!(
+                "files are searched in the folder of the scenario: {}",
+                folder.escape_debug()
+            );
             return failed(format!("there is no file {name}"), &help);
         }
         Err(error) => {
-            return failed(format!("{name} cannot be read: {error}"), "check the path and its permissions");
+            return failed(
+                format!("{name} cannot be read: {error}"),
+                "check the path and its permissions",
+            );
         }
     };
     let mut bytes = Vec::new();
     if size <= MAX_FILE_BYTES {
         // The limit holds even if the file grows in the meantime.
-        let read = File::open(&path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
+        let read = File::open(&path)
+            .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
         if let Err(error) = read {
-            return failed(format!("{name} cannot be read: {error}"), "check the path and its permissions");
+            return failed(
+                format!("{name} cannot be read: {error}"),
+                "check the path and its permissions",
+            );
         }
     }
     if size.max(bytes.len() as u64) > MAX_FILE_BYTES {
-        return failed(format!("{name} is larger than 64 MiB"), "keep a random sample of its lines");
+        return failed(
+            format!("{name} is larger than 64 MiB"),
+            "keep a random sample of its lines",
+        );
     }
     if bytes.starts_with(b"\xff\xfe") {
         let help = "save it as UTF-8; in PowerShell: … | Out-File -Encoding utf8 FILE";

@@ -1,9 +1,10 @@
 //! The JSON schema of a table, as editors use it for completion, descriptions and validation.
 //!
-//! It has two layers. The first says which keys a table can have, and always applies. The second says which keys are
-//! required; its definitions have names that end in `.required`. It does not apply to scenarios with `[sweep]`, because
-//! a sweep may set required keys. Tables with kinds use `if` and `then` instead of `oneOf`, because editors then mark the
-//! wrong key and not the whole table.
+//! It has two layers. The first says which keys a table can have, and always applies. The second
+//! says which keys are required; its definitions have names that end in `.required`. It does not
+//! apply to scenarios with `[sweep]`, because a sweep may set required keys. Tables with kinds use
+//! `if` and `then` instead of `oneOf`, because editors then mark the wrong key and not the whole
+//! table.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -19,7 +20,8 @@ const POSITIVE_NUMBER_PATTERN: &str = r"([0-9]*[1-9][0-9]*(\.[0-9]*)?|[0-9]*\.[0
 /// The units of durations.
 const UNIT_PATTERN: &str = "(ns|us|µs|μs|ms|s|m|h|d)";
 /// A rate: a number per unit of time.
-const RATE_PATTERN: &str = r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
+const RATE_PATTERN: &str =
+    r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
 
 /// The definitions of all tables below this one, for both layers.
 pub(crate) fn definitions(table: &TableDeclaration) -> Map<String, Value> {
@@ -60,7 +62,8 @@ pub(crate) fn allowed_keys(table: &TableDeclaration) -> Value {
         let words: Vec<&str> = kinds.iter().map(|(kind, _)| *kind).collect();
         let about: Vec<String> =
             kinds.iter().map(|(kind, keys)| format!("- `{kind}`: {}", keys.about)).collect();
-        properties.insert("kind".to_owned(), json!({ "enum": words, "description": about.join("\n") }));
+        properties
+            .insert("kind".to_owned(), json!({ "enum": words, "description": about.join("\n") }));
     }
     let common: Vec<String> = properties.keys().cloned().collect();
     for (kind, keys) in kinds {
@@ -68,8 +71,12 @@ pub(crate) fn allowed_keys(table: &TableDeclaration) -> Value {
             keys.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
         for (name, property) in &own {
             // Several kinds can have a key of this name. The conditions tell them apart.
-            let text = format!("- kind `{kind}`: {}", property["description"].as_str().unwrap_or_default());
-            let all = &mut properties.entry(name).or_insert(json!({ "description": "" }))["description"];
+            let text = format!(
+                "- kind `{kind}`: {}",
+                property["description"].as_str().unwrap_or_default()
+            );
+            let all =
+                &mut properties.entry(name).or_insert(json!({ "description": "" }))["description"];
             *all = Value::from([all.as_str().unwrap_or_default(), &text].join("\n").trim());
         }
         let names: Vec<&String> = common.iter().chain(own.keys()).collect();
@@ -87,7 +94,8 @@ pub(crate) fn allowed_keys(table: &TableDeclaration) -> Value {
 fn property(key: &KeyDeclaration) -> Value {
     let value_type = key.value_type.to_string();
     let (first, rest) = value_type.split_at(value_type.chars().next().map_or(0, char::len_utf8));
-    let example = if matches!(key.value_type, ValueType::Duration(_)) { ", such as `\"250ms\"`" } else { "" };
+    let example =
+        if matches!(key.value_type, ValueType::Duration(_)) { ", such as `\"250ms\"`" } else { "" };
     let mut text = format!("{}\n\n{}{rest}{example}.", key.about, first.to_uppercase());
     let mut schema = type_schema(&key.value_type);
     match &key.default {
@@ -121,8 +129,10 @@ pub(crate) fn required_keys(table: &TableDeclaration) -> Value {
 /// The required keys that do not depend on `kind`.
 fn requirements(table: &TableDeclaration) -> Value {
     let keys = table.all_keys();
-    let required = keys.iter().filter(|key| key.default == DefaultValue::Required).map(|key| key.name);
-    let nested = keys.iter().filter_map(|key| Some((key.name, nested_requirements(&key.value_type)?)));
+    let required =
+        keys.iter().filter(|key| key.default == DefaultValue::Required).map(|key| key.name);
+    let nested =
+        keys.iter().filter_map(|key| Some((key.name, nested_requirements(&key.value_type)?)));
     let dependencies = keys.iter().filter_map(|key| Some((key.name, [key.needs?])));
     let parts = [
         ("required", json!(required.collect::<Vec<_>>())),
@@ -164,7 +174,8 @@ pub(crate) fn has_kind(kinds: &[&str]) -> Value {
 /// Requires exactly one of these sets of keys, without the keys of the others.
 fn one_key_set(sets: KeySets) -> Value {
     let one = |set: &&[&'static str]| {
-        let others = sets.concat().into_iter().filter(|key| !set.contains(key)).map(|key| (key, false));
+        let others =
+            sets.concat().into_iter().filter(|key| !set.contains(key)).map(|key| (key, false));
         let others: BTreeMap<&str, bool> = others.collect();
         json!({ "required": set, "properties": others, "additionalProperties": true })
     };
@@ -175,21 +186,29 @@ fn one_key_set(sets: KeySets) -> Value {
 pub(crate) fn type_schema(value_type: &ValueType) -> Value {
     match value_type {
         ValueType::Text { pattern: None, .. } => json!({ "type": "string" }),
-        ValueType::Text { pattern: Some(pattern), .. } => json!({ "type": "string", "pattern": pattern }),
+        ValueType::Text { pattern: Some(pattern), .. } => {
+            json!({ "type": "string", "pattern": pattern })
+        }
         ValueType::Duration((low, _)) => {
             json!({ "type": "string", "pattern": duration_pattern(matches!(low, Bound::Excluded(_))) })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
-        ValueType::Number(bounds) => bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]),
-        ValueType::Integer(bounds) => bounded(json!({ "type": "integer" }), *bounds, ["minimum", "maximum"]),
+        ValueType::Number(bounds) => {
+            bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"])
+        }
+        ValueType::Integer(bounds) => {
+            bounded(json!({ "type": "integer" }), *bounds, ["minimum", "maximum"])
+        }
         ValueType::Boolean => json!({ "type": "boolean" }),
         ValueType::OneOf(words) => json!({ "type": "string", "enum": words }),
         ValueType::Pair(item) => {
             json!({ "type": "array", "items": type_schema(item), "minItems": 2, "maxItems": 2 })
         }
-        ValueType::List(item, length) => {
-            bounded(json!({ "type": "array", "items": type_schema(item) }), *length, ["minItems", "maxItems"])
-        }
+        ValueType::List(item, length) => bounded(
+            json!({ "type": "array", "items": type_schema(item) }),
+            *length,
+            ["minItems", "maxItems"],
+        ),
         ValueType::Table(declaration) => reference(declaration().name),
         ValueType::Map { pattern, item, size } => {
             let map = json!({
@@ -200,13 +219,17 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             bounded(map, *size, ["minProperties", "maxProperties"])
         }
         ValueType::Settings => json!({ "type": "object", "additionalProperties": true }),
-        ValueType::AnyOf(types) => json!({ "anyOf": types.iter().map(type_schema).collect::<Vec<_>>() }),
+        ValueType::AnyOf(types) => {
+            json!({ "anyOf": types.iter().map(type_schema).collect::<Vec<_>>() })
+        }
     }
 }
 
 /// Adds bounds under these names.
 fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Value {
-    for (bound, name, exclusive) in [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")] {
+    for (bound, name, exclusive) in
+        [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")]
+    {
         match bound {
             // Whole numbers are written without a decimal point, because `minItems` must be one.
             Bound::Included(limit) if limit.fract() == 0.0 => schema[name] = json!(limit as i64),

@@ -3,7 +3,10 @@
 use strsim::osa_distance;
 
 /// The most similar word among `known`, if any is similar enough to be what the user meant.
-pub(crate) fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn closest_match<'a>(
+    word: &str,
+    known: impl IntoIterator<Item = &'a str>,
+) -> Option<&'a str> {
     let word = normalized(word);
     known
         .into_iter()
@@ -24,7 +27,8 @@ mod tests {
 
     #[test]
     fn the_closest_match_is_the_intended_word() {
-        let known = ["interval", "timeout", "phase", "schedule", "jitter", "message_bytes", "log-normal"];
+        let known =
+            ["interval", "timeout", "phase", "schedule", "jitter", "message_bytes", "log-normal"];
         for (typed, meant) in [
             ("intervall", Some("interval")),
             ("Interval", Some("interval")),

@@ -9,7 +9,8 @@ use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
 use crate::base::error::{Diagnostics, SourceLocation, printable};
 
-/// A table that is being read. Read all keys before you return early, so that all errors are reported at once.
+/// A table that is being read. Read all keys before you return early, so that all errors are
+/// reported at once.
 pub(crate) struct TableReader<'a> {
     /// Its place in the document, such as `network.links`; empty for the outermost table.
     path: String,
@@ -23,7 +24,8 @@ pub(crate) struct TableReader<'a> {
     keys: Vec<KnownKey>,
     /// They are reported last: if a key is only misspelt, one error is enough.
     missing_keys: Vec<MissingKeys>,
-    /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are not known.
+    /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
+    /// not known.
     ignores_unknown_keys: bool,
 }
 
@@ -61,8 +63,8 @@ pub(crate) fn read_document<'a, T>(
     read_titled(document.root(), ("", title.to_owned()), diagnostics, read)
 }
 
-/// Reads `value` as a table with `read`, then reports every key that `read` did not read. `path` is its place in the
-/// document, such as `network.links`.
+/// Reads `value` as a table with `read`, then reports every key that `read` did not read. `path` is
+/// its place in the document, such as `network.links`.
 pub(crate) fn read_table<'a, T>(
     value: &'a Value,
     path: &str,
@@ -152,11 +154,17 @@ impl<'a> TableReader<'a> {
         self.keys.push(KnownKey { name, example: key.example, wrong_name: key.wrong_name });
     }
 
-    /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by it, such as
-    /// `latency kind "normal"`.
-    pub(crate) fn kind(&mut self, what: &str, kinds: &'static [&'static str]) -> Option<&'static str> {
+    /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by
+    /// it, such as `latency kind "normal"`.
+    pub(crate) fn kind(
+        &mut self,
+        what: &str,
+        kinds: &'static [&'static str],
+    ) -> Option<&'static str> {
         let found = match self.entry("kind") {
-            Some(entry) => self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind")),
+            Some(entry) => {
+                self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind"))
+            }
             None => {
                 self.report_missing("kind", kinds[0], &format!("It can be {}.", kinds.join(", ")));
                 None
@@ -169,7 +177,8 @@ impl<'a> TableReader<'a> {
         found
     }
 
-    /// Reads the table under `key`, which is required. `example` is one of its keys for the error message.
+    /// Reads the table under `key`, which is required. `example` is one of its keys for the error
+    /// message.
     pub(crate) fn required_table<T>(
         &mut self,
         key: &'static str,
@@ -212,12 +221,14 @@ impl<'a> TableReader<'a> {
     ) -> Vec<T> {
         let Some(TableEntry { value, .. }) = self.entry(key) else { return Vec::new() };
         let ValueKind::List(items) = &value.kind else {
-            let reason = format!("[[{key}]] must be a list of tables, found {}", value.kind.describe());
+            let reason =
+                format!("[[{key}]] must be a list of tables, found {}", value.kind.describe());
             let help = format!("write [[{key}]] with double brackets above each table");
             self.diagnostics.add(&value.origin, reason, Some(help));
             return Vec::new();
         };
-        let read_item = |item| read_titled(item, (key, format!("[[{key}]]")), self.diagnostics, &mut read);
+        let read_item =
+            |item| read_titled(item, (key, format!("[[{key}]]")), self.diagnostics, &mut read);
         items.iter().filter_map(read_item).collect()
     }
 
@@ -264,8 +275,8 @@ impl<'a> TableReader<'a> {
         self.keys.iter().find(|known| known.name == key)?.example
     }
 
-    /// Reports an error in the value of `key`, or in the table if the key is missing. `key` can be a path such as
-    /// `channels.0.name`.
+    /// Reports an error in the value of `key`, or in the table if the key is missing. `key` can be
+    /// a path such as `channels.0.name`.
     pub(crate) fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
         let mut steps = key.split('.').map(str::to_owned);
         let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
@@ -284,11 +295,12 @@ impl<'a> TableReader<'a> {
         ValuePosition { table, key, bounds: UNBOUNDED, example, diagnostics }
     }
 
-    /// Reports the keys that are missing, and those that were not read. If one is probably the other with a spelling
-    /// mistake, there is only one error.
+    /// Reports the keys that are missing, and those that were not read. If one is probably the
+    /// other with a spelling mistake, there is only one error.
     fn report_missing_and_unknown_keys(&self) {
         let is_known = |key: &str| self.keys.iter().any(|known| known.name == key);
-        let unknown = self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
+        let unknown =
+            self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
         let mut suggestions = Vec::new();
         let mut errors = Vec::new();
         for (key, entry) in unknown.take(MAX_UNKNOWN_KEYS) {
@@ -303,7 +315,11 @@ impl<'a> TableReader<'a> {
                     format!("its keys are {}", names.join(", "))
                 }
             };
-            errors.push((&entry.key, format!("`{}` is not a key of {}", printable(key), self.title), help));
+            errors.push((
+                &entry.key,
+                format!("`{}` is not a key of {}", printable(key), self.title),
+                help,
+            ));
         }
         for MissingKeys { names, reason, help } in &self.missing_keys {
             if !names.iter().any(|name| suggestions.contains(name)) {
@@ -315,9 +331,11 @@ impl<'a> TableReader<'a> {
         }
     }
 
-    /// The valid key that `key` is probably meant to be. Keys that are missing from the table are preferred.
+    /// The valid key that `key` is probably meant to be. Keys that are missing from the table are
+    /// preferred.
     fn suggestion(&self, key: &str) -> Option<&'static str> {
-        let misnamed = self.keys.iter().find(|known| known.wrong_name == Some(key) && !self.has(known.name));
+        let misnamed =
+            self.keys.iter().find(|known| known.wrong_name == Some(key) && !self.has(known.name));
         let names = || self.keys.iter().map(|known| known.name);
         let closest = || closest_match(key, names().filter(|name| !self.has(name)));
         misnamed.map(|known| known.name).or_else(closest).or_else(|| closest_match(key, names()))
@@ -367,8 +385,11 @@ impl<'a> ValuePosition<'a> {
     where
         'a: 'v,
     {
-        let path =
-            if self.table.is_empty() { self.key.to_owned() } else { format!("{}.{}", self.table, self.key) };
+        let path = if self.table.is_empty() {
+            self.key.to_owned()
+        } else {
+            format!("{}.{}", self.table, self.key)
+        };
         read_table(value, &path, self.diagnostics, read)
     }
 

@@ -1,7 +1,7 @@
 //! Values that users write as a short text, such as the goal `< 30s`.
 
-/// Implements `FromStr`, `Serialize` and `Deserialize` for a type with `Display` and `fn read(&str)`. So a value is
-/// checked in the same way wherever it comes from.
+/// Implements `FromStr`, `Serialize` and `Deserialize` for a type with `Display` and
+/// `fn read(&str)`. So a value is checked in the same way wherever it comes from.
 macro_rules! written_as_text {
     ($type:ty) => {
         impl std::str::FromStr for $type {

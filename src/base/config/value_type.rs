@@ -76,10 +76,12 @@ impl ValueType {
             ValueType::Integer(bounds) => ValueType::Integer(stricter(bounds)),
             ValueType::Pair(item) => ValueType::Pair(Box::new(item.with_bounds((low, high)))),
             ValueType::List(item, bounds) => ValueType::List(item, stricter(bounds)),
-            ValueType::Map { pattern, item, size } => ValueType::Map { pattern, item, size: stricter(size) },
-            ValueType::AnyOf(types) => {
-                ValueType::AnyOf(types.into_iter().map(|each| each.with_bounds((low, high))).collect())
+            ValueType::Map { pattern, item, size } => {
+                ValueType::Map { pattern, item, size: stricter(size) }
             }
+            ValueType::AnyOf(types) => ValueType::AnyOf(
+                types.into_iter().map(|each| each.with_bounds((low, high))).collect(),
+            ),
             other => other,
         }
     }
@@ -107,7 +109,9 @@ impl ValueType {
             (ValueType::Rate, ValueKind::Integer(Some(number @ 0..))) => {
                 format!("write {key} = \"{number}/s\" or {key} = \"{number}/m\"")
             }
-            (ValueType::Rate, _) => format!("write a number per unit of time in quotes: {key} = \"6/m\""),
+            (ValueType::Rate, _) => {
+                format!("write a number per unit of time in quotes: {key} = \"6/m\"")
+            }
             (ValueType::Number((_, Bound::Included(1.0))), _) if found.percent().is_some() => {
                 let percent = found.percent()?;
                 format!("write {key} = {} for {percent} %", percent / 100.0)
@@ -115,7 +119,9 @@ impl ValueType {
             (ValueType::Number(_), _) => {
                 format!("write {key} = {}", found.number_with_unit(&["", "ppm", "x"])?)
             }
-            (ValueType::Boolean, _) => format!("write {key} = true or {key} = false, without quotes"),
+            (ValueType::Boolean, _) => {
+                format!("write {key} = true or {key} = false, without quotes")
+            }
             _ => return None,
         })
     }
@@ -154,7 +160,9 @@ impl Display for ValueType {
                 write!(f, "a list of up to {max} {}", item.plural())
             }
             ValueType::List(item, _) => write!(f, "a list of {}", item.plural()),
-            ValueType::Table(_) | ValueType::Map { .. } | ValueType::Settings => f.write_str("a table"),
+            ValueType::Table(_) | ValueType::Map { .. } | ValueType::Settings => {
+                f.write_str("a table")
+            }
             ValueType::AnyOf(types) => {
                 let types: Vec<String> = types.iter().map(ValueType::to_string).collect();
                 f.write_str(&types.join(" or "))

@@ -14,7 +14,8 @@ use crate::base::units::frequency::Frequency;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 
-/// A type that can be the value of a key. `Context` is what it needs to know about the rest of the scenario.
+/// A type that can be the value of a key. `Context` is what it needs to know about the rest of the
+/// scenario.
 pub(crate) trait FromValue<Context = ()>: Sized {
     /// What the value can be.
     fn value_type() -> ValueType;
@@ -41,7 +42,8 @@ impl<C> FromValue<C> for Span {
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<Span> {
         match &value.kind {
-            // The error quotes the text, so it is made safe to print first. No valid duration is changed by that.
+            // The error quotes the text, so it is made safe to print first. No valid duration is
+            // changed by that.
             ValueKind::Text(text) => match printable(text).parse() {
                 Ok(span) => Some(span),
                 Err(error) => position.report(value, error.to_string()),
@@ -146,7 +148,8 @@ impl<C> FromValue<C> for String {
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<String> {
         match &value.kind {
             ValueKind::Text(text) => Some(text.clone()),
-            other => position.report(value, format!("expected a text in quotes, found {}", other.describe())),
+            other => position
+                .report(value, format!("expected a text in quotes, found {}", other.describe())),
         }
     }
 }
@@ -173,7 +176,8 @@ impl<C, T: FromValue<C>> FromValue<C> for Vec<T> {
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Vec<T>> {
         match &value.kind {
             ValueKind::List(items) => {
-                // All items are read before the result is collected, so that every error is reported.
+                // All items are read before the result is collected, so that every error is
+                // reported.
                 let values: Vec<_> =
                     items.iter().map(|item| T::from_value(item, position, context)).collect();
                 values.into_iter().collect()
@@ -209,8 +213,11 @@ impl<C, T: Keyword> FromValue<C> for T {
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<T> {
-        let word =
-            position.read_word(value, words::<T>(), &format!("a valid value of `{}`", position.key()))?;
+        let word = position.read_word(
+            value,
+            words::<T>(),
+            &format!("a valid value of `{}`", position.key()),
+        )?;
         let deserializer: StrDeserializer<'_, Error> = word.into_deserializer();
         T::deserialize(deserializer).ok()
     }

@@ -69,7 +69,12 @@ const MAX_QUOTED_CHARS: usize = 100;
 
 impl Diagnostics {
     /// Adds an error.
-    pub(crate) fn add(&self, origin: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
+    pub(crate) fn add(
+        &self,
+        origin: &SourceLocation,
+        reason: impl Into<String>,
+        help: Option<String>,
+    ) {
         if self.count() < MAX_COUNTED {
             self.found.borrow_mut().push(Diagnostic {
                 location: origin.clone(),
@@ -103,10 +108,12 @@ impl SourceLocation {
     }
 }
 
-/// Formats errors in the document `name`: the reason, the marked source line, and what to write instead.
+/// Formats errors in the document `name`: the reason, the marked source line, and what to write
+/// instead.
 pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic]) -> String {
     let name = truncated(name, MAX_MESSAGE_CHARS);
-    let shown = diagnostics.iter().take(MAX_SHOWN).map(|diagnostic| diagnostic.render(&name) + "\n\n");
+    let shown =
+        diagnostics.iter().take(MAX_SHOWN).map(|diagnostic| diagnostic.render(&name) + "\n\n");
     let more = match diagnostics.len() {
         0..=MAX_SHOWN => String::new(),
         count => format!("… and {} more errors\n\n", count - MAX_SHOWN),
@@ -128,8 +135,13 @@ impl Serialize for Diagnostic {
             source: Option<&'a str>,
             range: Option<Range<usize>>,
         }
-        Fields { reason: &self.reason, help: &self.help, source: self.source(), range: self.range() }
-            .serialize(serializer)
+        Fields {
+            reason: &self.reason,
+            help: &self.help,
+            source: self.source(),
+            range: self.range(),
+        }
+        .serialize(serializer)
     }
 }
 
@@ -165,7 +177,8 @@ impl Diagnostic {
         let title = Level::ERROR.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
         let group = match &self.location {
             SourceLocation::File { file, start, end } => {
-                let start = (0..=*start).rev().find(|at| file.text.is_char_boundary(*at)).unwrap_or(0);
+                let start =
+                    (0..=*start).rev().find(|at| file.text.is_char_boundary(*at)).unwrap_or(0);
                 // Only the first line is marked.
                 let line = file.text[start..].lines().next().unwrap_or_default();
                 let marked = line.get(..end.saturating_sub(start)).unwrap_or(line);
@@ -178,13 +191,14 @@ impl Diagnostic {
             SourceLocation::Argument(argument) => title.element(Origin::path(printable(argument))),
             SourceLocation::Document => title.element(Origin::path(document)),
         };
-        let help = self.help.iter().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
+        let help =
+            self.help.iter().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
         Renderer::plain().render(&[group.elements(help)])
     }
 }
 
-/// Replaces characters that would disturb the terminal: control characters, text direction marks, and tabs, which would
-/// shift the markers below a line.
+/// Replaces characters that would disturb the terminal: control characters, text direction marks,
+/// and tabs, which would shift the markers below a line.
 fn replace_control_char(c: char) -> char {
     match c {
         '\t' => ' ',
@@ -225,7 +239,8 @@ mod tests {
     fn an_error_shows_its_line_and_marks_the_position() {
         assert_eq!(
             page("one = 1\ntwo = 22 # so\n", 14, 16),
-            "error: is wrong\n --> a.toml:2:7\n  |\n2 | two = 22 # so\n  |       ^^\n  |\n  = help: write it right\n\n\
+            "error: is wrong\n --> a.toml:2:7\n  |\n\
+             2 | two = 22 # so\n  |       ^^\n  |\n  = help: write it right\n\n\
              1 error in a.toml; nothing was run"
         );
     }
@@ -261,7 +276,10 @@ mod tests {
             };
             assert_eq!(
                 render_all(text, &[diagnostic]),
-                format!("error: {safe}\n--> {safe}\n = help: {safe}\n\n1 error in {safe}; nothing was run")
+                format!(
+                    "error: {safe}\n--> {safe}\n = help: {safe}\n\n\
+                     1 error in {safe}; nothing was run"
+                )
             );
         }
         assert_eq!(printable(&"ä".repeat(101)), format!("{}…", "ä".repeat(100)));
@@ -269,12 +287,17 @@ mod tests {
 
     #[test]
     fn only_the_first_errors_are_shown() {
-        let (diagnostics, file) = (Diagnostics::default(), SourceFile::new("a.toml", &"x\n".repeat(1000)));
+        let (diagnostics, file) =
+            (Diagnostics::default(), SourceFile::new("a.toml", &"x\n".repeat(1000)));
         for start in 0..100_000 {
             let location = SourceLocation::File { file: Arc::clone(&file), start, end: start + 1 };
             diagnostics.add(&location, "is wrong", None);
         }
         let page = render_all("a.toml", &diagnostics.into_sorted());
-        assert!(page.ends_with("… and 980 more errors\n\n1000 or more errors in a.toml; nothing was run"));
+        assert!(
+            page.ends_with(
+                "… and 980 more errors\n\n1000 or more errors in a.toml; nothing was run"
+            )
+        );
     }
 }

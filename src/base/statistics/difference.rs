@@ -1,16 +1,16 @@
-//! Differences between two estimates, or between two numbers of rare events, where runs are not compared in
-//! pairs.
+//! Differences between two estimates, or between two numbers of rare events, where runs are not
+//! compared in pairs.
 //!
-//! Both sides are assumed to be independent. Common random numbers usually make them more similar, so these
-//! intervals are rather too wide than too narrow.
+//! Both sides are assumed to be independent. Common random numbers usually make them more similar,
+//! so these intervals are rather too wide than too narrow.
 
 use super::paired_difference::{ComparisonEstimate, SampleComparison};
 use super::poisson::{dispersion, total_count};
 use super::special::{clopper_pearson, poisson_limits};
 use super::{Estimate, Interval, TAIL};
 
-/// The difference `other` − `reference`, from their intervals (G. Y. Zou and A. Donner, "Construction of
-/// confidence limits about effect measures", Statistics in Medicine 27, 2008).
+/// The difference `other` − `reference`, from their intervals (G. Y. Zou and A. Donner,
+/// "Construction of confidence limits about effect measures", Statistics in Medicine 27, 2008).
 ///
 /// No interval if one of the two has none, or has an infinite limit that matters.
 #[must_use]
@@ -38,8 +38,8 @@ pub(crate) fn interval_ratio(reference: Estimate, other: Estimate) -> Option<Est
             .map(|limits| Interval { low: libm::log(limits.low), high: libm::log(limits.high) }),
     };
     let interval = interval_difference(logarithm(reference), logarithm(other)).interval;
-    let interval =
-        interval.map(|limits| Interval { low: libm::exp(limits.low), high: libm::exp(limits.high) });
+    let interval = interval
+        .map(|limits| Interval { low: libm::exp(limits.low), high: libm::exp(limits.high) });
     Some(Estimate { value: other.value / reference.value, interval })
 }
 
@@ -50,9 +50,10 @@ fn hypotenuse(a: f64, b: f64) -> f64 {
 /// How the rate of rare events in `other` differs from that in `reference`. Each run is given as
 /// `(count, exposure)`.
 ///
-/// Ratio: given the total number of events, the number in `other` is binomial (J. Przyborowski and H.
-/// Wilenski, Biometrika 31, 1940), which gives exact Clopper–Pearson limits. If events come in bursts, they
-/// count for less; see [`rate`](super::rate()). If one side has no events, the interval is one-sided.
+/// Ratio: given the total number of events, the number in `other` is binomial (J. Przyborowski and
+/// H. Wilenski, Biometrika 31, 1940), which gives exact Clopper–Pearson limits. If events come in
+/// bursts, they count for less; see [`rate`](super::rate()). If one side has no events, the
+/// interval is one-sided.
 ///
 /// Difference: [`interval_difference`] of the two exact Poisson intervals.
 ///
@@ -79,7 +80,8 @@ struct RareEvents {
 
 impl RareEvents {
     fn of(events: &[(u64, f64)]) -> Option<RareEvents> {
-        let (count, exposure) = (total_count(events), events.iter().fold(0.0, |sum, (_, time)| sum + time));
+        let (count, exposure) =
+            (total_count(events), events.iter().fold(0.0, |sum, (_, time)| sum + time));
         let has_exposure = exposure > 0.0 && exposure.is_finite();
         has_exposure.then(|| RareEvents {
             count: count as f64,
@@ -129,7 +131,8 @@ mod tests {
     #[test]
     fn the_limits_of_a_difference_are_combined_as_squares() {
         // 3 and 4 below, 5 and 12 above.
-        let difference = interval_difference(estimate(-2.0, 10.0, 14.0), estimate(27.0, 30.0, 35.0));
+        let difference =
+            interval_difference(estimate(-2.0, 10.0, 14.0), estimate(27.0, 30.0, 35.0));
         assert_eq!(difference, estimate(15.0, 20.0, 33.0));
         let certain = estimate(10.0, 10.0, 10.0);
         assert_eq!(interval_difference(certain, certain), estimate(0.0, 0.0, 0.0));
@@ -142,7 +145,10 @@ mod tests {
         let none = Estimate { value: 2.0, interval: None };
         for (first, second) in [(open, closed), (closed, open), (none, closed), (closed, none)] {
             assert_eq!(interval_difference(first, second), Estimate { value: 0.0, interval: None });
-            assert_eq!(interval_ratio(first, second), Some(Estimate { value: 1.0, interval: None }));
+            assert_eq!(
+                interval_ratio(first, second),
+                Some(Estimate { value: 1.0, interval: None })
+            );
         }
         assert_eq!(interval_ratio(estimate(0.0, 0.0, 1.0), closed), None);
     }
@@ -150,12 +156,14 @@ mod tests {
     #[test]
     fn a_ratio_is_a_difference_of_logarithms() {
         // Both intervals are a factor of 2 wide on each side, so the ratio has a factor of 2^√2.
-        let difference =
-            interval_ratio(estimate(5.0, 10.0, 20.0), estimate(15.0, 30.0, 60.0)).expect("both are positive");
+        let difference = interval_ratio(estimate(5.0, 10.0, 20.0), estimate(15.0, 30.0, 60.0))
+            .expect("both are positive");
         let limits = difference.interval.expect("both have an interval");
         let factor = libm::pow(2.0, core::f64::consts::SQRT_2);
         assert!(
-            near(difference.value, 3.0) && near(limits.low, 3.0 / factor) && near(limits.high, 3.0 * factor)
+            near(difference.value, 3.0)
+                && near(limits.low, 3.0 / factor)
+                && near(limits.high, 3.0 * factor)
         );
     }
 
@@ -180,7 +188,8 @@ mod tests {
     #[test]
     fn without_events_on_one_side_the_interval_is_one_sided() {
         let (none, twelve) = ([(0, 1.0); 3], [(4, 1.0); 3]);
-        // With probability 5 %, all twelve events would be on one side if this were the share of that side.
+        // With probability 5 %, all twelve events would be on one side if this were the share of
+        // that side.
         let share = libm::pow(0.05, 1.0 / 12.0);
         let rate_ratio = share / (1.0 - share);
         let more = rare_event_comparison(&none, &twelve)

@@ -6,7 +6,8 @@ use super::{Estimate, Interval, TAIL};
 /// The mean over runs and its 95 % Student interval with `R - 1` degrees of freedom (A. M. Law,
 /// "Simulation Modeling and Analysis").
 ///
-/// `None` without values. A single value has no interval; equal values have an interval of zero width.
+/// `None` without values. A single value has no interval; equal values have an interval of zero
+/// width.
 #[must_use]
 pub(crate) fn mean(values: &[f64]) -> Option<Estimate> {
     let first = *values.first()?;
@@ -24,8 +25,8 @@ pub(crate) fn mean(values: &[f64]) -> Option<Estimate> {
 /// Unlike a mean of ratios, it gives each unit of `n` the same weight. Runs with `n = 0` count as
 /// runs. `None` if `Σn` is 0.
 ///
-/// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use [`rate`](super::rate())
-/// for rare events.
+/// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use
+/// [`rate`](super::rate()) for rare events.
 #[must_use]
 pub(crate) fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
     let units = sum(pairs.iter().map(|&(_, n)| n));
@@ -37,9 +38,9 @@ pub(crate) fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
     Some(Estimate { value, interval: student_interval(value, variance, pairs.len()) })
 }
 
-/// The linearised variance of a ratio estimate, `1/(R(R-1)) Σ(x - r n)²` divided by the square of the mean
-/// `n` (W. G. Cochran, "Sampling Techniques", on ratio estimators). Not finite for fewer than two
-/// runs.
+/// The linearised variance of a ratio estimate, `1/(R(R-1)) Σ(x - r n)²` divided by the square of
+/// the mean `n` (W. G. Cochran, "Sampling Techniques", on ratio estimators). Not finite for fewer
+/// than two runs.
 pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
     let size = pairs.len() as f64;
     let mean_units = sum(pairs.iter().map(|&(_, n)| n)) / size;
@@ -47,8 +48,8 @@ pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
     sum(residuals.map(|residual| residual * residual)) / (size * (size - 1.0))
 }
 
-/// The interval of `value`, whose variance was estimated from `replications`. `None` if there are too few, or
-/// if the variance is not finite.
+/// The interval of `value`, whose variance was estimated from `replications`. `None` if there are
+/// too few, or if the variance is not finite.
 fn student_interval(value: f64, variance: f64, replications: usize) -> Option<Interval> {
     student_interval_of(value, variance, replications as f64 - 1.0)
 }
@@ -126,7 +127,10 @@ mod tests {
             (&[(0.0, 0.0), (0.0, 0.0)], None),
             (&[(1.0, 4.0)], Some((0.25, None))),
             (&[(2.0, 4.0), (1.0, 2.0)], Some(known(0.5, 0.5, 0.5))),
-            (&[(1.0, 2.0), (4.0, 4.0), (0.0, 0.0)], Some(known(centre, centre - half, centre + half))),
+            (
+                &[(1.0, 2.0), (4.0, 4.0), (0.0, 0.0)],
+                Some(known(centre, centre - half, centre + half)),
+            ),
         ];
         for (pairs, expected) in table {
             assert_estimate(ratio(pairs), expected);

@@ -3,8 +3,8 @@
 //! A metric is a ratio of sums `Σx / Σn` over its runs `(x, n)`. If both lists used the same random
 //! numbers in run `r`, they are *paired*: common random effects cancel out in the difference. The
 //! variance comes from the jackknife, which leaves out one run at a time (B. Efron, "The Jackknife,
-//! the Bootstrap and Other Resampling Plans", 1982). For means this is exactly the paired t-test; for ratios
-//! it becomes exact with many runs.
+//! the Bootstrap and Other Resampling Plans", 1982). For means this is exactly the paired t-test;
+//! for ratios it becomes exact with many runs.
 
 use super::difference::rare_event_comparison;
 use super::means::student_interval_of;
@@ -15,8 +15,8 @@ use super::{ENOUGH_EVENTS, Estimate, Interval};
 pub(crate) struct SampleComparison {
     /// The value minus that of the reference.
     pub difference: ComparisonEstimate,
-    /// The value divided by that of the reference. The interval is computed on logarithms. `None` unless both
-    /// are positive, or one of two counts is.
+    /// The value divided by that of the reference. The interval is computed on logarithms. `None`
+    /// unless both are positive, or one of two counts is.
     pub ratio: Option<ComparisonEstimate>,
 }
 
@@ -25,8 +25,8 @@ pub(crate) struct SampleComparison {
 pub struct ComparisonEstimate {
     /// The value and its interval.
     pub estimate: Estimate,
-    /// How many times larger the variance would be without pairing. `None` if nothing is paired, or if there
-    /// is no variance.
+    /// How many times larger the variance would be without pairing. `None` if nothing is paired, or
+    /// if there is no variance.
     pub variance_ratio: Option<f64>,
 }
 
@@ -45,10 +45,13 @@ impl ComparisonEstimate {
 
 /// How `other` differs from `reference`, run by run.
 ///
-/// `None` if a metric has no value, or if the lists differ in length. Intervals are Student's with `R - 1`
-/// degrees of freedom. They need at least two runs with events.
+/// `None` if a metric has no value, or if the lists differ in length. Intervals are Student's with
+/// `R - 1` degrees of freedom. They need at least two runs with events.
 #[must_use]
-pub(crate) fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
+pub(crate) fn compare_paired(
+    reference: &[(f64, f64)],
+    other: &[(f64, f64)],
+) -> Option<SampleComparison> {
     if reference.len() != other.len() {
         return None;
     }
@@ -57,9 +60,13 @@ pub(crate) fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> 
 
 /// How `other` differs from `reference`, if all runs are independent.
 ///
-/// Each list has its own variance, and the degrees of freedom are Welch's (B. L. Welch, Biometrika 34, 1947).
+/// Each list has its own variance, and the degrees of freedom are Welch's (B. L. Welch, Biometrika
+/// 34, 1947).
 #[must_use]
-pub(crate) fn compare_unpaired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
+pub(crate) fn compare_unpaired(
+    reference: &[(f64, f64)],
+    other: &[(f64, f64)],
+) -> Option<SampleComparison> {
     compare_samples(reference, other, JackknifeEstimate::unpaired_difference)
 }
 
@@ -68,7 +75,8 @@ fn compare_samples(
     other: &[(f64, f64)],
     difference_of: fn(&JackknifeEstimate, &JackknifeEstimate) -> ComparisonEstimate,
 ) -> Option<SampleComparison> {
-    let (reference, other) = (JackknifeEstimate::of_ratio(reference)?, JackknifeEstimate::of_ratio(other)?);
+    let (reference, other) =
+        (JackknifeEstimate::of_ratio(reference)?, JackknifeEstimate::of_ratio(other)?);
     let difference = difference_of(&reference, &other);
     let ratio = (reference.value > 0.0 && other.value > 0.0).then(|| {
         let logarithm = difference_of(&reference.logarithm(), &other.logarithm());
@@ -78,11 +86,13 @@ fn compare_samples(
             .estimate
             .interval
             .map(|limits| Interval { low: libm::exp(limits.low), high: libm::exp(limits.high) })
-            .map(
-                |limits| {
-                    if logarithm.has_no_variance() { Interval { low: value, high: value } } else { limits }
-                },
-            );
+            .map(|limits| {
+                if logarithm.has_no_variance() {
+                    Interval { low: value, high: value }
+                } else {
+                    limits
+                }
+            });
         ComparisonEstimate { estimate: Estimate { value, interval }, ..logarithm }
     });
     Some(SampleComparison { difference, ratio })
@@ -101,7 +111,8 @@ const ROUNDING_TOLERANCE: f64 = 1e-12;
 
 impl JackknifeEstimate {
     fn of_ratio(parts: &[(f64, f64)]) -> Option<JackknifeEstimate> {
-        let (sum, units) = parts.iter().fold((0.0, 0.0), |(sum, units), (x, n)| (sum + x, units + n));
+        let (sum, units) =
+            parts.iter().fold((0.0, 0.0), |(sum, units), (x, n)| (sum + x, units + n));
         let value = sum / units;
         if units <= 0.0 || !value.is_finite() {
             return None;
@@ -119,7 +130,10 @@ impl JackknifeEstimate {
         jackknife_variance(&self.leave_one_out, self.magnitude)
     }
 
-    fn paired_difference(reference: &JackknifeEstimate, other: &JackknifeEstimate) -> ComparisonEstimate {
+    fn paired_difference(
+        reference: &JackknifeEstimate,
+        other: &JackknifeEstimate,
+    ) -> ComparisonEstimate {
         let leave_one_out: Vec<f64> = reference
             .leave_one_out
             .iter()
@@ -139,11 +153,15 @@ impl JackknifeEstimate {
         }
     }
 
-    fn unpaired_difference(reference: &JackknifeEstimate, other: &JackknifeEstimate) -> ComparisonEstimate {
+    fn unpaired_difference(
+        reference: &JackknifeEstimate,
+        other: &JackknifeEstimate,
+    ) -> ComparisonEstimate {
         let variances = [reference.variance(), other.variance()];
         let degrees = [reference, other].map(|estimate| estimate.leave_one_out.len() as f64 - 1.0);
         let variance = variances[0] + variances[1];
-        let squares = |position: usize| variances[position] * variances[position] / degrees[position];
+        let squares =
+            |position: usize| variances[position] * variances[position] / degrees[position];
         // Without variance on either side, the smaller number of degrees counts.
         let welch = variance * variance / (squares(0) + squares(1));
         let welch = if variance > 0.0 { welch } else { degrees[0].min(degrees[1]) };
@@ -158,28 +176,34 @@ impl JackknifeEstimate {
 fn jackknife_variance(leave_one_out: &[f64], size: f64) -> f64 {
     let count = leave_one_out.len() as f64;
     let mean = leave_one_out.iter().fold(0.0, |sum, value| sum + value) / count;
-    let squares = leave_one_out.iter().fold(0.0, |sum, value| sum + (value - mean) * (value - mean));
+    let squares =
+        leave_one_out.iter().fold(0.0, |sum, value| sum + (value - mean) * (value - mean));
     let variance = (count - 1.0) / count * squares;
     if variance.sqrt() <= ROUNDING_TOLERANCE * size { 0.0 } else { variance }
 }
 
-/// How the rate of events in `other` differs from that in `reference`. Each run is given as `(count,
-/// exposure)`.
+/// How the rate of events in `other` differs from that in `reference`. Each run is given as
+/// `(count, exposure)`.
 ///
-/// With ten events or more on each side it uses [`compare_paired`] or [`compare_unpaired`]. With fewer, the
-/// variance between runs is too uncertain, and it uses the totals: [`rare_event_comparison`].
+/// With ten events or more on each side it uses [`compare_paired`] or [`compare_unpaired`]. With
+/// fewer, the variance between runs is too uncertain, and it uses the totals:
+/// [`rare_event_comparison`].
 #[must_use]
 pub(crate) fn compare_rates(
     reference: &[(u64, f64)],
     other: &[(u64, f64)],
     are_paired: bool,
 ) -> Option<(SampleComparison, IntervalSource)> {
-    let parts = |events: &[(u64, f64)]| events.iter().map(|&(count, time)| (count as f64, time)).collect();
+    let parts =
+        |events: &[(u64, f64)]| events.iter().map(|&(count, time)| (count as f64, time)).collect();
     let (first, second): (Vec<_>, Vec<_>) = (parts(reference), parts(other));
     let is_enough =
         |events: &[(u64, f64)]| events.iter().map(|(count, _)| count).sum::<u64>() >= ENOUGH_EVENTS;
-    let comparison =
-        if are_paired { compare_paired(&first, &second) } else { compare_unpaired(&first, &second) };
+    let comparison = if are_paired {
+        compare_paired(&first, &second)
+    } else {
+        compare_unpaired(&first, &second)
+    };
     let comparison = comparison.filter(|_| is_enough(reference) && is_enough(other));
     let has_interval = |comparison: &SampleComparison| {
         comparison.ratio.is_some_and(|ratio| ratio.estimate.interval.is_some())

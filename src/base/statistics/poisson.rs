@@ -2,7 +2,8 @@
 //!
 //! Wrong decisions of a failure detector are rare: most runs have none, so the variance between
 //! runs says little. The Poisson interval needs only the total number of events, and is valid even
-//! for zero. If events come in bursts, and there are enough of them to see it, the interval is widened.
+//! for zero. If events come in bursts, and there are enough of them to see it, the interval is
+//! widened.
 
 use super::special::poisson_limits;
 use super::{ENOUGH_EVENTS, ENOUGH_RUNS, Estimate, Interval, TAIL};
@@ -18,8 +19,8 @@ pub(crate) struct RateEstimate {
     pub value: f64,
     /// The 95 % interval of `value`. Without events it runs from 0 to the one-sided 95 % limit.
     pub interval: Interval,
-    /// How much more the runs differ than independent events would. 1 if they do not, or if there are
-    /// too few events to tell.
+    /// How much more the runs differ than independent events would. 1 if they do not, or if there
+    /// are too few events to tell.
     pub dispersion: f64,
 }
 
@@ -44,8 +45,8 @@ pub(crate) fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
     })
 }
 
-/// The total number of events, where all runs have equal exposure. The interval is that of the total
-/// expected from as many runs.
+/// The total number of events, where all runs have equal exposure. The interval is that of the
+/// total expected from as many runs.
 ///
 /// The interval is `None` only without runs.
 #[must_use]
@@ -59,8 +60,8 @@ pub(crate) fn count(counts: &[u64]) -> Estimate {
     }
 }
 
-/// The interval of the expected total number of events that leaves out `tail` on each side. Each run
-/// is given as `(count, exposure)`.
+/// The interval of the expected total number of events that leaves out `tail` on each side. Each
+/// run is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero.
 #[must_use]
@@ -75,8 +76,8 @@ pub(super) fn total_count(events: &[(u64, f64)]) -> u64 {
     events.iter().fold(0, |sum, &(count, _)| sum.saturating_add(count))
 }
 
-/// The index of dispersion: Pearson's χ² of the counts per degree of freedom, at least 1 (P. McCullagh and J.
-/// A. Nelder, "Generalized Linear Models", on over-dispersion).
+/// The index of dispersion: Pearson's χ² of the counts per degree of freedom, at least 1 (P.
+/// McCullagh and J. A. Nelder, "Generalized Linear Models", on over-dispersion).
 ///
 /// 1 if there are too few runs or events.
 pub(super) fn dispersion(events: &[(u64, f64)], count: u64, exposure: f64) -> f64 {
@@ -95,11 +96,12 @@ pub(super) fn dispersion(events: &[(u64, f64)], count: u64, exposure: f64) -> f6
     if index.is_finite() { index.max(1.0) } else { 1.0 }
 }
 
-/// The interval of the expected total after `count` events with this dispersion. `count / dispersion` events
-/// count as independent (quasi-Poisson scaling, as McCullagh and Nelder).
+/// The interval of the expected total after `count` events with this dispersion.
+/// `count / dispersion` events count as independent (quasi-Poisson scaling, as McCullagh and
+/// Nelder).
 ///
-/// Without events the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three": Hanley and
-/// Lippman-Hand, JAMA 249, 1983).
+/// Without events the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three": Hanley
+/// and Lippman-Hand, JAMA 249, 1983).
 fn total_interval(count: u64, dispersion: f64, tail: f64) -> Interval {
     if count == 0 {
         return Interval { low: 0.0, high: -libm::log(2.0 * tail) };
@@ -145,8 +147,8 @@ mod tests {
 
     #[test]
     fn bursts_widen_the_interval() {
-        // One run in ten has all 20 events: χ² = 180 with 9 degrees of freedom, so they count as one
-        // event.
+        // One run in ten has all 20 events: χ² = 180 with 9 degrees of freedom, so they count as
+        // one event.
         let mut events = [(0, 5.0); 10];
         events[3].0 = 20;
         let rate = rate(&events).expect("exposure");

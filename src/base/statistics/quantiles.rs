@@ -47,16 +47,17 @@ impl PooledSamples {
         self.len() - self.pooled.partition_point(|observation| observation.is_finite())
     }
 
-    /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % interval; `None` without
-    /// observations.
+    /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % interval; `None`
+    /// without observations.
     ///
-    /// The value is the `⌈n·level⌉`-th smallest observation. The limits are observations, too, at ranks given
-    /// by the binomial distribution, so no distribution is assumed. Correlated observations count as fewer
-    /// independent ones (the effective sample size: L. Kish, "Survey Sampling", section 8.2). With fewer than
-    /// 10 runs, the correlation is unknown, and observations are treated as independent.
+    /// The value is the `⌈n·level⌉`-th smallest observation. The limits are observations, too, at
+    /// ranks given by the binomial distribution, so no distribution is assumed. Correlated
+    /// observations count as fewer independent ones (the effective sample size: L. Kish, "Survey
+    /// Sampling", section 8.2). With fewer than 10 runs, the correlation is unknown, and
+    /// observations are treated as independent.
     ///
-    /// If there are too few observations, `high` is infinite or `low` is 0. The limits of the maximum are
-    /// always the observed maximum and infinity.
+    /// If there are too few observations, `high` is infinite or `low` is 0. The limits of the
+    /// maximum are always the observed maximum and infinity.
     #[must_use]
     pub(crate) fn quantile(&self, level: f64) -> Option<Estimate> {
         if self.is_empty() || level.is_nan() {
@@ -75,17 +76,18 @@ impl PooledSamples {
         Some(Estimate { value, interval: Some(interval) })
     }
 
-    /// `⌈n·level⌉`, at least 1. The product is reduced by a few units in the last place, so that 100 · 0.55 =
-    /// 55.000000000000007 is still 55.
+    /// `⌈n·level⌉`, at least 1. The product is reduced by a few units in the last place, so that
+    /// 100 · 0.55 = 55.000000000000007 is still 55.
     fn rank(&self, level: f64) -> usize {
         let exact = self.len() as f64 * level * (1.0 - 4.0 * f64::EPSILON);
         (exact.ceil() as usize).clamp(1, self.len())
     }
 
-    /// The observations that enclose the quantile at `level`, if there were `effective` independent ones.
+    /// The observations that enclose the quantile at `level`, if there were `effective` independent
+    /// ones.
     ///
-    /// Each effective observation stands for several real ones. The low limit takes the first of them, the
-    /// high limit the last.
+    /// Each effective observation stands for several real ones. The low limit takes the first of
+    /// them, the high limit the last.
     fn interval(&self, level: f64, effective: f64) -> Interval {
         let ranks = order_ranks(effective, level, TAIL);
         let stretch = self.len() as f64 / effective;
@@ -105,11 +107,11 @@ impl PooledSamples {
     }
 
     /// How many observations count as one independent observation at `value`: the variance between
-    /// runs of the share of observations up to `value`, relative to that of independent observations
-    /// (Kish, section 8.2). At least 1.
+    /// runs of the share of observations up to `value`, relative to that of independent
+    /// observations (Kish, section 8.2). At least 1.
     ///
-    /// If many observations equal `value`, the share below `value` shows the variance better, so the larger
-    /// of the two is used.
+    /// If many observations equal `value`, the share below `value` shows the variance better, so
+    /// the larger of the two is used.
     fn design_effect(&self, value: f64) -> f64 {
         if self.groups.len() < ENOUGH_RUNS {
             return 1.0;
@@ -119,8 +121,8 @@ impl PooledSamples {
         up_to.max(below).max(1.0)
     }
 
-    /// The variance between runs of the share of observations for which `is_below` is true, relative
-    /// to `p(1 - p)/n`. 1 if this is true for all or none.
+    /// The variance between runs of the share of observations for which `is_below` is true,
+    /// relative to `p(1 - p)/n`. 1 if this is true for all or none.
     fn inflation(&self, is_below: impl Fn(&f64) -> bool) -> f64 {
         let size = self.len() as f64;
         let below = self.pooled.partition_point(&is_below);
@@ -137,7 +139,8 @@ impl PooledSamples {
     }
 }
 
-/// The number of independent observations that the quantile at `level` needs for a finite upper limit.
+/// The number of independent observations that the quantile at `level` needs for a finite upper
+/// limit.
 #[must_use]
 pub(crate) fn observations_to_bound(level: f64) -> u64 {
     (libm::log(TAIL) / libm::log(level)).ceil().max(1.0) as u64

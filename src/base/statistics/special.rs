@@ -1,13 +1,13 @@
 //! Special functions for confidence intervals.
 //!
 //! Two functions are the basis: the regularised incomplete gamma function (Poisson counts) and the
-//! regularised incomplete beta function (binomial shares, Student's t, ranks of order statistics). Both use a
-//! series or a continued fraction, with Loader's saddle-point form of the leading factor. This keeps about 12
-//! digits where `exp(ln Γ ...)` would lose half of them. Inverses keep the root in a bracket, so they
-//! terminate for every input.
+//! regularised incomplete beta function (binomial shares, Student's t, ranks of order statistics).
+//! Both use a series or a continued fraction, with Loader's saddle-point form of the leading
+//! factor. This keeps about 12 digits where `exp(ln Γ ...)` would lose half of them. Inverses keep
+//! the root in a bracket, so they terminate for every input.
 //!
-//! Arguments outside the domain of a function count as the nearest limit (a probability below 0 counts as 0)
-//! and never panic.
+//! Arguments outside the domain of a function count as the nearest limit (a probability below 0
+//! counts as 0) and never panic.
 
 // The formulas use the letters of their sources.
 #![allow(clippy::many_single_char_names)]
@@ -29,12 +29,12 @@ pub(crate) use normal::{normal_cdf, normal_quantile, normal_quantile_of_depth};
 pub(super) use root::rising_root;
 pub(crate) use student::student_quantile;
 
-/// Above this shape, the Wilson–Hilferty cube root is as precise as a sum of terms, about 10 digits, and
-/// faster.
+/// Above this shape, the Wilson–Hilferty cube root is as precise as a sum of terms, about 10
+/// digits, and faster.
 const HUGE_SHAPE: f64 = 1e7;
 
-/// The limit for any series or continued fraction. They need a small multiple of the square root of the
-/// shape.
+/// The limit for any series or continued fraction. They need a small multiple of the square root of
+/// the shape.
 const MAX_TERMS: u32 = 200_000;
 
 /// A series stops when a term is this small relative to the sum.

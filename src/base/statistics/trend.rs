@@ -1,4 +1,5 @@
-//! A rate that falls exponentially with a position, from counts at several positions: a Poisson regression.
+//! A rate that falls exponentially with a position, from counts at several positions: a Poisson
+//! regression.
 
 use super::Bounds;
 use super::special::rising_root;
@@ -16,7 +17,8 @@ pub(crate) struct CountAt {
 /// The line through the logarithms of the rates.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Trend {
-    /// The mean position of all events. There, the errors of the rate and of the slope are independent.
+    /// The mean position of all events. There, the errors of the rate and of the slope are
+    /// independent.
     center: f64,
     /// The likeliest line, and the flattest one of the 95 % interval.
     likeliest: Line,
@@ -41,22 +43,30 @@ const MAX_FALL: f64 = 700.0;
 impl Trend {
     /// `None` without events.
     pub(crate) fn of(counts: &[CountAt]) -> Option<Trend> {
-        let events = Some(counts.iter().map(|one| one.count).sum::<f64>()).filter(|events| *events > 0.0)?;
+        let events =
+            Some(counts.iter().map(|one| one.count).sum::<f64>()).filter(|events| *events > 0.0)?;
         let center = counts.iter().map(|one| one.count * one.position).sum::<f64>() / events;
-        let weight = |one: &CountAt, fall: f64| one.time * libm::exp(fall * (center - one.position));
+        let weight =
+            |one: &CountAt, fall: f64| one.time * libm::exp(fall * (center - one.position));
         let moment = |fall: f64, order: f64| -> f64 {
-            counts.iter().map(|one| weight(one, fall) * libm::pow(center - one.position, order)).sum()
+            counts
+                .iter()
+                .map(|one| weight(one, fall) * libm::pow(center - one.position, order))
+                .sum()
         };
         let line = |fall: f64| Line { log_rate: libm::log(events / moment(fall, 0.0)), fall };
         // The likeliest line expects its events at the same mean position as they were counted.
         let likeliest =
             line(rising_root((0.0, MAX_FALL), 1.0, |fall| (moment(fall, 1.0), moment(fall, 2.0))));
-        // Events that come in bursts say less than their number, and so does a line that fits badly.
-        let miss = |one: &CountAt| one.count - libm::exp(likeliest.log_rate) * weight(one, likeliest.fall);
-        let dispersion = (counts.iter().map(|one| miss(one) * miss(one)).sum::<f64>() / events).max(1.0);
+        // Events that come in bursts say less than their number, and so does a line that fits
+        // badly.
+        let miss =
+            |one: &CountAt| one.count - libm::exp(likeliest.log_rate) * weight(one, likeliest.fall);
+        let dispersion =
+            (counts.iter().map(|one| miss(one) * miss(one)).sum::<f64>() / events).max(1.0);
         let margin = STANDARD_ERRORS * (dispersion / events).sqrt();
-        // The likelihood of a line is its rate at the center, to the power of the events. Unlike a standard error, this
-        // also gives a limit if there are events at only one position.
+        // The likelihood of a line is its rate at the center, to the power of the events. Unlike a
+        // standard error, this also gives a limit if there are events at only one position.
         let flattest = line(rising_root((0.0, likeliest.fall), 0.0, |fall| {
             let excess = line(fall).log_rate - likeliest.log_rate + margin * margin / 2.0;
             (excess, -moment(fall, 1.0) / moment(fall, 0.0))
@@ -77,7 +87,8 @@ impl Trend {
         self.flattest.fall
     }
 
-    /// About where the rate is this one. Without events beyond a position, the likeliest line would never get there.
+    /// About where the rate is this one. Without events beyond a position, the likeliest line would
+    /// never get there.
     pub(crate) fn position_of(&self, rate: f64) -> f64 {
         /// The line that is used is at most this much steeper than the flattest one.
         const STEEPER: f64 = 1.5;
@@ -99,7 +110,8 @@ mod tests {
     #[test]
     fn the_line_through_two_counts_has_their_rates_and_about_their_errors() {
         let trend = trend([400.0, 100.0]);
-        // The last error is that of 4 × the logarithm of the second count, minus 3 × that of the first.
+        // The last error is that of 4 × the logarithm of the second count, minus 3 × that of the
+        // first.
         for (position, rate, error) in [(0.4, 4.0, 0.1), (1.0, 4e-6, 0.1825_f64.sqrt())] {
             let found = trend.rate_at(position);
             assert!((found.value / rate - 1.0).abs() < 1e-9, "{position}: {found:?}");

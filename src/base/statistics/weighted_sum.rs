@@ -9,7 +9,8 @@ pub(crate) struct WeightedSamples<'a> {
     pub weight: f64,
     /// At least two observations.
     pub values: &'a [f64],
-    /// What one more event would have added to their mean. A few equal observations do not show that all are equal.
+    /// What one more event would have added to their mean. A few equal observations do not show
+    /// that all are equal.
     pub one_more: f64,
 }
 
@@ -37,8 +38,9 @@ impl WeightedSamples<'_> {
 
 /// The sum, which is not negative, with its 95 % interval.
 ///
-/// The limits are quantiles of gamma distributions, and the upper one includes one more event of the largest weight
-/// (M. P. Fay and E. J. Feuer, Statistics in Medicine 16, 1997). So they also hold for few events, and for none.
+/// The limits are quantiles of gamma distributions, and the upper one includes one more event of
+/// the largest weight (M. P. Fay and E. J. Feuer, Statistics in Medicine 16, 1997). So they also
+/// hold for few events, and for none.
 pub(crate) fn weighted_sum(parts: &[WeightedSamples<'_>]) -> Bounds {
     /// With more events, the limits take long to calculate and hardly differ.
     const MAX_EVENTS: f64 = 1e6;
@@ -67,7 +69,8 @@ mod tests {
     fn rare_events_of_one_weight_have_about_the_poisson_interval() {
         for (events, low, high) in [(0, 0.0, 3.69), (10, 4.8, 18.39), (100, 81.4, 121.6)] {
             let values: Vec<f64> = (0..10_000).map(|number| f64::from(number < events)).collect();
-            let sum = weighted_sum(&[WeightedSamples { weight: 1e4, values: &values, one_more: 1e-4 }]);
+            let sum =
+                weighted_sum(&[WeightedSamples { weight: 1e4, values: &values, one_more: 1e-4 }]);
             assert_eq!(sum.value, f64::from(events));
             assert!((sum.low - low).abs() < 0.25 && (sum.high - high).abs() < 0.15, "{sum:?}");
         }

@@ -64,16 +64,24 @@ impl fmt::Display for ParseFrequencyError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ParseFrequencyError::InvalidFormat(text) => {
-                write!(f, "`{text}` is not a rate; write a number, a slash and a unit, such as \"6/m\"")
+                write!(
+                    f,
+                    "`{text}` is not a rate; write a number, a slash and a unit, such as \"6/m\""
+                )
             }
             ParseFrequencyError::UnknownUnit(unit) => {
                 write!(
                     f,
-                    "`{unit}` is not a unit of time for a rate; use s, m (or min), h (or hour) or d (or day)"
+                    "`{unit}` is not a unit of time for a rate; use s, m (or min), h (or hour) or \
+                     d (or day)"
                 )
             }
             ParseFrequencyError::OutOfRange(text) => {
-                write!(f, "`{text}` is out of range; use a rate from one in ten years to one per nanosecond")
+                write!(
+                    f,
+                    "`{text}` is out of range; use a rate from one in ten years to one per \
+                     nanosecond"
+                )
             }
         }
     }
@@ -89,13 +97,16 @@ impl FromStr for Frequency {
         let (number, unit) = (number.trim(), unit.trim());
         let is_plain = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit() || c == '.');
         let count: f64 = number.parse().ok().filter(|_| is_plain).ok_or_else(invalid_format)?;
-        let matches = |(name, aliases, _): &(&str, &[&str], Span)| *name == unit || aliases.contains(&unit);
+        let matches =
+            |(name, aliases, _): &(&str, &[&str], Span)| *name == unit || aliases.contains(&unit);
         let unit = UNITS
             .iter()
             .position(matches)
             .ok_or_else(|| ParseFrequencyError::UnknownUnit(unit.to_owned()))?;
         let interval = UNITS[unit].2.seconds() / count;
-        if count > 0.0 && !(Span::NANOSECOND.seconds()..=Span::LONGEST.seconds()).contains(&interval) {
+        if count > 0.0
+            && !(Span::NANOSECOND.seconds()..=Span::LONGEST.seconds()).contains(&interval)
+        {
             return Err(ParseFrequencyError::OutOfRange(text.trim().to_owned()));
         }
         Ok(Frequency { count, unit })

@@ -4,19 +4,22 @@ use crate::base::units::time::Span;
 
 /// Sorts items by a number, lowest first. Equal items keep their order.
 pub(crate) fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
-    // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only once.
+    // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only
+    // once.
     items.sort_by_cached_key(|item| match number(item) {
         negative if negative.is_sign_negative() => !negative.to_bits(),
         positive => positive.to_bits() | 1 << 63,
     });
 }
 
-/// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty text.
+/// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty
+/// text.
 pub(crate) fn precise_number(value: f64) -> String {
     if value.is_finite() { round_to_digits(value, 9) } else { String::new() }
 }
 
-/// Formats a duration in seconds with all nanoseconds. Nine digits would not distinguish the times of a long run.
+/// Formats a duration in seconds with all nanoseconds. Nine digits would not distinguish the times
+/// of a long run.
 pub(crate) fn exact_seconds(span: Span) -> String {
     const NANOS: u64 = Span::SECOND.nanos();
     let text = format!("{}.{:09}", span.nanos() / NANOS, span.nanos() % NANOS);
@@ -39,7 +42,8 @@ pub fn short_number(value: f64) -> String {
     format_number(format!("{value:.2e}").parse().unwrap_or(value))
 }
 
-/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never` for infinity.
+/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never`
+/// for infinity.
 pub(crate) fn short_duration(seconds: f64) -> String {
     match seconds.abs() {
         f64::INFINITY => "never".to_owned(),
@@ -57,7 +61,8 @@ pub(crate) fn percent(share: f64) -> String {
 /// Formats bytes per second: `13 kB/s`.
 pub(crate) fn byte_rate(bytes_per_s: f64) -> String {
     let units = [(1e9, "GB"), (1e6, "MB"), (1e3, "kB")];
-    let (size, unit) = units.into_iter().find(|(size, _)| bytes_per_s >= *size).unwrap_or((1.0, "B"));
+    let (size, unit) =
+        units.into_iter().find(|(size, _)| bytes_per_s >= *size).unwrap_or((1.0, "B"));
     format!("{} {unit}/s", short_number(bytes_per_s / size))
 }
 
@@ -78,7 +83,8 @@ pub(crate) fn how_often_with_digits(per_day: f64, digits: i32) -> String {
     rate_text(per_day, round, round)
 }
 
-/// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the limit.
+/// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the
+/// limit.
 pub(crate) fn how_often_at_most(per_day: f64, digits: i32) -> String {
     let times = |times: f64| round_with(times.ceil(), digits, f64::ceil);
     let periods = |periods: f64| round_with(periods.floor(), digits, f64::floor);
@@ -96,7 +102,11 @@ pub(crate) fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 
     exact(round(exact(value / step)) * step)
 }
 
-fn rate_text(per_day: f64, round_times: impl Fn(f64) -> f64, round_periods: impl Fn(f64) -> f64) -> String {
+fn rate_text(
+    per_day: f64,
+    round_times: impl Fn(f64) -> f64,
+    round_periods: impl Fn(f64) -> f64,
+) -> String {
     let times = |times: f64, period: &str| match round_times(times) {
         1.0 => format!("once {period}"),
         times => format!("{} times {period}", format_number(times)),
@@ -135,8 +145,8 @@ pub(crate) fn format_seconds(value: f64) -> String {
     }
 }
 
-/// Formats durations in one common unit, which is returned with them. The precision is such that a difference of `step`
-/// is visible.
+/// Formats durations in one common unit, which is returned with them. The precision is such that a
+/// difference of `step` is visible.
 pub(crate) fn format_seconds_in_one_unit<const N: usize>(
     values: [f64; N],
     step: f64,
@@ -171,31 +181,38 @@ fn decimals_for_digits(value: f64, digits: usize) -> usize {
 /// Formats `value` with this number of decimals, without trailing zeros.
 fn format_with_decimals(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
-    let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
+    let text =
+        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
     group_thousands(if text == "-0" { "0" } else { text })
 }
 
-/// The power of ten of `value` rounded to `digits` significant digits. It is read from the printed form because
-/// logarithms differ between platforms.
+/// The power of ten of `value` rounded to `digits` significant digits. It is read from the printed
+/// form because logarithms differ between platforms.
 fn exponent(value: f64, digits: usize) -> i32 {
     let scientific = format!("{value:.*e}", digits - 1);
     scientific.split_once('e').and_then(|(_, exponent)| exponent.parse().ok()).unwrap_or(0)
 }
 
-/// Rounds `value` to `digits` significant digits, but never to less than whole numbers. Without trailing zeros.
+/// Rounds `value` to `digits` significant digits, but never to less than whole numbers. Without
+/// trailing zeros.
 fn round_to_digits(value: f64, digits: i32) -> String {
     if value == 0.0 {
         return "0".to_owned();
     }
     let decimals = (digits - 1 - exponent(value, digits as usize)).max(0) as usize;
     let text = format!("{value:.decimals$}");
-    if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
+    if text.contains('.') {
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    } else {
+        text
+    }
 }
 
 /// Groups the whole digits by thousands: `12,345`.
 fn group_thousands(text: &str) -> String {
     let (sign, text) = text.strip_prefix('-').map_or(("", text), |rest| ("-", rest));
-    let (whole, rest) = text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
+    let (whole, rest) =
+        text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
     let mut out = String::from(sign);
     for (position, digit) in whole.chars().enumerate() {
         if position > 0 && (whole.len() - position).is_multiple_of(3) && whole.len() > 4 {
@@ -246,7 +263,8 @@ mod tests {
 
     #[test]
     fn items_are_sorted_by_number_and_equal_ones_keep_their_order() {
-        let mut items = [(2.5, 'd'), (-1.0, 'b'), (f64::INFINITY, 'f'), (2.5, 'e'), (0.0, 'c'), (-3.0, 'a')];
+        let mut items =
+            [(2.5, 'd'), (-1.0, 'b'), (f64::INFINITY, 'f'), (2.5, 'e'), (0.0, 'c'), (-3.0, 'a')];
         sort_by_number(&mut items, |(number, _)| *number);
         assert_eq!(items.map(|(_, letter)| letter), ['a', 'b', 'c', 'd', 'e', 'f']);
     }
@@ -295,9 +313,12 @@ mod tests {
 
     #[test]
     fn exact_seconds_keeps_nanoseconds() {
-        for (nanos, text) in
-            [(0, "0"), (1, "0.000000001"), (12_600_000_000, "12.6"), (200_197_990_780_600, "200197.9907806")]
-        {
+        for (nanos, text) in [
+            (0, "0"),
+            (1, "0.000000001"),
+            (12_600_000_000, "12.6"),
+            (200_197_990_780_600, "200197.9907806"),
+        ] {
             assert_eq!(exact_seconds(Span::from_nanos(nanos)), text);
         }
     }
@@ -316,7 +337,8 @@ mod tests {
         ] {
             assert_eq!(format_number(value), text, "{value}");
         }
-        for (value, text) in [(0.05, "50 ms"), (12.6, "12.6 s"), (0.000_25, "250 us"), (0.0, "0 s")] {
+        for (value, text) in [(0.05, "50 ms"), (12.6, "12.6 s"), (0.000_25, "250 us"), (0.0, "0 s")]
+        {
             assert_eq!(format_seconds(value), text);
         }
     }

@@ -1,7 +1,7 @@
 //! Simulated time in whole nanoseconds: [`Time`] is a point in time, [`Span`] a duration.
 //!
-//! Floating-point seconds are used only for sampled latencies and for output, so comparing two times is
-//! always exact.
+//! Floating-point seconds are used only for sampled latencies and for output, so comparing two
+//! times is always exact.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
@@ -48,7 +48,8 @@ impl Time {
         Span(self.0)
     }
 
-    /// The next nanosecond. Deadlines are inclusive, so this is the first time at which one has passed.
+    /// The next nanosecond. Deadlines are inclusive, so this is the first time at which one has
+    /// passed.
     pub(crate) const fn just_after(self) -> Time {
         Time(self.0.saturating_add(1))
     }
@@ -71,7 +72,8 @@ impl Span {
     pub(crate) const NANOSECOND: Span = Span(1);
     /// One second.
     pub(crate) const SECOND: Span = Span(1_000_000_000);
-    /// The longest duration that a scenario can contain: ten years. Sums of such durations cannot overflow.
+    /// The longest duration that a scenario can contain: ten years. Sums of such durations cannot
+    /// overflow.
     pub(crate) const LONGEST: Span = Span(10 * 365 * 86_400 * 1_000_000_000);
 
     /// A duration in nanoseconds.
@@ -89,8 +91,8 @@ impl Span {
         Span(seconds * 1_000_000_000)
     }
 
-    /// Rounds to the nearest nanosecond, between zero and the longest span. Heavy-tailed distributions can
-    /// return longer samples.
+    /// Rounds to the nearest nanosecond, between zero and the longest span. Heavy-tailed
+    /// distributions can return longer samples.
     #[inline]
     pub fn from_seconds(seconds: f64) -> Span {
         Span(to_integer(seconds * 1e9 + 0.5, Self::LONGEST.0))
@@ -124,8 +126,8 @@ impl Span {
         Span((nanos as u64).min(Self::LONGEST.0))
     }
 
-    /// The real duration while a clock that runs at speed `rate` measures this one. It is at least one
-    /// nanosecond, unless the duration is zero.
+    /// The real duration while a clock that runs at speed `rate` measures this one. It is at least
+    /// one nanosecond, unless the duration is zero.
     pub(crate) fn at_rate(self, rate: f64) -> Span {
         if rate == 1.0 || self == Span::ZERO {
             return self;
@@ -225,7 +227,9 @@ impl fmt::Display for Span {
                 separator = " ";
             }
         }
-        let Some((unit, size)) = UNITS[3..].iter().find(|(_, size)| rest >= *size) else { return Ok(()) };
+        let Some((unit, size)) = UNITS[3..].iter().find(|(_, size)| rest >= *size) else {
+            return Ok(());
+        };
         write!(f, "{separator}{}", rest / size)?;
         let fraction = rest % size;
         if fraction > 0 {
@@ -272,10 +276,16 @@ impl fmt::Display for ParseSpanError {
                 write!(f, "`{unit}` is not a unit of time; use ns, us, ms, s, m, h or d")
             }
             ParseSpanError::InvalidNumber(text) => {
-                write!(f, "`{text}` is not a duration; write a number and a unit, such as \"250ms\"")
+                write!(
+                    f,
+                    "`{text}` is not a duration; write a number and a unit, such as \"250ms\""
+                )
             }
             ParseSpanError::TooPrecise(text) => {
-                write!(f, "`{text}` is finer than a nanosecond, the smallest step of the simulated clock")
+                write!(
+                    f,
+                    "`{text}` is finer than a nanosecond, the smallest step of the simulated clock"
+                )
             }
             ParseSpanError::TooLong => f.write_str("a duration may be at most ten years (3650d)"),
         }
@@ -293,7 +303,8 @@ impl std::str::FromStr for Span {
             return Err(ParseSpanError::Empty);
         }
         while !rest.is_empty() {
-            let number_end = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
+            let number_end =
+                rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
             let (number, after) = rest.split_at(number_end);
             let unit_text = after.trim_start();
             let unit_end =
@@ -332,9 +343,11 @@ fn nanos_of(number: &str, unit: &str) -> Result<u64, ParseSpanError> {
     if fraction.len() > 15 {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));
     }
-    let whole: u128 = if whole.is_empty() { 0 } else { whole.parse().map_err(|_| not_a_number())? };
+    let whole: u128 =
+        if whole.is_empty() { 0 } else { whole.parse().map_err(|_| not_a_number())? };
     let scale = 10u128.pow(fraction.len() as u32);
-    let part: u128 = if fraction.is_empty() { 0 } else { fraction.parse().map_err(|_| not_a_number())? };
+    let part: u128 =
+        if fraction.is_empty() { 0 } else { fraction.parse().map_err(|_| not_a_number())? };
     let scaled = (whole * scale + part) * size;
     if !scaled.is_multiple_of(scale) {
         return Err(ParseSpanError::TooPrecise(format!("{number}{unit}")));

@@ -19,8 +19,9 @@ impl Parts<'_> {
     pub(crate) fn open(folder: &Path) -> Result<Parts<'_>, Error> {
         let paths = part_files(folder)?;
         let first = paths.iter().find_map(|path| ShardFile::read(path).transpose()).transpose()?;
-        let first =
-            first.ok_or_else(|| Error::invalid(format!("there are no part files in {}", shown(folder))))?;
+        let first = first.ok_or_else(|| {
+            Error::invalid(format!("there are no part files in {}", shown(folder)))
+        })?;
         check_revision(&first.experiment, folder)?;
         Ok(Parts { folder, paths, first })
     }
@@ -46,7 +47,8 @@ impl Parts<'_> {
             let (name, lost) = (&part.name, part.journal.lost_bytes());
             if lost > 0 {
                 notify(format!(
-                    "note: the last {lost} bytes of {name} are incomplete or damaged, and are ignored"
+                    "note: the last {lost} bytes of {name} are incomplete or damaged, and are \
+                     ignored"
                 ));
             }
             workspace.journal.import(&mut part.journal)?;
@@ -57,12 +59,16 @@ impl Parts<'_> {
             1 => "1 shard is".to_owned(),
             count => format!("{count} shards are"),
         };
-        let (command, folder) = (job.experiment.command(), quote_for_shell(&self.folder.to_string_lossy()));
+        let (command, folder) =
+            (job.experiment.command(), quote_for_shell(&self.folder.to_string_lossy()));
         let commands: String = missing
             .iter()
             .map(|shard| format!("\n  {command} --shard {shard} --out {folder} --resume"))
             .collect();
-        Err(Error::new(ErrorKind::Incomplete, format!("{count} not finished; to finish, run:{commands}")))
+        Err(Error::new(
+            ErrorKind::Incomplete,
+            format!("{count} not finished; to finish, run:{commands}"),
+        ))
     }
 }
 

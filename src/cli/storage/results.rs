@@ -22,12 +22,15 @@ impl StoredResults {
     pub fn open(folder: &Path) -> Result<StoredResults, Error> {
         if !ResultsFolder::contains_results(folder) {
             let reason = if folder.exists() { "contains no results" } else { "does not exist" };
-            return Err(Error::invalid(format!("{} {reason}", shown(folder)))
-                .with_help("use a folder that hbsim run, sweep, merge, compare or tune wrote with --out"));
+            return Err(Error::invalid(format!("{} {reason}", shown(folder))).with_help(
+                "use a folder that hbsim run, sweep, merge, compare or tune wrote with --out",
+            ));
         }
         let path = folder.join(RECORDS);
-        let damaged =
-            || Error::system(format!("{} is damaged", shown(&path))).with_help("run the simulation again");
+        let damaged = || {
+            Error::system(format!("{} is damaged", shown(&path)))
+                .with_help("run the simulation again")
+        };
         let (experiment, _, journal) = Journal::read(&path)?.ok_or_else(damaged)?;
         check_revision(&experiment, &path)?;
         if journal.lost_bytes() > 0 {
@@ -44,9 +47,12 @@ impl StoredResults {
     /// Compares the results of several `hbsim run` with the first.
     pub(crate) fn compare(all: &mut [StoredResults], session: &Session) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
-        (0..).zip(&mut *all).try_for_each(|(cell, results)| results.copy_runs(cell, &mut journal))?;
+        (0..)
+            .zip(&mut *all)
+            .try_for_each(|(cell, results)| results.copy_runs(cell, &mut journal))?;
         let scenarios = all.iter().map(StoredResults::scenario).collect::<Result<_, _>>()?;
-        let sources = all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
+        let sources =
+            all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
         report_of_runs(Request::Compare { scenarios, sources }, journal, session)
     }
 
@@ -54,8 +60,8 @@ impl StoredResults {
     pub(crate) fn scenario(&self) -> Result<ScenarioInput, Error> {
         let Request::Run { scenario, .. } = &self.request else {
             let folder = shown(&self.folder);
-            let reason =
-                "contains the results of several scenarios; only results of hbsim run can be compared";
+            let reason = "contains the results of several scenarios; only results of hbsim run can \
+                be compared";
             return Err(Error::invalid(format!("{folder} {reason}"))
                 .with_help(format!("to see them, use hbsim report {folder}")));
         };
@@ -66,13 +72,19 @@ impl StoredResults {
     pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario()?.read()?], false);
         let records = CellResult::read(&plan, 0, None, &mut self.journal)?.records;
-        records.iter().try_for_each(|record| to.add(RunId { combination: cell, run: record.number }, record))
+        records
+            .iter()
+            .try_for_each(|record| to.add(RunId { combination: cell, run: record.number }, record))
     }
 }
 
 fn report_of_runs(request: Request, journal: Journal, session: &Session) -> Result<Report, Error> {
-    let mut workspace =
-        Workspace { journal, is_read_only: true, detail: Detail::Sections, ..Workspace::new(session) };
+    let mut workspace = Workspace {
+        journal,
+        is_read_only: true,
+        detail: Detail::Sections,
+        ..Workspace::new(session)
+    };
     Job::prepare(request)?.execute(&mut workspace)
 }
 

@@ -31,15 +31,16 @@ pub(crate) struct Store<'a> {
 }
 
 impl Store<'_> {
-    /// Opens the folder and its journal, so that errors are reported before the simulation. `inputs` are the files and
-    /// folders that the command reads.
+    /// Opens the folder and its journal, so that errors are reported before the simulation.
+    /// `inputs` are the files and folders that the command reads.
     pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
         let mut name = self.folder.file_name().unwrap_or_default().to_os_string();
         name.push(".journal");
         workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
         self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
         match self.earlier_runs()? {
-            // Finished results are not simulated again. A budget could even replace them by fewer runs.
+            // Finished results are not simulated again. A budget could even replace them by fewer
+            // runs.
             Some(mut earlier) if self.resume || workspace.budget.is_some() => {
                 workspace.journal.import(&mut earlier)
             }
@@ -57,7 +58,12 @@ impl Store<'_> {
     }
 
     /// If another process is writing the journal, waits until that ends.
-    fn open_journal(&self, workspace: &mut Workspace, path: &Path, shard: Shard) -> Result<(), Error> {
+    fn open_journal(
+        &self,
+        workspace: &mut Workspace,
+        path: &Path,
+        shard: Shard,
+    ) -> Result<(), Error> {
         let name = shown(path);
         if path.exists() && !self.resume {
             return Err(Error::invalid(format!("{name} is left from an interrupted command"))
@@ -77,19 +83,22 @@ impl Store<'_> {
         let lost = workspace.journal.lost_bytes();
         if lost > 0 {
             (self.notify)(format!(
-                "note: the last {lost} bytes of {name} are incomplete or damaged; their runs are repeated"
+                "note: the last {lost} bytes of {name} are incomplete or damaged; their runs are \
+                 repeated"
             ));
         }
         Ok(())
     }
 
-    /// Only checks that the results could be written. `inputs` are the files and folders that the command reads.
+    /// Only checks that the results could be written. `inputs` are the files and folders that the
+    /// command reads.
     pub(crate) fn check(&self, inputs: &[PathBuf]) -> Result<(), Error> {
         ResultsFolder::create(self.folder, inputs)?;
         self.earlier_runs().map(drop)
     }
 
-    /// The runs in the folder, if they belong to this experiment. Those of another one are only replaced with `--replace`.
+    /// The runs in the folder, if they belong to this experiment. Those of another one are only
+    /// replaced with `--replace`.
     fn earlier_runs(&self) -> Result<Option<Journal>, Error> {
         let records = self.folder.join(RECORDS);
         if !records.is_file() {
@@ -122,7 +131,10 @@ impl Store<'_> {
         workspace.add_to_manifest("wall_s", self.started.elapsed().as_secs_f64());
         workspace.add_to_manifest("threads", workspace.threads as i64);
         workspace.add_to_manifest("events", workspace.control.progress().events as i64);
-        workspace.add_to_manifest("machine", format!("{} {}", std::env::consts::ARCH, std::env::consts::OS));
+        workspace.add_to_manifest(
+            "machine",
+            format!("{} {}", std::env::consts::ARCH, std::env::consts::OS),
+        );
         folder.finish(std::mem::take(&mut workspace.manifest))?;
         if !workspace.is_partial {
             workspace.journal.delete();

@@ -1,6 +1,7 @@
 //! Reproduces a real false positive from logs, and finds the timeout that would have tolerated it.
 //!
-//! Logs do not show when heartbeats were sent. Each run therefore replays the same events with other heartbeat times.
+//! Logs do not show when heartbeats were sent. Each run therefore replays the same events with
+//! other heartbeat times.
 
 use std::ops::RangeInclusive;
 
@@ -37,14 +38,19 @@ impl Reconstruction {
         let scenario =
             Scenario { conditions: None, faults: Vec::new(), expectations: Vec::new(), ..scenario };
         // In this document, the search can also change the keys that the command line has set.
-        let (mut document, files) = (scenario.to_document()?, InputFiles::from_files(scenario.files.clone()));
+        let (mut document, files) =
+            (scenario.to_document()?, InputFiles::from_files(scenario.files.clone()));
         let interval = scenario.heartbeat_timing().interval.seconds();
         let alarm = logs.find_time(alarm, ALARM_MARGIN_SECONDS)?;
         // Detectors need some heartbeats to learn, and to trust the node again.
-        let mut excerpt =
-            logs.around(alarm, ALARM_MARGIN_SECONDS, scenario.warmup.seconds().max(30.0 * interval));
+        let mut excerpt = logs.around(
+            alarm,
+            ALARM_MARGIN_SECONDS,
+            scenario.warmup.seconds().max(30.0 * interval),
+        );
         // Very short pauses would only fill the explanation.
-        let negligible = excerpt.events.first().map_or(0.0, |worst| worst.severity().min(interval) / 50.0);
+        let negligible =
+            excerpt.events.first().map_or(0.0, |worst| worst.severity().min(interval) / 50.0);
         excerpt.events.retain(|event| event.severity() >= negligible);
         use_conditions_file(&mut document, "incident", &excerpt.to_conditions())?;
         document.remove("warmup");
@@ -73,21 +79,28 @@ impl Reconstruction {
     }
 
     /// `None` if no run declares the node dead.
-    pub(crate) fn reproduce(&self, runs: u32, control: &RunControl) -> Result<Option<Reproduction>, Error> {
-        let mut outcomes =
-            (0..runs).map(|run| simulate(self.scenario(), run, control)).collect::<Result<Vec<_>, _>>()?;
+    pub(crate) fn reproduce(
+        &self,
+        runs: u32,
+        control: &RunControl,
+    ) -> Result<Option<Reproduction>, Error> {
+        let mut outcomes = (0..runs)
+            .map(|run| simulate(self.scenario(), run, control))
+            .collect::<Result<Vec<_>, _>>()?;
         let alarm = self.excerpt.alarm.unix - self.excerpt.start.unix;
         let distance = |opinion: &WrongOpinion| (opinion.start.seconds() - alarm).abs();
         let all = (0..)
             .zip(&outcomes)
             .flat_map(|(run, outcome)| opinions(outcome).map(move |opinion| (run, *opinion)));
-        let Some((run, nearest)) = all.min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b))) else {
+        let Some((run, nearest)) = all.min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b)))
+        else {
             return Ok(None);
         };
         // In other runs, the same events have their effect a little earlier or later.
         let slack = self.scenario().heartbeat_timing().interval.times(3);
-        let is_same =
-            |other: &&WrongOpinion| other.start <= nearest.end + slack && nearest.start <= other.end + slack;
+        let is_same = |other: &&WrongOpinion| {
+            other.start <= nearest.end + slack && nearest.start <= other.end + slack
+        };
         let is_affected = |outcome: &Outcome| {
             let is_cut_off = outcome.wrong_opinions_total() > outcome.wrong_opinions.len() as u64;
             is_cut_off || opinions(outcome).any(|other| is_same(&other))
@@ -96,12 +109,17 @@ impl Reconstruction {
         let outcome = outcomes.swap_remove(run as usize);
         let overlapping = opinions(&outcome).filter(|other| other.end >= nearest.start);
         let wrong_opinion = *overlapping.min_by_key(|other| other.start).unwrap_or(&nearest);
-        let remedy =
-            self.shortest_timeout(runs, (nearest.end + slack).since_start(), &is_affected, control)?;
+        let remedy = self.shortest_timeout(
+            runs,
+            (nearest.end + slack).since_start(),
+            &is_affected,
+            control,
+        )?;
         Ok(Some(Reproduction { run, outcome, wrong_opinion, affected_runs, remedy }))
     }
 
-    /// Raises the timeout for one run after the other, so that most runs are simulated only once or twice.
+    /// Raises the timeout for one run after the other, so that most runs are simulated only once or
+    /// twice.
     fn shortest_timeout(
         &self,
         runs: u32,

@@ -31,7 +31,8 @@ type StateOfNode = (Option<NodeId>, State);
 
 /// The state that an event starts or ends, and whether it starts it.
 fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
-    let of_pair = |pair: Pair, state: fn(NodeId) -> State| (Some(pair.observer), state(pair.subject));
+    let of_pair =
+        |pair: Pair, state: fn(NodeId) -> State| (Some(pair.observer), state(pair.subject));
     let change = match event {
         Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
             let state = match &fault.effect {
@@ -46,7 +47,9 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
         Event::OpinionChanged(change) => {
             (of_pair(change.pair, State::Opinion), change.opinion != Opinion::Trusted)
         }
-        Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => (of_pair(*pair, State::Opinion), false),
+        Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => {
+            (of_pair(*pair, State::Opinion), false)
+        }
         Event::VerdictDelayed(pair) => (of_pair(*pair, State::VerdictDelayed), true),
         Event::DeclaredDead(pair) => (of_pair(*pair, State::DeclaredDead), true),
         Event::DeclaredAlive(pair) => (of_pair(*pair, State::DeclaredDead), false),
@@ -69,7 +72,9 @@ pub(super) struct LastingEvents(BTreeMap<StateOfNode, TimedEvent>);
 impl LastingEvents {
     /// Returns the events whose effects end now.
     pub(super) fn update(&mut self, logged_event: &TimedEvent) -> Vec<TimedEvent> {
-        let Some(((node, state), starts)) = state_change(&logged_event.event) else { return Vec::new() };
+        let Some(((node, state), starts)) = state_change(&logged_event.event) else {
+            return Vec::new();
+        };
         let mut ended = vec![(node, state)];
         match state {
             State::Opinion(subject) => ended.push((node, State::VerdictDelayed(subject))),
@@ -86,8 +91,8 @@ impl LastingEvents {
         ended
     }
 
-    /// Whether an observer already has this opinion. A detector may also suspect a node that the protocol considers
-    /// dead, which changes nothing.
+    /// Whether an observer already has this opinion. A detector may also suspect a node that the
+    /// protocol considers dead, which changes nothing.
     pub(super) fn has_opinion(&self, OpinionChange { pair, opinion, .. }: OpinionChange) -> bool {
         let present = self.0.get(&(Some(pair.observer), State::Opinion(pair.subject)));
         let present = match present.map(|logged_event| &logged_event.event) {
@@ -107,8 +112,8 @@ impl LastingEvents {
         subjects.map(|subject| Pair { observer, subject }).collect()
     }
 
-    /// At most `max_events` of the events in order, and the number of omitted ones. Opinions are omitted first, because
-    /// faults and leaders explain more of what follows.
+    /// At most `max_events` of the events in order, and the number of omitted ones. Opinions are
+    /// omitted first, because faults and leaders explain more of what follows.
     pub(super) fn first(&self, max_events: usize) -> (Vec<TimedEvent>, u64) {
         let mut events: Vec<&TimedEvent> = self.0.values().collect();
         let is_about_pair = |event: &Event| event.nodes().count() > 1;
@@ -132,8 +137,8 @@ pub(crate) struct Period {
 }
 
 impl RecordedEvents {
-    /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of those that no
-    /// event ends.
+    /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of
+    /// those that no event ends.
     pub(crate) fn periods(&self, end: Time) -> Vec<Period> {
         let mut periods = Vec::new();
         let mut add = |TimedEvent { at, event }: TimedEvent, until: Time| {
@@ -143,7 +148,10 @@ impl RecordedEvents {
         };
         let mut lasting = LastingEvents::default();
         for logged_event in self.all() {
-            lasting.update(logged_event).into_iter().for_each(|started| add(started, logged_event.at));
+            lasting
+                .update(logged_event)
+                .into_iter()
+                .for_each(|started| add(started, logged_event.at));
         }
         lasting.0.into_values().for_each(|started| add(started, end));
         periods.sort_by_key(|period| period.from);

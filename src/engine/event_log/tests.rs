@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::protocol::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope};
+use crate::engine::protocol::fault_effect::{
+    BlockedDirection, NetworkPartition, PauseEffect, PauseScope,
+};
 
 const N0: NodeId = NodeId(0);
 const N1: NodeId = NodeId(1);
@@ -43,7 +45,8 @@ fn record(
     events: Vec<(u64, Event)>,
 ) -> RecordedEvents {
     let selects: EventSelector = Arc::new(selects);
-    let mut event_log = EventLog::new(EventFilter { from: at(10), until: at(100), max_events, selects });
+    let mut event_log =
+        EventLog::new(EventFilter { from: at(10), until: at(100), max_events, selects });
     events.into_iter().for_each(|(time, event)| event_log.log(at(time), event));
     event_log.finish()
 }
@@ -95,7 +98,11 @@ fn earlier_events_are_recorded_if_their_effect_lasts() {
             (9, Event::WatchingEnded(Pair { observer: N2, subject: N0 })),
         ],
     );
-    assert_eq!(times(&recorded.active_before), [3, 5, 8], "the crash ends the pause and the opinion of n0");
+    assert_eq!(
+        times(&recorded.active_before),
+        [3, 5, 8],
+        "the crash ends the pause and the opinion of n0"
+    );
     assert!(recorded.events.is_empty());
 }
 
@@ -103,7 +110,8 @@ fn earlier_events_are_recorded_if_their_effect_lasts() {
 fn earlier_events_take_at_most_half_of_the_maximum_and_opinions_are_omitted_first() {
     let mut events: Vec<(u64, Event)> =
         (1..6).map(|time| (time, opinion(NodeId(10 + time as u32), N0, Opinion::Dead))).collect();
-    events.extend([(8, Event::FaultStarted(crash(N1))), (9, Event::FaultStarted(partition(2, N2)))]);
+    events
+        .extend([(8, Event::FaultStarted(crash(N1))), (9, Event::FaultStarted(partition(2, N2)))]);
     events.extend((20..30).map(|time| (time, Event::ActionDelayed(N0))));
     let recorded = record(6, |_| true, events);
     assert_eq!(times(&recorded.active_before), [1, 8, 9]);

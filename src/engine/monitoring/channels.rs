@@ -1,7 +1,8 @@
 //! Heartbeats that travel over several channels at once, such as redundant networks.
 //!
-//! Each channel has a history of its own, because a detector that learns must not mix their latencies. The histories are
-//! stored apart from the pairs, so that the usual run with one channel pays nothing for them.
+//! Each channel has a history of its own, because a detector that learns must not mix their
+//! latencies. The histories are stored apart from the pairs, so that the usual run with one channel
+//! pays nothing for them.
 
 use crate::base::units::time::Time;
 use crate::engine::network::Network;
@@ -33,8 +34,11 @@ impl<M> Channels<M> {
         pair_count: usize,
     ) -> Option<Channels<M>> {
         let count = usize::from(count);
-        let new_history =
-            || ChannelHistory { history: detector.start(Time::ZERO), started: Time::ZERO, newest_sent: None };
+        let new_history = || ChannelHistory {
+            history: detector.start(Time::ZERO),
+            started: Time::ZERO,
+            newest_sent: None,
+        };
         (count > 1).then(|| Channels {
             count,
             required: required as usize,
@@ -45,7 +49,8 @@ impl<M> Channels<M> {
     /// An observer starts to watch the subject in this slot.
     pub(super) fn start(&mut self, detector: &impl Detector<History = M>, slot: usize, now: Time) {
         for channel in &mut self.histories[slot * self.count..][..self.count] {
-            *channel = ChannelHistory { history: detector.start(now), started: now, newest_sent: None };
+            *channel =
+                ChannelHistory { history: detector.start(now), started: now, newest_sent: None };
         }
     }
 
@@ -63,7 +68,8 @@ impl<M> Channels<M> {
             return false;
         }
         let is_first_after_restart =
-            channel.newest_sent.is_some_and(|newest| newest < last_started) && arrival.sent >= last_started;
+            channel.newest_sent.is_some_and(|newest| newest < last_started)
+                && arrival.sent >= last_started;
         if detector.resets_after_restart() && is_first_after_restart {
             channel.history = detector.start(arrival.counts_from);
         }
@@ -74,7 +80,9 @@ impl<M> Channels<M> {
 
     /// Messages sent from this time on could have kept the subject trusted.
     pub(super) fn silent_from(&self, slot: usize) -> Time {
-        self.deciding_time(slot, |channel| channel.newest_sent.map_or(channel.started, Time::just_after))
+        self.deciding_time(slot, |channel| {
+            channel.newest_sent.map_or(channel.started, Time::just_after)
+        })
     }
 
     /// The last moment at which enough channels are trusted.
@@ -119,9 +127,18 @@ mod tests {
         channels.start(detector, 0, Time::ZERO);
         for (channel, seconds) in (0..).zip(last_heartbeats) {
             let arrived = Time::from_nanos((seconds * 1e9) as u64);
-            let arrival =
-                HeartbeatArrival { sent: arrived, arrived, counts_from: arrived, exchange_started: arrived };
-            assert!(channels.heartbeat_received(detector, (0, channel), (false, Time::ZERO), arrival));
+            let arrival = HeartbeatArrival {
+                sent: arrived,
+                arrived,
+                counts_from: arrived,
+                exchange_started: arrived,
+            };
+            assert!(channels.heartbeat_received(
+                detector,
+                (0, channel),
+                (false, Time::ZERO),
+                arrival
+            ));
         }
         channels.deadline(&Clocks::new(at_deadline).adjusted(detector, OBSERVER), 0)
     }
@@ -140,8 +157,8 @@ mod tests {
         }
     }
 
-    /// For each of three channels, the range of its deadline. Then the mean time until two of them have
-    /// passed, and its standard deviation.
+    /// For each of three channels, the range of its deadline. Then the mean time until two of them
+    /// have passed, and its standard deviation.
     const EXPECTED_PHASES: [([[f64; 2]; 3], f64, f64); 4] = [
         ([[2.0, 3.0], [2.0, 3.0], [2.0, 3.0]], 2.5, 0.2234),
         ([[10.0, 15.0], [10.0, 15.0], [10.0, 15.0]], 12.5, 1.1187),
@@ -149,8 +166,8 @@ mod tests {
         ([[2.0, 3.0], [2.5, 4.5], [2.2, 3.2]], 2.755_708, 0.2326),
     ];
 
-    /// The calculation assumes independent channels. Real heartbeats use all channels at the same time, so only the
-    /// deadlines are tested here.
+    /// The calculation assumes independent channels. Real heartbeats use all channels at the same
+    /// time, so only the deadlines are tested here.
     #[test]
     fn mc_02_two_of_three_independent_channels() {
         const CRASHES: u64 = 20_000;
@@ -162,7 +179,10 @@ mod tests {
             };
             let mean = (0..CRASHES).map(detected).sum::<f64>() / CRASHES as f64;
             let allowed = 4.0 * std_dev / (CRASHES as f64).sqrt();
-            assert!((mean - expected).abs() < allowed, "{ranges:?}: {mean}, not {expected} ± {allowed}");
+            assert!(
+                (mean - expected).abs() < allowed,
+                "{ranges:?}: {mean}, not {expected} ± {allowed}"
+            );
         }
     }
 }

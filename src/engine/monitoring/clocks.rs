@@ -1,7 +1,9 @@
-//! How observers read a deadline from their clocks: a clock can drift, and the deadline itself can count as too late.
+//! How observers read a deadline from their clocks: a clock can drift, and the deadline itself can
+//! count as too late.
 //!
-//! Detectors calculate in true time, and their deadlines are adjusted afterwards. The alternative is a local time for each
-//! node. Then every detector would have to convert times, although few scenarios have a drifting clock.
+//! Detectors calculate in true time, and their deadlines are adjusted afterwards. The alternative
+//! is a local time for each node. Then every detector would have to convert times, although few
+//! scenarios have a drifting clock.
 
 use super::{AtDeadline, FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
@@ -20,7 +22,12 @@ pub(super) struct Clocks {
 
 impl Clocks {
     pub(super) fn new(at_deadline: AtDeadline) -> Clocks {
-        Clocks { at_deadline, rates: Vec::new(), drifting: 0, are_plain: at_deadline == AtDeadline::InTime }
+        Clocks {
+            at_deadline,
+            rates: Vec::new(),
+            drifting: 0,
+            are_plain: at_deadline == AtDeadline::InTime,
+        }
     }
 
     /// Whether all clocks are exact, and a heartbeat at the deadline is in time.
@@ -31,7 +38,11 @@ impl Clocks {
 
     /// The detector as it works with the clock of this observer.
     #[inline]
-    pub(super) fn adjusted<'d, D>(&self, detector: &'d D, observer: NodeIndex) -> AdjustedDetector<'d, D> {
+    pub(super) fn adjusted<'d, D>(
+        &self,
+        detector: &'d D,
+        observer: NodeIndex,
+    ) -> AdjustedDetector<'d, D> {
         let rate = self.rate(observer);
         AdjustedDetector {
             detector,
@@ -73,12 +84,14 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) -> Vec<(IndexPair, Time)> {
         self.clocks.set_rate(observer, rate, self.cluster.nodes());
-        let slots: Vec<(usize, NodeIndex)> = self.watched_pairs.slots_of(node_order, observer).collect();
+        let slots: Vec<(usize, NodeIndex)> =
+            self.watched_pairs.slots_of(node_order, observer).collect();
         let mut checks = Vec::new();
         for (slot, subject) in slots {
             let pair = IndexPair { observer, subject };
             // The confirmation time of a suspicion does not depend on the clock.
-            if !self.subjects[slot].is_watched || self.subjects[slot].opinion == Opinion::Suspected {
+            if !self.subjects[slot].is_watched || self.subjects[slot].opinion == Opinion::Suspected
+            {
                 continue;
             }
             checks.extend(self.schedule_check(pair, Some(slot), now).map(|check| (pair, check)));
@@ -151,7 +164,9 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         let silent_since = self.detector.silent_since(history);
         let deadline = match deadline <= silent_since {
             true => deadline,
-            false => silent_since.saturating_add((deadline - silent_since).at_rate(self.clock_rate)),
+            false => {
+                silent_since.saturating_add((deadline - silent_since).at_rate(self.clock_rate))
+            }
         };
         self.at_deadline.deadline(deadline)
     }

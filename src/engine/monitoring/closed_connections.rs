@@ -1,6 +1,7 @@
 //! The connections that the host of a crashed process has closed.
 //!
-//! They are remembered because heartbeats from before the crash can arrive later. Those must not revive the subject.
+//! They are remembered because heartbeats from before the crash can arrive later. Those must not
+//! revive the subject.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,8 @@
 //! Checks deadlines, and suspects or declares a subject dead when its deadline has passed.
 
-use super::{CheckSchedule, FailureDetector, IndexPair, Notification, WatchedSubject, grid_at_or_after};
+use super::{
+    CheckSchedule, FailureDetector, IndexPair, Notification, WatchedSubject, grid_at_or_after,
+};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
@@ -27,8 +29,8 @@ impl<D: Detector> FailureDetector<D> {
         let subject = self.subject(pair, slot);
         let opinion = subject.opinion;
         let deadline = self.deadline(pair, slot, &subject.history);
-        let is_closed =
-            opinion == Opinion::Trusted && self.closed_connections.is_closed(pair, subject.newest_sent);
+        let is_closed = opinion == Opinion::Trusted
+            && self.closed_connections.is_closed(pair, subject.newest_sent);
         let is_overdue = match self.policy.check {
             CheckSchedule::Grid(_) => now >= self.first_check_after(pair.observer, deadline),
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
@@ -58,8 +60,9 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// The subjects that an observer must check after a pause, in the order of their ids. If it has missed a scan,
-    /// that scan runs now and finds all deadlines that have passed, also in its table.
+    /// The subjects that an observer must check after a pause, in the order of their ids. If it has
+    /// missed a scan, that scan runs now and finds all deadlines that have passed, also in its
+    /// table.
     pub(crate) fn missed_checks(
         &mut self,
         node_order: &NodeOrder,
@@ -72,15 +75,19 @@ impl<D: Detector> FailureDetector<D> {
         if missed_scan {
             self.tables.check_now(observer, now);
         }
-        let in_table = self.tables.untrusted_of(observer).to_vec().into_iter().map(|subject| (None, subject));
-        let in_slots =
-            self.watched_pairs.slots_of(node_order, observer).map(|(slot, subject)| (Some(slot), subject));
+        let in_table =
+            self.tables.untrusted_of(observer).to_vec().into_iter().map(|subject| (None, subject));
+        let in_slots = self
+            .watched_pairs
+            .slots_of(node_order, observer)
+            .map(|(slot, subject)| (Some(slot), subject));
         let mut due = Vec::new();
         for (slot, subject) in in_slots.chain(in_table) {
             let pair = IndexPair { observer, subject };
             let watched = self.subject(pair, slot);
             // A suspicion is confirmed by a timer, not by a scan.
-            let is_scanned = missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
+            let is_scanned =
+                missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
             let is_overdue = is_scanned && now > self.deadline(pair, slot, &watched.history);
             let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
             if is_overdue {
@@ -105,7 +112,8 @@ impl<D: Detector> FailureDetector<D> {
         self.scorer.suspect(pair.ids(node_order), now, evidence);
         self.log_suspicion(node_order, pair, slot, now);
         let confirm_after = self.policy.verdict.confirm_after;
-        Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).opinion = Opinion::Suspected;
+        Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).opinion =
+            Opinion::Suspected;
         if let Some(queues) = &mut self.verdict_queues {
             queues.suspected(pair.observer);
         }
@@ -118,9 +126,16 @@ impl<D: Detector> FailureDetector<D> {
         Some(check)
     }
 
-    /// Records a suspicion and its reason, if this run records events: a long silence or a closed connection.
+    /// Records a suspicion and its reason, if this run records events: a long silence or a closed
+    /// connection.
     #[inline]
-    fn log_suspicion(&mut self, node_order: &NodeOrder, pair: IndexPair, slot: Option<usize>, now: Time) {
+    fn log_suspicion(
+        &mut self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        slot: Option<usize>,
+        now: Time,
+    ) {
         if self.event_log.is_none() {
             return;
         }
@@ -155,13 +170,14 @@ impl<D: Detector> FailureDetector<D> {
     #[cold]
     fn silence(&self, pair: IndexPair, slot: Option<usize>) -> Silence {
         let WatchedSubject { history, .. } = self.subject(pair, slot);
-        let since =
-            self.channels_silent_from(slot).unwrap_or_else(|| self.policy.detector.silent_since(history));
+        let since = self
+            .channels_silent_from(slot)
+            .unwrap_or_else(|| self.policy.detector.silent_since(history));
         Silence { since, deadline: self.deadline(pair, slot, history) }
     }
 
-    /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected before its
-    /// deadline. Returns when to check it again.
+    /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected
+    /// before its deadline. Returns when to check it again.
     pub(crate) fn connection_closed(
         &mut self,
         node_order: &NodeOrder,
@@ -171,7 +187,8 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let slot = self.slot(node_order, pair)?;
         // After a restart, the closed connection belongs to an earlier process of the observer.
-        let observer_restarted = self.scorer.last_started(node_order.node_at(pair.observer)) > crashed;
+        let observer_restarted =
+            self.scorer.last_started(node_order.node_at(pair.observer)) > crashed;
         let subject = &mut self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
@@ -202,7 +219,10 @@ impl<D: Detector> FailureDetector<D> {
         self.reset_recovery(pair, slot);
         let evidence = self.evidence_of_silence(node_order, pair, slot);
         self.scorer.declare(pair.ids(node_order), now, evidence);
-        self.log(now, Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Dead)));
+        self.log(
+            now,
+            Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Dead)),
+        );
         self.notify(pair.ids(node_order), Opinion::Dead);
     }
 
@@ -213,10 +233,15 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than the pending
-    /// one.
+    /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
+    /// the pending one.
     #[inline(always)]
-    pub(super) fn schedule_check(&mut self, pair: IndexPair, slot: Option<usize>, now: Time) -> Option<Time> {
+    pub(super) fn schedule_check(
+        &mut self,
+        pair: IndexPair,
+        slot: Option<usize>,
+        now: Time,
+    ) -> Option<Time> {
         let subject = self.subject(pair, slot);
         let deadline = self.deadline(pair, slot, &subject.history);
         if deadline.just_after() >= subject.next_check {
@@ -247,7 +272,9 @@ impl<D: Detector> FailureDetector<D> {
         match self.policy.check {
             CheckSchedule::Timer => deadline.just_after(),
             CheckSchedule::Scan { .. } => self.scan_at_or_after(observer, deadline.just_after()),
-            CheckSchedule::Grid(width) => grid_at_or_after(Span::ZERO, width, deadline.just_after()),
+            CheckSchedule::Grid(width) => {
+                grid_at_or_after(Span::ZERO, width, deadline.just_after())
+            }
         }
     }
 

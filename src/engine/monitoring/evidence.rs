@@ -1,5 +1,5 @@
-//! Collects the evidence for a suspicion: the last heartbeat, and the messages that went missing since. The
-//! scorer derives the cause of a wrong opinion from it.
+//! Collects the evidence for a suspicion: the last heartbeat, and the messages that went missing
+//! since. The scorer derives the cause of a wrong opinion from it.
 
 use super::{DropReason, FailureDetector, IndexPair};
 use crate::base::units::time::Time;
@@ -33,7 +33,8 @@ impl<D: Detector> FailureDetector<D> {
         self.scorer.suspect(pair.ids(node_order), now, evidence);
     }
 
-    /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a subject.
+    /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
+    /// subject.
     pub(crate) fn message_missing(
         &mut self,
         node_order: &NodeOrder,
@@ -73,7 +74,12 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The evidence for a decision of the protocol.
-    fn evidence(&self, node_order: &NodeOrder, pair: IndexPair, reason: SuspicionReason) -> SilenceEvidence {
+    fn evidence(
+        &self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        reason: SuspicionReason,
+    ) -> SilenceEvidence {
         match reason {
             // Includes the request sent at `since`, which may be the message that went missing.
             SuspicionReason::Silence(since) => {
@@ -84,8 +90,8 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// The last heartbeat, and the messages sent since `silent_from` that went missing. Messages from before
-    /// the subject's last restart do not count.
+    /// The last heartbeat, and the messages sent since `silent_from` that went missing. Messages
+    /// from before the subject's last restart do not count.
     fn evidence_from(
         &self,
         node_order: &NodeOrder,
@@ -96,7 +102,8 @@ impl<D: Detector> FailureDetector<D> {
         let Pair { observer, subject } = pair.ids(node_order);
         let silent_from = silent_from.max(self.scorer.last_started(subject));
         let mut missing = self.missing_messages.since(pair, slot, silent_from);
-        // Where other nodes relay heartbeats, most blocked messages have nothing to do with this pair.
+        // Where other nodes relay heartbeats, most blocked messages have nothing to do with this
+        // pair.
         if self.missing_messages.is_by_node()
             && !self.partitions.blocked_since(observer, subject, silent_from)
         {

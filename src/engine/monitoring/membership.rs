@@ -1,8 +1,9 @@
 //! What observers do about subjects that leave and start.
 //!
-//! A subject that has left counts as dead. A state of its own would need its own votes, reports and gossip in every topology.
-//! So it returns like any dead subject, by its heartbeats. These only count if they are from its next process, and were
-//! sent after the initial delay. Real observers tell processes apart by a number in the heartbeat.
+//! A subject that has left counts as dead. A state of its own would need its own votes, reports and
+//! gossip in every topology. So it returns like any dead subject, by its heartbeats. These only
+//! count if they are from its next process, and were sent after the initial delay. Real observers
+//! tell processes apart by a number in the heartbeat.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,8 +87,8 @@ impl<D: Detector> FailureDetector<D> {
         first_check
     }
 
-    /// The initial delay is over. Observers that consider the subject dead give it one timeout to answer. Returns their
-    /// checks.
+    /// The initial delay is over. Observers that consider the subject dead give it one timeout to
+    /// answer. Returns their checks.
     pub(crate) fn restart_timeouts(
         &mut self,
         node_order: &NodeOrder,
@@ -116,7 +117,8 @@ impl<D: Detector> FailureDetector<D> {
                 checks.extend(self.schedule_check(pair, slot, now).map(|time| (pair, time)));
             }
         }
-        let first_check = self.returns.0.get(&subject).map_or(Time::ZERO, |awaited| awaited.first_check);
+        let first_check =
+            self.returns.0.get(&subject).map_or(Time::ZERO, |awaited| awaited.first_check);
         self.returns.0.insert(subject, Return { first_check, timed_by });
         checks
     }

@@ -18,21 +18,22 @@ pub(crate) enum DropReason {
     Blocked,
 }
 
-/// How many messages are remembered per reason and pair (or node), and how many delayed actions per node.
-/// More would not change the cause that is found.
+/// How many messages are remembered per reason and pair (or node), and how many delayed actions per
+/// node. More would not change the cause that is found.
 const MAX_REMEMBERED: usize = 32;
 
 /// The last messages that went missing, and the last actions that paused nodes could not take.
 ///
-/// They are stored per pair if each subject sends its heartbeats to the observer itself. If other nodes relay
-/// heartbeats, any lost message can be the cause, so they are stored per node. Nothing is stored where
-/// nothing goes missing.
+/// They are stored per pair if each subject sends its heartbeats to the observer itself. If other
+/// nodes relay heartbeats, any lost message can be the cause, so they are stored per node. Nothing
+/// is stored where nothing goes missing.
 pub(super) struct MissingMessageLog {
     by_node: bool,
     polls_subjects: bool,
     nodes: usize,
     pairs: usize,
-    /// For each reason, one log per pair or node. Empty until the first message is dropped for that reason.
+    /// For each reason, one log per pair or node. Empty until the first message is dropped for that
+    /// reason.
     logs: [Vec<Log>; 4],
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
@@ -55,7 +56,12 @@ struct MissingMessage {
 impl MissingMessageLog {
     /// `by_node` says whether other nodes relay heartbeats, `polls_subjects` whether observers send
     /// requests.
-    pub(super) fn new(by_node: bool, polls_subjects: bool, nodes: usize, pairs: usize) -> MissingMessageLog {
+    pub(super) fn new(
+        by_node: bool,
+        polls_subjects: bool,
+        nodes: usize,
+        pairs: usize,
+    ) -> MissingMessageLog {
         MissingMessageLog {
             by_node,
             polls_subjects,
@@ -76,9 +82,9 @@ impl MissingMessageLog {
         self.polls_subjects
     }
 
-    /// Records a missing message. `affected` are the pairs that it matters to: the one observed by the
-    /// receiver, and the one observed by the sender. Each is given by its slot and the time from which
-    /// messages matter to it.
+    /// Records a missing message. `affected` are the pairs that it matters to: the one observed by
+    /// the receiver, and the one observed by the sender. Each is given by its slot and the time
+    /// from which messages matter to it.
     pub(super) fn record(
         &mut self,
         (from, to): (NodeIndex, NodeIndex),
@@ -111,9 +117,11 @@ impl MissingMessageLog {
     /// Counts the missing messages that could have ended the silence, sent at `from` or later.
     pub(super) fn since(&self, pair: IndexPair, slot: Option<usize>, from: Time) -> MissingCounts {
         let count = |reason| self.count(reason, pair, slot, from, |_| true);
-        let waiting_for =
-            |node| self.count(DropReason::ReceiverPaused, pair, slot, from, |message| message.to == node);
-        let delayed = self.delayed_actions_of(pair.subject).filter(|due| *due >= from).count() as u32;
+        let waiting_for = |node| {
+            self.count(DropReason::ReceiverPaused, pair, slot, from, |message| message.to == node)
+        };
+        let delayed =
+            self.delayed_actions_of(pair.subject).filter(|due| *due >= from).count() as u32;
         let unanswered = if self.polls_subjects { waiting_for(pair.subject) } else { 0 };
         let receiver_paused = waiting_for(pair.observer);
         MissingCounts {
@@ -126,13 +134,15 @@ impl MissingMessageLog {
         }
     }
 
-    /// Whether the observer was paused when it should have sent a request, and no later message was lost,
-    /// queued or blocked. Otherwise it has sent requests again since, and the pause is not the cause.
+    /// Whether the observer was paused when it should have sent a request, and no later message was
+    /// lost, queued or blocked. Otherwise it has sent requests again since, and the pause is not
+    /// the cause.
     fn observer_missed_polls(&self, pair: IndexPair, slot: Option<usize>, from: Time) -> bool {
         if !self.polls_subjects {
             return false;
         }
-        let Some(last) = self.delayed_actions_of(pair.observer).max().filter(|due| *due >= from) else {
+        let Some(last) = self.delayed_actions_of(pair.observer).max().filter(|due| *due >= from)
+        else {
             return false;
         };
         let dropped_later = |reason| self.count(reason, pair, slot, last.just_after(), |_| true);
@@ -143,7 +153,8 @@ impl MissingMessageLog {
         self.delayed_actions.get(node.as_usize()).into_iter().flatten().copied()
     }
 
-    /// Counts the messages dropped for `reason` since `from` that matter to the pair and match `includes`.
+    /// Counts the messages dropped for `reason` since `from` that matter to the pair and match
+    /// `includes`.
     fn count(
         &self,
         reason: DropReason,
@@ -156,23 +167,27 @@ impl MissingMessageLog {
         // A message between the two is in the logs of both.
         let count = |index: usize, counted: Option<NodeIndex>| {
             let Some(log) = logs.get(index).filter(|log| log.latest >= from) else { return 0 };
-            let is_new =
-                |message: &MissingMessage| counted != Some(message.from) && counted != Some(message.to);
-            let matters =
-                |message: &&MissingMessage| message.sent >= from && includes(message) && is_new(message);
+            let is_new = |message: &MissingMessage| {
+                counted != Some(message.from) && counted != Some(message.to)
+            };
+            let matters = |message: &&MissingMessage| {
+                message.sent >= from && includes(message) && is_new(message)
+            };
             log.messages.iter().filter(matters).count() as u32
         };
         match (self.by_node, slot) {
             (false, None) => 0,
             (false, Some(slot)) => count(slot, None),
             (true, _) => {
-                count(pair.observer.as_usize(), None) + count(pair.subject.as_usize(), Some(pair.observer))
+                count(pair.observer.as_usize(), None)
+                    + count(pair.subject.as_usize(), Some(pair.observer))
             }
         }
     }
 }
 
-/// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list grows.
+/// Appends to a list of at most [`MAX_REMEMBERED`] items. Drops irrelevant items before the list
+/// grows.
 fn push_limited<T>(list: &mut Vec<T>, item: T, is_relevant: impl Fn(&T) -> bool) {
     if list.len() == list.capacity() {
         list.retain(is_relevant);
@@ -200,7 +215,10 @@ mod tests {
     fn an_empty_log_allocates_nothing() {
         let log = MissingMessageLog::new(false, true, 1000, 1000);
         assert_eq!(log.since(PAIR, Some(7), Time::ZERO), MissingCounts::default());
-        assert_eq!(log.logs.iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(), 0);
+        assert_eq!(
+            log.logs.iter().map(Vec::capacity).sum::<usize>() + log.delayed_actions.capacity(),
+            0
+        );
     }
 
     #[test]
@@ -235,7 +253,12 @@ mod tests {
         let mut log = MissingMessageLog::new(true, false, 4, 0);
         for (from, to) in [(0, 1), (1, 0), (0, 2), (3, 1), (2, 3)] {
             log.record((NodeIndex(from), NodeIndex(to)), [None; 2], DropReason::Lost, at(5));
-            log.record((NodeIndex(from), NodeIndex(to)), [None; 2], DropReason::ReceiverPaused, at(5));
+            log.record(
+                (NodeIndex(from), NodeIndex(to)),
+                [None; 2],
+                DropReason::ReceiverPaused,
+                at(5),
+            );
         }
         let missing = log.since(PAIR, None, at(1));
         assert_eq!(

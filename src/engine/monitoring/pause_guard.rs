@@ -1,4 +1,5 @@
-//! Keeps an observer from accusing others just after its own pause, when their heartbeats are still waiting to be read.
+//! Keeps an observer from accusing others just after its own pause, when their heartbeats are still
+//! waiting to be read.
 
 use super::FailureDetector;
 use crate::base::units::time::Time;
@@ -26,7 +27,8 @@ impl PauseGuards {
 impl<D: Detector> FailureDetector<D> {
     /// An observer resumes after a pause that began at `since`.
     pub(crate) fn observer_resumed(&mut self, observer: NodeIndex, since: Time, now: Time) {
-        let Some(guard) = self.policy.verdict.local_pause_guard.filter(|guard| now - since > guard.over)
+        let Some(guard) =
+            self.policy.verdict.local_pause_guard.filter(|guard| now - since > guard.over)
         else {
             return;
         };

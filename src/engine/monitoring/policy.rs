@@ -14,8 +14,8 @@ pub enum CheckSchedule {
     Scan {
         /// The time between two scans.
         interval: Span,
-        /// The time of the first scan, measured from the start of the run. `None` for a random phase per
-        /// observer.
+        /// The time of the first scan, measured from the start of the run. `None` for a random
+        /// phase per observer.
         phase: Option<Span>,
     },
     /// At multiples of this interval, counted from the start of the run.
@@ -38,8 +38,8 @@ impl CheckSchedule {
 pub enum AtDeadline {
     /// It is: a node is suspected if `now - last > timeout`.
     InTime,
-    /// It is not: a node is suspected if `now - last >= timeout`. Since time is counted in nanoseconds, the
-    /// deadline is one nanosecond earlier.
+    /// It is not: a node is suspected if `now - last >= timeout`. Since time is counted in
+    /// nanoseconds, the deadline is one nanosecond earlier.
     Late,
 }
 

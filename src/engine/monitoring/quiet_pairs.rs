@@ -1,4 +1,5 @@
-//! Lets the fast path report heartbeats before they are due, as long as they cannot change an opinion.
+//! Lets the fast path report heartbeats before they are due, as long as they cannot change an
+//! opinion.
 
 use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
@@ -14,8 +15,9 @@ pub(crate) struct QuietPair {
 }
 
 impl<D: Detector> FailureDetector<D> {
-    /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted, and a heartbeat only
-    /// moves its deadline. Or it is down, and the observer no longer waits for it.
+    /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted,
+    /// and a heartbeat only moves its deadline. Or it is down, and the observer no longer waits for
+    /// it.
     pub(crate) fn quiet_pair(
         &self,
         node_order: &NodeOrder,
@@ -45,7 +47,8 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) fn fixed_timeout(&self) -> Option<Span> {
         let detector = &self.policy.detector;
         detector.has_fixed_timeout().then(|| {
-            let deadline = self.policy.at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
+            let deadline =
+                self.policy.at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
             deadline.since_start().min(Span::LONGEST)
         })
     }
@@ -58,7 +61,9 @@ impl<D: Detector> FailureDetector<D> {
     /// The last moment at which the next heartbeat is in time.
     #[inline]
     pub(crate) fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
-        self.policy.at_deadline.deadline(self.policy.detector.deadline(&self.subjects[slot].history))
+        self.policy
+            .at_deadline
+            .deadline(self.policy.detector.deadline(&self.subjects[slot].history))
     }
 
     /// A heartbeat will arrive in time. It may announce when the next one follows.
@@ -72,8 +77,11 @@ impl<D: Detector> FailureDetector<D> {
         let counts_from = self.counts_from(pair.observer, arrival.sent, arrival.arrived);
         let (detector, subject) = (&self.policy.detector, &mut self.subjects[slot]);
         subject.newest_sent = arrival.sent;
-        detector.heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
-        if let Some(period) = announced.filter(|_| detector.silent_since(&subject.history) == counts_from) {
+        detector
+            .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
+        if let Some(period) =
+            announced.filter(|_| detector.silent_since(&subject.history) == counts_from)
+        {
             detector.next_heartbeat_announced(&mut subject.history, period);
         }
     }
@@ -89,7 +97,8 @@ impl<D: Detector> FailureDetector<D> {
         self.reset_recovery(pair, Some(slot));
     }
 
-    /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new check, if one is needed.
+    /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new
+    /// check, if one is needed.
     pub(crate) fn check_after_counting(
         &mut self,
         QuietPair { pair, slot }: QuietPair,

@@ -1,9 +1,9 @@
-//! Limits how many deaths an observer declares, with a stricter limit while it suspects too many of its
-//! subjects.
+//! Limits how many deaths an observer declares, with a stricter limit while it suspects too many of
+//! its subjects.
 //!
-//! Each death is queued first, even if it can be declared at once. So an observer that suspects many nodes at
-//! the same moment knows of all of them before it declares the first. A heartbeat removes a node from the
-//! queue.
+//! Each death is queued first, even if it can be declared at once. So an observer that suspects
+//! many nodes at the same moment knows of all of them before it declares the first. A heartbeat
+//! removes a node from the queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -132,7 +132,8 @@ impl VerdictQueue {
         self.waiting_since.remove(&subject);
         self.last_declared = Some(now);
         if let Some(steady) = &limit.steady_rate {
-            self.allowance_full_at = self.allowance_full_at.max(now).saturating_add(steady.interval());
+            self.allowance_full_at =
+                self.allowance_full_at.max(now).saturating_add(steady.interval());
         }
         Some(subject)
     }
@@ -160,7 +161,8 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Records the deaths that were queued now and could not be declared.
     fn log_delayed_verdicts(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
-        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.event_log.is_some()) else {
+        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.event_log.is_some())
+        else {
             return;
         };
         let queued_now = queues.by_observer[observer.as_usize()].waiting.range((now, NodeId(0))..);
@@ -172,7 +174,9 @@ impl<D: Detector> FailureDetector<D> {
 
     /// When deaths are declared next, if there is a limit.
     fn next_verdict(&self, observer: NodeIndex) -> Option<Time> {
-        self.verdict_queues.as_deref().map(|queues| queues.by_observer[observer.as_usize()].next_verdict)
+        self.verdict_queues
+            .as_deref()
+            .map(|queues| queues.by_observer[observer.as_usize()].next_verdict)
     }
 
     /// Schedules the next verdict of an observer, unless its queue is empty.
@@ -189,21 +193,35 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Declares as many queued deaths as the limit permits now. The call was requested by a [`Notification`].
-    pub(crate) fn declare_deaths(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+    /// Declares as many queued deaths as the limit permits now. The call was requested by a
+    /// [`Notification`].
+    pub(crate) fn declare_deaths(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        now: Time,
+    ) {
         if self.next_verdict(observer).is_none_or(|time| time > now) {
             return; // Replaced by another call.
         }
         let is_guarded = self.pause_guards.active_until(observer, now).is_some();
         loop {
-            let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut() else {
+            let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut()
+            else {
                 return;
             };
             let queue = &mut by_observer[observer.as_usize()];
             queue.next_verdict = Time::NEVER;
-            let Some(subject) = (!is_guarded).then(|| queue.take_next(limit, now)).flatten() else { break };
+            let Some(subject) = (!is_guarded).then(|| queue.take_next(limit, now)).flatten() else {
+                break;
+            };
             let pair = IndexPair { observer, subject: node_order.index_of(subject) };
-            self.declare(node_order, pair, self.watched_pairs.slot(node_order, observer, pair.subject), now);
+            self.declare(
+                node_order,
+                pair,
+                self.watched_pairs.slot(node_order, observer, pair.subject),
+                now,
+            );
         }
         self.log_delayed_verdicts(node_order.node_at(observer), observer, now);
         self.schedule_verdicts(observer, now);

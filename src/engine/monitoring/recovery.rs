@@ -16,7 +16,8 @@ pub(super) struct Recovery {
 pub(super) const NOT_RECOVERING: Recovery = Recovery { since: Time::NEVER, successes: 0 };
 
 impl<D: Detector> FailureDetector<D> {
-    /// A heartbeat from a suspected or dead subject has arrived. Returns the time of the next check.
+    /// A heartbeat from a suspected or dead subject has arrived. Returns the time of the next
+    /// check.
     pub(super) fn heartbeat_from_untrusted(
         &mut self,
         node_order: &NodeOrder,
@@ -41,7 +42,8 @@ impl<D: Detector> FailureDetector<D> {
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         subject.opinion = Opinion::Trusted;
         self.policy.detector.trusted_again(&mut subject.history);
-        // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a normal one.
+        // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a
+        // normal one.
         subject.next_check = Time::NEVER;
         self.reset_recovery(pair, slot);
         self.returns.stop_timeout(pair);
@@ -50,7 +52,10 @@ impl<D: Detector> FailureDetector<D> {
             self.schedule_verdicts(pair.observer, now);
         }
         self.scorer.trust(pair.ids(node_order), now);
-        self.log(now, Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Trusted)));
+        self.log(
+            now,
+            Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Trusted)),
+        );
         if opinion == Opinion::Dead {
             self.notify(pair.ids(node_order), Opinion::Trusted);
         }

@@ -1,8 +1,9 @@
 //! Compact tables for topologies in which all members watch each other.
 //!
-//! A table has one row with the histories of all subjects, so that a message about many nodes is processed in
-//! one linear pass. One check serves the whole table: it runs at the earliest deadline. A subject that is
-//! suspected leaves the row and has a [`WatchedSubject`] until it is trusted again.
+//! A table has one row with the histories of all subjects, so that a message about many nodes is
+//! processed in one linear pass. One check serves the whole table: it runs at the earliest
+//! deadline. A subject that is suspected leaves the row and has a [`WatchedSubject`] until it is
+//! trusted again.
 
 mod row;
 
@@ -10,7 +11,9 @@ use std::cell::Cell;
 
 use row::{HistoryRow, Received};
 
-use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
+use super::{
+    FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject,
+};
 use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::protocol::prefetch::prefetch;
@@ -33,7 +36,8 @@ struct HeartbeatTable<M> {
     untrusted_entries: Vec<u32>,
     /// What it knows of them.
     untrusted_states: Vec<(WatchedSubject<M>, Recovery)>,
-    /// The position of the subject that is being handled. One change of opinion asks for it a dozen times.
+    /// The position of the subject that is being handled. One change of opinion asks for it a dozen
+    /// times.
     recent: Cell<usize>,
 }
 
@@ -73,7 +77,9 @@ impl<M> HeartbeatTables<M> {
     #[inline]
     pub(super) fn untrusted_subject(&self, pair: IndexPair) -> &WatchedSubject<M> {
         let table = &self.tables[pair.observer.as_usize()];
-        &table.untrusted_states[table.position_of(pair.subject).expect("the subject is suspected or dead")].0
+        &table.untrusted_states
+            [table.position_of(pair.subject).expect("the subject is suspected or dead")]
+        .0
     }
 
     /// The same, to change it.
@@ -111,7 +117,10 @@ impl<M> HeartbeatTables<M> {
     pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
         if let Some(table) = self.tables.get_mut(observer.as_usize()) {
             table.next_check = Time::NEVER;
-            table.untrusted_states.iter_mut().for_each(|(subject, _)| subject.next_check = Time::NEVER);
+            table
+                .untrusted_states
+                .iter_mut()
+                .for_each(|(subject, _)| subject.next_check = Time::NEVER);
         }
     }
 }
@@ -156,9 +165,9 @@ impl<D: Detector> FailureDetector<D> {
         self.schedule_earliest_table_check(observer, now)
     }
 
-    /// An observer has received heartbeats from the `marked` members; the first mark belongs to the entry
-    /// `first`. Returns the time of the next table check if it is earlier than the pending one. Calls
-    /// `schedule_check` for suspected and dead subjects that need a check.
+    /// An observer has received heartbeats from the `marked` members; the first mark belongs to the
+    /// entry `first`. Returns the time of the next table check if it is earlier than the pending
+    /// one. Calls `schedule_check` for suspected and dead subjects that need a check.
     #[inline]
     pub(crate) fn heartbeats_received(
         &mut self,
@@ -203,7 +212,8 @@ impl<D: Detector> FailureDetector<D> {
         self.schedule_table_check(observer, earliest_deadline?, now)
     }
 
-    /// Processes the heartbeats of suspected and dead subjects. Returns whether any of them is trusted again.
+    /// Processes the heartbeats of suspected and dead subjects. Returns whether any of them is
+    /// trusted again.
     fn heartbeats_received_from_untrusted(
         &mut self,
         node_order: &NodeOrder,
@@ -219,9 +229,12 @@ impl<D: Detector> FailureDetector<D> {
             let (subject, entry) = (table.untrusted[position], table.untrusted_entries[position]);
             if is_marked((first, marked), entry) {
                 table.recent.set(position);
-                table.row.take(&self.policy.detector, entry as usize); // Only the `WatchedSubject` counts for now.
+                // Only the `WatchedSubject` counts for now.
+                table.row.take(&self.policy.detector, entry as usize);
                 let (pair, sent) = (IndexPair { observer, subject }, (arrival.sent, arrival.sent));
-                if let Some(time) = self.record_heartbeat(node_order, pair, None, sent, arrival.arrived) {
+                if let Some(time) =
+                    self.record_heartbeat(node_order, pair, None, sent, arrival.arrived)
+                {
                     schedule_check(pair, time);
                 }
                 if self.tables.untrusted_subject(pair).opinion == Opinion::Trusted {
@@ -263,15 +276,18 @@ impl<D: Detector> FailureDetector<D> {
         let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
         let earliest = table.row.earliest_deadline(&adjusted_detector)?;
         if earliest >= now {
-            return self.schedule_table_check(observer, earliest, now); // No deadline has passed yet.
+            // No deadline has passed yet.
+            return self.schedule_table_check(observer, earliest, now);
         }
         if let Some(until) = self.pause_guards.active_until(observer, now) {
             table.next_check = until;
             return Some(until);
         }
         for number in table.row.overdue(&adjusted_detector, now) {
-            let pair =
-                IndexPair { observer, subject: node_order.index_of(self.scorer.followed.member_at(number)) };
+            let pair = IndexPair {
+                observer,
+                subject: node_order.index_of(self.scorer.followed.member_at(number)),
+            };
             self.move_to_untrusted(pair, number);
             if let Some(time) = self.suspect(node_order, pair, None, now) {
                 schedule_check(pair, time);
@@ -308,8 +324,13 @@ impl<D: Detector> FailureDetector<D> {
         table.untrusted_states.push((watched, NOT_RECOVERING));
     }
 
-    /// The speed of an observer's clock has changed. Returns when to check its table, if it has one.
-    pub(crate) fn reschedule_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
+    /// The speed of an observer's clock has changed. Returns when to check its table, if it has
+    /// one.
+    pub(crate) fn reschedule_table_check(
+        &mut self,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<Time> {
         self.tables.tables.get(observer.as_usize())?;
         self.schedule_earliest_table_check(observer, now)
     }
@@ -317,12 +338,18 @@ impl<D: Detector> FailureDetector<D> {
     /// Schedules a table check for when the earliest deadline has passed.
     fn schedule_earliest_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
         let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
-        let earliest = self.tables.tables[observer.as_usize()].row.earliest_deadline(&adjusted_detector)?;
+        let earliest =
+            self.tables.tables[observer.as_usize()].row.earliest_deadline(&adjusted_detector)?;
         self.schedule_table_check(observer, earliest, now)
     }
 
     /// Schedules a table check for when `earliest` has passed.
-    fn schedule_table_check(&mut self, observer: NodeIndex, earliest: Time, now: Time) -> Option<Time> {
+    fn schedule_table_check(
+        &mut self,
+        observer: NodeIndex,
+        earliest: Time,
+        now: Time,
+    ) -> Option<Time> {
         let next_check = self.tables.tables[observer.as_usize()].next_check;
         if earliest >= Time::AFTER_ANY_RUN || earliest.just_after() >= next_check {
             return None;

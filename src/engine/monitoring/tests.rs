@@ -65,7 +65,14 @@ fn failure_detector<D: Detector>(
 ) -> FailureDetector<D> {
     let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
     let scorer = Scorer::new(cluster, &properties, Time::ZERO);
-    FailureDetector::new(policy, cluster, &properties, (channels, 1), RandomStreams::new(1, 0), scorer)
+    FailureDetector::new(
+        policy,
+        cluster,
+        &properties,
+        (channels, 1),
+        RandomStreams::new(1, 0),
+        scorer,
+    )
 }
 
 /// A detector and its pending checks, as the event queue would hold them.
@@ -79,8 +86,12 @@ struct DetectorTest {
 impl DetectorTest {
     fn new(policy: &MonitoringPolicy<RequestedDeadline>) -> DetectorTest {
         let detector = failure_detector(policy, ONE, Watches::group(1..2, 0..1), 1);
-        let mut test =
-            DetectorTest { detector, node_order: NodeOrder::new(ONE, |_| 0), pending: Vec::new(), checks: 0 };
+        let mut test = DetectorTest {
+            detector,
+            node_order: NodeOrder::new(ONE, |_| 0),
+            pending: Vec::new(),
+            checks: 0,
+        };
         test.detector.observer_started(&test.node_order, PAIR.observer, 0, Time::ZERO);
         let check = test.detector.watch(&test.node_order, PAIR, Time::ZERO);
         test.pending.extend(check);
@@ -89,8 +100,9 @@ impl DetectorTest {
 
     /// Runs all checks that are due until `now`.
     fn run_until(&mut self, now: Time) {
-        while let Some(slot) =
-            (0..self.pending.len()).filter(|i| self.pending[*i] <= now).min_by_key(|i| self.pending[*i])
+        while let Some(slot) = (0..self.pending.len())
+            .filter(|i| self.pending[*i] <= now)
+            .min_by_key(|i| self.pending[*i])
         {
             let due = self.pending.swap_remove(slot);
             self.checks += 1;
@@ -122,8 +134,8 @@ impl DetectorTest {
     }
 }
 
-/// The timeout is one second per heartbeat received; with `resets`, only heartbeats since the last restart
-/// count.
+/// The timeout is one second per heartbeat received; with `resets`, only heartbeats since the last
+/// restart count.
 #[derive(Clone)]
 struct GrowingTimeout {
     resets: bool,
@@ -153,8 +165,8 @@ impl Detector for GrowingTimeout {
     }
 }
 
-/// Five heartbeats from before the restart, the last of which arrives after it, and two from after the
-/// restart.
+/// Five heartbeats from before the restart, the last of which arrives after it, and two from after
+/// the restart.
 #[test]
 fn a_detector_can_reset_its_history_after_a_restart() {
     for (resets, watches, channels) in [
@@ -201,7 +213,8 @@ fn a_detector_can_reset_its_history_after_a_restart() {
             };
             check = again.or(check);
         }
-        // Tables know only when a heartbeat arrived, so the late one from before the restart counts too.
+        // Tables know only when a heartbeat arrived, so the late one from before the restart counts
+        // too.
         let silence_timeout = if !resets {
             7
         } else if is_table {
@@ -223,7 +236,11 @@ fn a_detector_can_reset_its_history_after_a_restart() {
                 .any(|notification| matches!(notification, Notification::OpinionChanged(pair, _) if pair.subject.0 == 0))
                 .then_some(now);
         }
-        assert_eq!(suspected, Some(at(10 + silence_timeout).just_after()), "{resets} {watches:?} {channels}");
+        assert_eq!(
+            suspected,
+            Some(at(10 + silence_timeout).just_after()),
+            "{resets} {watches:?} {channels}"
+        );
     }
 }
 
@@ -319,7 +336,10 @@ fn recovery_takes_enough_heartbeats_and_enough_time() {
                 back = Some(*second);
             }
         }
-        assert_eq!(back, back_at, "{successes} successes, {probation} s, heartbeats at {heartbeats:?}");
+        assert_eq!(
+            back, back_at,
+            "{successes} successes, {probation} s, heartbeats at {heartbeats:?}"
+        );
     }
 }
 
@@ -376,13 +396,26 @@ fn each_check_schedule_has_its_own_check_times() {
 fn an_exclusive_deadline_is_one_nanosecond_earlier() {
     for (check, timestamp, expected) in [
         (CheckSchedule::Timer, HeartbeatTimestamp::Arrival, at(10)),
-        (CheckSchedule::Scan { interval: s(4), phase: Some(s(1)) }, HeartbeatTimestamp::Arrival, at(13)),
-        (CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) }, HeartbeatTimestamp::Arrival, at(10)),
-        (CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) }, HeartbeatTimestamp::NextScan, at(10)),
+        (
+            CheckSchedule::Scan { interval: s(4), phase: Some(s(1)) },
+            HeartbeatTimestamp::Arrival,
+            at(13),
+        ),
+        (
+            CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) },
+            HeartbeatTimestamp::Arrival,
+            at(10),
+        ),
+        (
+            CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) },
+            HeartbeatTimestamp::NextScan,
+            at(10),
+        ),
         (CheckSchedule::Grid(s(10)), HeartbeatTimestamp::Arrival, at(10)),
         (CheckSchedule::Grid(s(3)), HeartbeatTimestamp::Arrival, at(12)),
     ] {
-        let policy = MonitoringPolicy { check, timestamp, at_deadline: AtDeadline::Late, ..policy() };
+        let policy =
+            MonitoringPolicy { check, timestamp, at_deadline: AtDeadline::Late, ..policy() };
         let outcome = DetectorTest::new(&policy).finish(40);
         assert_eq!(outcome.wrong_opinions[0].start, expected, "{check:?}");
     }
@@ -403,9 +436,12 @@ fn an_exclusive_deadline_is_one_nanosecond_earlier() {
 /// With a clock that runs twice as fast, a timeout of four seconds takes two.
 #[test]
 fn an_exclusive_deadline_works_with_clock_drift() {
-    for (at_deadline, expected) in [(AtDeadline::InTime, at(6).just_after()), (AtDeadline::Late, at(6))] {
-        let MonitoringPolicy { check, timestamp, counts_late_heartbeats, max_latency, verdict, .. } =
-            policy();
+    for (at_deadline, expected) in
+        [(AtDeadline::InTime, at(6).just_after()), (AtDeadline::Late, at(6))]
+    {
+        let MonitoringPolicy {
+            check, timestamp, counts_late_heartbeats, max_latency, verdict, ..
+        } = policy();
         let detector = GrowingTimeout { resets: false };
         let policy = MonitoringPolicy {
             detector,
@@ -436,9 +472,13 @@ fn an_exclusive_deadline_works_with_clock_drift() {
 #[test]
 fn the_pause_guard_delays_suspicion_after_a_long_pause() {
     // The observer resumes at 12 s, after the deadline at 10 s.
-    for (over, hold, paused, expected) in
-        [(2, 30, 3, at(42)), (2, 30, 2, at(12)), (4, 30, 3, at(12)), (4, 1, 5, at(13)), (5, 5, 6, at(17))]
-    {
+    for (over, hold, paused, expected) in [
+        (2, 30, 3, at(42)),
+        (2, 30, 2, at(12)),
+        (4, 30, 3, at(12)),
+        (4, 1, 5, at(13)),
+        (5, 5, 6, at(17)),
+    ] {
         let mut policy = policy();
         policy.verdict.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
         let mut test = DetectorTest::new(&policy);
@@ -446,7 +486,10 @@ fn the_pause_guard_delays_suspicion_after_a_long_pause() {
         let overdue = std::mem::take(&mut test.pending);
         test.pending.extend(overdue.into_iter().map(|_| at(12)));
         let outcome = test.finish(60);
-        assert_eq!(outcome.wrong_opinions[0].start, expected, "over {over} s, hold {hold} s: {paused} s");
+        assert_eq!(
+            outcome.wrong_opinions[0].start, expected,
+            "over {over} s, hold {hold} s: {paused} s"
+        );
     }
 }
 
@@ -466,7 +509,8 @@ fn late_heartbeats_count_only_if_the_policy_says_so() {
         let policy = MonitoringPolicy { counts_late_heartbeats, ..policy() };
         let mut test = DetectorTest::new(&policy);
         test.heartbeat_received(1, 100);
-        test.heartbeat_received(2, 50); // In these tests, an earlier send time means an earlier deadline.
+        // In these tests, an earlier send time means an earlier deadline.
+        test.heartbeat_received(2, 50);
         test.run_until(at(60));
         assert_eq!(test.opinion(), opinion, "late heartbeats count: {counts_late_heartbeats}");
     }

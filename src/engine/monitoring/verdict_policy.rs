@@ -18,12 +18,14 @@ crate::table! {
         pub probation: Span = default(Span::ZERO),
         /// How many heartbeats in a row a dead node must send before it is trusted again.
         pub successes: u32 = default(1).at_least(1),
-        /// How long observers wait after a node has started, before they trust it again or have it restarted.
+        /// How long observers wait after a node has started, before they trust it again or have it
+        /// restarted.
         #[serde(skip_serializing_if = "Span::is_zero")]
         pub initial_delay: Span = default(Span::ZERO),
         /// After a longer pause, an observer suspects and declares no node dead for this time.
         #[serde(serialize_with = "serialize_guard")]
-        pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0).or("`\"off\"`") => local_pause_guard.0,
+        pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0).or("`\"off\"`")
+            => local_pause_guard.0,
         /// How many nodes an observer may declare dead per time.
         pub limit: Option<VerdictLimit> = optional(),
     }
@@ -52,7 +54,8 @@ crate::table! {
     pub(crate) struct PauseGuard {
         /// Only longer pauses are noticed. Should be shorter than the timeout of the detector.
         pub over: Span = required("2s").above(0),
-        /// How long after the pause no node is suspected or declared dead. At least one interval is useful.
+        /// How long after the pause no node is suspected or declared dead. At least one interval is
+        /// useful.
         pub hold: Span = required("30s").above(0),
     }
 }
@@ -96,14 +99,16 @@ pub(crate) struct MassFailureAlarm {
 }
 
 impl VerdictLimit {
-    /// How many deaths can be declared without delay after a quiet time, by an observer with at least
-    /// `watched` subjects.
+    /// How many deaths can be declared without delay after a quiet time, by an observer with at
+    /// least `watched` subjects.
     pub(crate) fn max_burst(&self, watched: u32) -> u32 {
         let burst = self.steady_rate.map_or(u32::MAX, |steady| steady.burst);
-        let raised_from =
-            |alarm: MassFailureAlarm| (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched));
-        self.alarm
-            .map_or(burst, |alarm| burst.min(raised_from(alarm).map_or(alarm.min_count, |count| count) - 1))
+        let raised_from = |alarm: MassFailureAlarm| {
+            (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched))
+        };
+        self.alarm.map_or(burst, |alarm| {
+            burst.min(raised_from(alarm).map_or(alarm.min_count, |count| count) - 1)
+        })
     }
 }
 
@@ -122,7 +127,10 @@ impl MassFailureAlarm {
 }
 
 /// Writes a single duration if both are equal, as scenarios do.
-fn serialize_guard<S: Serializer>(guard: &Option<PauseGuard>, serializer: S) -> Result<S::Ok, S::Error> {
+fn serialize_guard<S: Serializer>(
+    guard: &Option<PauseGuard>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     match guard {
         Some(guard) if guard.over == guard.hold => guard.over.serialize(serializer),
         _ => guard.serialize(serializer),
@@ -132,7 +140,11 @@ fn serialize_guard<S: Serializer>(guard: &Option<PauseGuard>, serializer: S) -> 
 impl<C> FromValue<C> for GuardOrOff {
     fn value_type() -> ValueType {
         let table = <PauseGuard as FromValue>::value_type();
-        ValueType::AnyOf(vec![ValueType::OneOf(vec!["off"]), <Span as FromValue>::value_type(), table])
+        ValueType::AnyOf(vec![
+            ValueType::OneOf(vec!["off"]),
+            <Span as FromValue>::value_type(),
+            table,
+        ])
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<GuardOrOff> {
@@ -174,7 +186,8 @@ impl LimitKeys {
                 table.report("rate", reason, "write a rate above zero, such as \"6/m\"");
             }
             (Some(steady), Some(alarmed)) if alarmed < steady => {
-                let help = "write a lower alarm_rate, or leave it out: then no node is declared dead during an alarm";
+                let help = "write a lower alarm_rate, or leave it out: then no node is declared \
+                    dead during an alarm";
                 table.report("alarm_rate", "alarm_rate must not exceed rate", help);
             }
             _ => {}
@@ -187,7 +200,11 @@ impl<C> FromValue<C> for VerdictLimit {
         <LimitKeys as FromValue>::value_type()
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<VerdictLimit> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<VerdictLimit> {
         let LimitKeys { rate, burst, alarm, alarm_min: min_count, alarm_rate } =
             position.read(value, context)?;
         Some(VerdictLimit {

@@ -1,8 +1,8 @@
 //! Which node watches which, and the slot of each watched pair.
 //!
-//! A slot is an index into all vectors that store data per pair. The slots of a monitor are adjacent and
-//! follow the order of [`NodeIndex`], so that members with successive heartbeats are close together in
-//! memory.
+//! A slot is an index into all vectors that store data per pair. The slots of a monitor are
+//! adjacent and follow the order of [`NodeIndex`], so that members with successive heartbeats are
+//! close together in memory.
 
 use std::ops::Range;
 
@@ -58,8 +58,11 @@ impl WatchedPairs {
                 _ => (MemberWatches::Nobody, 0),
             },
         };
-        let chosen_subjects =
-            if let MemberWatches::Some(_) = by_members { vec![FREE; pair_count] } else { Vec::new() };
+        let chosen_subjects = if let MemberWatches::Some(_) = by_members {
+            vec![FREE; pair_count]
+        } else {
+            Vec::new()
+        };
         let mut by_others = Vec::new();
         for other in cluster.members..cluster.nodes() {
             let range = watches.subjects_in_group(NodeId(other));
@@ -131,8 +134,9 @@ impl WatchedPairs {
             return existing;
         }
         let offset = observer.as_usize() * max as usize;
-        let free =
-            self.chosen_subjects[offset..offset + max as usize].iter().position(|node| *node == FREE)?;
+        let free = self.chosen_subjects[offset..offset + max as usize]
+            .iter()
+            .position(|node| *node == FREE)?;
         self.chosen_subjects[offset + free] = node_order.node_at(subject);
         Some(offset + free)
     }
@@ -144,7 +148,9 @@ impl WatchedPairs {
         observer: NodeIndex,
     ) -> impl Iterator<Item = (usize, NodeIndex)> + 'a {
         let (offset, count) = match observer.0.checked_sub(self.cluster.members) {
-            Some(other) => (self.by_others[other as usize].offset, self.by_others[other as usize].count),
+            Some(other) => {
+                (self.by_others[other as usize].offset, self.by_others[other as usize].count)
+            }
             None => match self.by_members {
                 MemberWatches::Nobody | MemberWatches::Table => (0, 0),
                 MemberWatches::All(_, count) | MemberWatches::Some(count) => {

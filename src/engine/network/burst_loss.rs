@@ -35,8 +35,8 @@ impl BurstStates {
         }
     }
 
-    /// Whether the link loses a message. Then the state of the link may change. `entity` and `index` select
-    /// the random numbers.
+    /// Whether the link loses a message. Then the state of the link may change. `entity` and
+    /// `index` select the random numbers.
     pub(super) fn loses(&mut self, bursts: &BurstLoss, link: u64, entity: u64, index: u64) -> bool {
         let mut random = self.source.at(entity, index);
         let (link, is_new) = self.link_numbers.number(link);
@@ -58,7 +58,8 @@ impl BurstStates {
 mod tests {
     use super::*;
 
-    /// The probability that `run` messages in a row are lost, from the transition matrix of the model.
+    /// The probability that `run` messages in a row are lost, from the transition matrix of the
+    /// model.
     fn probability_of_losses_in_a_row(bursts: &BurstLoss, run: u32) -> f64 {
         let BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad } = *bursts;
         let bad = bursts.share_bad();
@@ -83,8 +84,13 @@ mod tests {
     fn the_formula_gives_the_expected_values() {
         for (good_to_bad, bad_to_good, loss_good, loss_bad, run, expected) in CASES {
             let bursts = BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad };
-            assert!((probability_of_losses_in_a_row(&bursts, run) - expected).abs() < 1e-8, "{bursts:?}");
-            assert!((probability_of_losses_in_a_row(&bursts, 1) - bursts.mean_loss()).abs() < 1e-15);
+            assert!(
+                (probability_of_losses_in_a_row(&bursts, run) - expected).abs() < 1e-8,
+                "{bursts:?}"
+            );
+            assert!(
+                (probability_of_losses_in_a_row(&bursts, 1) - bursts.mean_loss()).abs() < 1e-15
+            );
         }
     }
 
@@ -112,7 +118,10 @@ mod tests {
             let links = LINKS as f64;
             let (mean, loss) = (sum / links, bursts.mean_loss());
             let error = f64::sqrt((squares / links - mean * mean) / links);
-            assert!((mean - expected).abs() < 4.0 * error, "{bursts:?}: {mean} ± {error}, not {expected}");
+            assert!(
+                (mean - expected).abs() < 4.0 * error,
+                "{bursts:?}: {mean} ± {error}, not {expected}"
+            );
             let error = f64::sqrt(loss * (1.0 - loss) / links);
             assert!(
                 (first / links - loss).abs() < 4.0 * error,
@@ -123,7 +132,8 @@ mod tests {
 
     #[test]
     fn links_change_state_independently() {
-        let bursts = BurstLoss { good_to_bad: 0.1, bad_to_good: 0.2, loss_good: 0.0, loss_bad: 1.0 };
+        let bursts =
+            BurstLoss { good_to_bad: 0.1, bad_to_good: 0.2, loss_good: 0.0, loss_bad: 1.0 };
         let alone: Vec<bool> = {
             let mut burst_states = BurstStates::new(RandomStreams::new(1, 0));
             (0..500).map(|message| burst_states.loses(&bursts, 3, 3, message)).collect()

@@ -50,7 +50,8 @@ impl LinkQuality {
     /// The latency of a message that would normally take `base`.
     #[inline(never)]
     pub(super) fn latency(self, base: Span) -> Span {
-        let scaled = if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) };
+        let scaled =
+            if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) };
         scaled + self.added_latency
     }
 }
@@ -67,7 +68,9 @@ impl Degradation {
     /// Whether the degradation names this link.
     fn affects(&self, from: NodeId, to: NodeId) -> bool {
         match &self.links {
-            DegradedLinks::ToAndFrom(nodes) => contains_node(nodes, from) || contains_node(nodes, to),
+            DegradedLinks::ToAndFrom(nodes) => {
+                contains_node(nodes, from) || contains_node(nodes, to)
+            }
             DegradedLinks::Between(senders, receivers) => {
                 contains_node(senders, from) && contains_node(receivers, to)
             }
@@ -85,7 +88,12 @@ impl Degradations {
     }
 
     /// A degradation starts. Without named links it affects all links of the `affected` node.
-    pub(super) fn start(&mut self, fault_id: u64, degradation: &Arc<Degradation>, affected: Option<NodeId>) {
+    pub(super) fn start(
+        &mut self,
+        fault_id: u64,
+        degradation: &Arc<Degradation>,
+        affected: Option<NodeId>,
+    ) {
         match (&degradation.links, affected) {
             (DegradedLinks::ToAndFrom(nodes), Some(node)) if nodes.is_empty() => {
                 self.by_node.entry(node).or_default().push((fault_id, degradation.link_quality()));
@@ -97,7 +105,8 @@ impl Degradations {
 
     /// A degradation ends. Does nothing if it never started.
     pub(super) fn end(&mut self, fault_id: u64, affected: Option<NodeId>) {
-        let Some((node, degradations)) = affected.and_then(|node| Some((node, self.by_node.get_mut(&node)?)))
+        let Some((node, degradations)) =
+            affected.and_then(|node| Some((node, self.by_node.get_mut(&node)?)))
         else {
             return self.on_named_links.retain(|(id, _)| *id != fault_id);
         };
@@ -108,23 +117,26 @@ impl Degradations {
         self.update_node(node);
     }
 
-    /// Combines the degradations of a node again. Dividing by the one that ended would cause rounding errors.
+    /// Combines the degradations of a node again. Dividing by the one that ended would cause
+    /// rounding errors.
     fn update_node(&mut self, node: NodeId) {
         if self.node_links.len() <= node.index() {
             self.node_links.resize(node.index() + 1, LinkQuality::UNCHANGED);
         }
         let degradations = self.by_node.get(&node).into_iter().flatten();
-        self.node_links[node.index()] =
-            degradations.fold(LinkQuality::UNCHANGED, |total, (_, quality)| total.combine(*quality));
+        self.node_links[node.index()] = degradations
+            .fold(LinkQuality::UNCHANGED, |total, (_, quality)| total.combine(*quality));
     }
 
     /// The combined effect of all active degradations on a link.
     pub(super) fn link_quality(&self, [from, to]: [NodeId; 2]) -> LinkQuality {
-        let of_node =
-            |node: NodeId| self.node_links.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED);
+        let of_node = |node: NodeId| {
+            self.node_links.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED)
+        };
         // Messages to itself are affected only once.
         let ends = if from == to { of_node(from) } else { of_node(from).combine(of_node(to)) };
-        let named = self.on_named_links.iter().filter(|(_, degradation)| degradation.affects(from, to));
+        let named =
+            self.on_named_links.iter().filter(|(_, degradation)| degradation.affects(from, to));
         named.fold(ends, |total, (_, degradation)| total.combine(degradation.link_quality()))
     }
 }
@@ -148,10 +160,22 @@ mod tests {
             let quality = degradations.link_quality([NodeId(from), NodeId(to)]);
             (quality.loss(0.0), quality.latency_factor)
         };
-        degradations.start(1, &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 3.0), Some(NodeId(4)));
+        degradations.start(
+            1,
+            &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 3.0),
+            Some(NodeId(4)),
+        );
         degradations.start(2, &degradation(DegradedLinks::ToAndFrom(only(1)), 0.25, 1.0), None);
-        degradations.start(3, &degradation(DegradedLinks::Between(only(1), only(4)), 0.0, 2.0), None);
-        degradations.start(4, &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 1.0), Some(NodeId(4)));
+        degradations.start(
+            3,
+            &degradation(DegradedLinks::Between(only(1), only(4)), 0.0, 2.0),
+            None,
+        );
+        degradations.start(
+            4,
+            &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 1.0),
+            Some(NodeId(4)),
+        );
         for (from, to, quality) in [
             (0, 2, (0.0, 1.0)),
             (0, 1, (0.25, 1.0)),
@@ -170,15 +194,24 @@ mod tests {
         let remaining = [(2, None), (3, None), (4, Some(NodeId(4)))];
         remaining.into_iter().for_each(|(fault_id, affected)| degradations.end(fault_id, affected));
         assert!(degradations.is_empty());
-        assert_eq!(quality_of(&degradations, 1, 4), (0.0, 1.0), "degradations that ended have no effect");
+        assert_eq!(
+            quality_of(&degradations, 1, 4),
+            (0.0, 1.0),
+            "degradations that ended have no effect"
+        );
     }
 
     #[test]
     fn degradation_adds_to_the_loss_and_latency_of_the_link() {
-        let quality = LinkQuality { delivery_rate: 0.5, latency_factor: 2.5, ..LinkQuality::UNCHANGED };
+        let quality =
+            LinkQuality { delivery_rate: 0.5, latency_factor: 2.5, ..LinkQuality::UNCHANGED };
         assert_eq!(quality.loss(0.5), 0.75);
         assert_eq!(quality.latency(Span::from_millis(10)), Span::from_millis(25));
-        assert_eq!(quality.latency(Span::LONGEST), Span::LONGEST, "latency is limited to the longest span");
+        assert_eq!(
+            quality.latency(Span::LONGEST),
+            Span::LONGEST,
+            "latency is limited to the longest span"
+        );
         assert_eq!(LinkQuality::UNCHANGED.loss(0.1), 0.1);
         assert_eq!(LinkQuality::UNCHANGED.latency(Span::from_nanos(7)), Span::from_nanos(7));
     }

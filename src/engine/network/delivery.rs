@@ -5,7 +5,9 @@ use std::sync::Arc;
 use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
-use super::{Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id};
+use super::{
+    Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
+};
 use crate::base::units::time::Time;
 use crate::engine::protocol::Degradation;
 use crate::engine::protocol::cluster::NodeId;
@@ -20,7 +22,8 @@ pub(crate) struct NetworkState<'a> {
     default_loss: Bernoulli,
     latency: RandomSource,
     loss: RandomSource,
-    /// Whether all links use the default model, and messages can only be delayed or lost independently.
+    /// Whether all links use the default model, and messages can only be delayed or lost
+    /// independently.
     is_plain: bool,
     extras: NetworkExtras,
 }
@@ -73,19 +76,20 @@ impl<'a> NetworkState<'a> {
         self.is_plain
     }
 
-    /// What happens to a message while the network is plain. The result depends only on the link and the
-    /// message, so it does not change if other messages are added or removed.
+    /// What happens to a message while the network is plain. The result depends only on the link
+    /// and the message, so it does not change if other messages are added or removed.
     #[inline(always)]
     pub(crate) fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
         let (entity, index) = (link.stream_id(), message_key.stream_index());
-        if self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index)) {
+        if self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
+        {
             return Delivery::Lost;
         }
         Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))
     }
 
-    /// What happens to a message if the network is not plain. The result is the same as on a plain network
-    /// unless an extra feature affects the link.
+    /// What happens to a message if the network is not plain. The result is the same as on a plain
+    /// network unless an extra feature affects the link.
     #[cold]
     pub(crate) fn deliver_with_extras(
         &mut self,
@@ -104,9 +108,9 @@ impl<'a> NetworkState<'a> {
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
         // The state of the link must advance with every message, even if another loss applies.
         let channel_id = attempt.channel_stream_id();
-        let lost_in_burst = link_model
-            .bursts
-            .is_some_and(|bursts| self.extras.burst_states.loses(&bursts, channel_id, entity, index));
+        let lost_in_burst = link_model.bursts.is_some_and(|bursts| {
+            self.extras.burst_states.loses(&bursts, channel_id, entity, index)
+        });
         let loss = quality.loss(link_model.loss);
         if lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss) {
             return Delivery::Lost;
@@ -115,7 +119,10 @@ impl<'a> NetworkState<'a> {
         let latency = quality.latency(link_model.latency.sample(&mut random));
         let can_duplicate = link_model.duplicate > 0.0 && link_model.transport == Transport::Udp;
         if can_duplicate && self.extras.duplicate.at(entity, index).chance(link_model.duplicate) {
-            return Delivery::ArrivesTwice(latency, quality.latency(link_model.latency.sample(&mut random)));
+            return Delivery::ArrivesTwice(
+                latency,
+                quality.latency(link_model.latency.sample(&mut random)),
+            );
         }
         Delivery::Arrives(latency)
     }
@@ -123,19 +130,25 @@ impl<'a> NetworkState<'a> {
     /// Whether a message never enters its TCP connection: see [`Network::omitted_before_tcp`].
     pub(crate) fn omits(&self, link: Link, message_key: MessageKey) -> bool {
         let share = self.network.omitted_before_tcp;
-        share > 0.0 && self.extras.omission.at(link.stream_id(), message_key.stream_index()).chance(share)
+        share > 0.0
+            && self.extras.omission.at(link.stream_id(), message_key.stream_index()).chance(share)
     }
 
-    /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both losses, so that the
-    /// fast path needs no second one.
-    pub(crate) fn loses_acknowledgement(&self, attempt: SendAttempt, message_key: MessageKey) -> bool {
+    /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both
+    /// losses, so that the fast path needs no second one.
+    pub(crate) fn loses_acknowledgement(
+        &self,
+        attempt: SendAttempt,
+        message_key: MessageKey,
+    ) -> bool {
         let loss = self.round_trip_loss(attempt.ends, attempt.channel);
         loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
     }
 
     /// The probability that a packet or its acknowledgement is lost, without bursts.
     fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8) -> f64 {
-        let loss = |ends| self.extras.degradations.link_quality(ends).loss(self.link(ends, channel).loss);
+        let loss =
+            |ends| self.extras.degradations.link_quality(ends).loss(self.link(ends, channel).loss);
         let outward = loss([from, to]);
         outward + (1.0 - outward) * loss([to, from])
     }
@@ -193,7 +206,8 @@ impl<'a> NetworkState<'a> {
     fn update_is_plain(&mut self) {
         let Network { default_link, overrides, channels, .. } = self.network;
         let is_uniform = overrides.is_empty() && channels.is_empty();
-        self.is_plain = default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
+        self.is_plain =
+            default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
     }
 
     /// The model of a link.
@@ -215,8 +229,8 @@ impl SendAttempt {
         derived_id(self.link.stream_id(), u64::from(self.channel))
     }
 
-    /// The id of the random streams of this attempt. For the first attempt on the first channel, it is the id
-    /// of the link.
+    /// The id of the random streams of this attempt. For the first attempt on the first channel, it
+    /// is the id of the link.
     fn stream_id(&self) -> u64 {
         derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << 8)
     }

@@ -1,7 +1,7 @@
 //! Assigns consecutive numbers to keys, such as links or nodes, in the order of their first use.
 //!
-//! Data per key can then be stored in vectors. The hash table is never iterated, so its order cannot affect
-//! results.
+//! Data per key can then be stored in vectors. The hash table is never iterated, so its order
+//! cannot affect results.
 
 use crate::engine::rng::STEP;
 
@@ -48,7 +48,8 @@ impl KeyNumbers {
     fn slot(&self, key: u64) -> usize {
         let mask = self.slots.len() - 1;
         // Fibonacci hashing: the highest bits of the product.
-        let mut position = ((u128::from(key.wrapping_mul(STEP)) * self.slots.len() as u128) >> 64) as usize;
+        let mut position =
+            ((u128::from(key.wrapping_mul(STEP)) * self.slots.len() as u128) >> 64) as usize;
         while self.slots[position].1 != FREE && self.slots[position].0 != key {
             position = (position + 1) & mask;
         }

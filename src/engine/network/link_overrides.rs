@@ -5,8 +5,8 @@ use crate::engine::protocol::cluster::NodeId;
 
 /// For each node, the overrides that name it as a sender and as a receiver, as two bit sets.
 ///
-/// The overrides of a link are the intersection of two of these sets. The cost does not depend on the number
-/// of overrides.
+/// The overrides of a link are the intersection of two of these sets. The cost does not depend on
+/// the number of overrides.
 pub(super) struct LinkOverrides {
     /// Up to the last node that an override names.
     by_node: Vec<OverrideBits>,
@@ -85,7 +85,8 @@ mod tests {
     fn the_maximum_number_of_overrides_fits() {
         let distribution = LatencyDistribution::constant(crate::base::units::time::Span::ZERO);
         let range = |number| std::iter::once(0..number + 1).collect();
-        let links: Vec<LinkOverride<'_>> = (0..crate::engine::network::Network::MAX_OVERRIDES as u32)
+        let links: Vec<LinkOverride<'_>> = (0..crate::engine::network::Network::MAX_OVERRIDES
+            as u32)
             .map(|number| LinkOverride {
                 from: range(63 - number),
                 to: range(0),

@@ -82,7 +82,9 @@ impl Partitions {
             isolation.update(direction, |count| *count -= 1);
             isolation.ended = Some(now);
         }
-        if let Some(position) = self.active.iter().position(|partition| partition.fault_id == fault_id) {
+        if let Some(position) =
+            self.active.iter().position(|partition| partition.fault_id == fault_id)
+        {
             self.recent.push_back((self.active.remove(position), now));
             if self.recent.len() > REMEMBERED_PARTITIONS {
                 self.recent.pop_front();
@@ -92,13 +94,14 @@ impl Partitions {
 
     /// Whether messages between two nodes are blocked.
     pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
-        let isolation = |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
+        let isolation =
+            |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
         from != to && (isolation(from).outward > 0 || isolation(to).inward > 0)
             || self.active.iter().any(|partition| partition.blocks(from, to))
     }
 
-    /// Whether messages between two nodes, in either direction, are blocked now or were at some time after
-    /// `since`.
+    /// Whether messages between two nodes, in either direction, are blocked now or were at some
+    /// time after `since`.
     pub(in crate::engine) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
         let directions = [(one, other), (other, one)];
         let isolation_ended =
@@ -107,7 +110,8 @@ impl Partitions {
         directions.into_iter().any(|(from, to)| self.blocks(from, to))
             || [one, other].into_iter().filter_map(isolation_ended).any(is_recent)
             || self.recent.iter().any(|(partition, ended)| {
-                is_recent(*ended) && directions.into_iter().any(|(from, to)| partition.blocks(from, to))
+                is_recent(*ended)
+                    && directions.into_iter().any(|(from, to)| partition.blocks(from, to))
             })
     }
 }
@@ -146,10 +150,16 @@ mod tests {
         direction: BlockedDirection,
         node: Option<u32>,
     ) -> Vec<(u32, u32)> {
-        let sides = sides.iter().map(|(first, end)| std::iter::once(*first..*end).collect()).collect();
+        let sides =
+            sides.iter().map(|(first, end)| std::iter::once(*first..*end).collect()).collect();
         let mut partitions = Partitions::default();
         let cluster = Cluster::monitored(4, 1);
-        partitions.start(1, &Arc::new(NetworkPartition { sides, direction }), cluster, node.map(NodeId));
+        partitions.start(
+            1,
+            &Arc::new(NetworkPartition { sides, direction }),
+            cluster,
+            node.map(NodeId),
+        );
         all_blocked_pairs(&partitions)
     }
 
@@ -179,7 +189,10 @@ mod tests {
     fn a_link_is_blocked_until_the_last_partition_ends() {
         let mut partitions = Partitions::default();
         let partition = |node: u32| {
-            Arc::new(NetworkPartition { sides: vec![vec![node..node + 1]], direction: BlockedDirection::Out })
+            Arc::new(NetworkPartition {
+                sides: vec![vec![node..node + 1]],
+                direction: BlockedDirection::Out,
+            })
         };
         for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
             partitions.start(fault_id, &partition(node), Cluster::monitored(4, 1), None);
@@ -201,13 +214,15 @@ mod tests {
             sides: vec![std::iter::once(0..2).collect()],
             direction: BlockedDirection::Out,
         });
-        let isolation = Arc::new(NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both });
+        let isolation =
+            Arc::new(NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both });
         partitions.start(1, &one_side, Cluster::monitored(4, 1), None);
         partitions.start(2, &isolation, Cluster::monitored(4, 1), Some(NodeId(3)));
         let blocked_since = |partitions: &Partitions, since| {
             let pairs = (0..5).flat_map(|one| (one + 1..5).map(move |other| (one, other)));
-            let blocked_since = pairs
-                .filter(|(one, other)| partitions.blocked_since(NodeId(*one), NodeId(*other), at(since)));
+            let blocked_since = pairs.filter(|(one, other)| {
+                partitions.blocked_since(NodeId(*one), NodeId(*other), at(since))
+            });
             blocked_since.collect::<Vec<(u32, u32)>>()
         };
         assert_eq!(blocked_since(&partitions, 0).len(), 8, "all but n0 and n1, n2 and the monitor");

@@ -11,7 +11,8 @@ crate::table! {
     pub struct Capacity {
         /// The time to process one message.
         pub per_message: Span = required("50us").above(0),
-        /// The maximum number of messages in the queue, including the one in process. Further ones are dropped.
+        /// The maximum number of messages in the queue, including the one in process. Further ones
+        /// are dropped.
         pub queue: u32 = default(10_000).at_least(1),
     }
 }
@@ -58,9 +59,9 @@ impl<M> ReceiveQueue<M> {
         ReceiveQueue { capacity, queue: VecDeque::new(), wait_times: WaitTimes::default() }
     }
 
-    /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes `extra_delay`
-    /// longer than the capacity says. Only messages that arrive after `count_from` count in the waiting
-    /// times.
+    /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
+    /// `extra_delay` longer than the capacity says. Only messages that arrive after `count_from`
+    /// count in the waiting times.
     pub(in crate::engine) fn admit(
         &mut self,
         (arrived, now): (Time, Time),
@@ -79,8 +80,9 @@ impl<M> ReceiveQueue<M> {
         Admission::Handling(now + self.capacity.per_message + extra_delay)
     }
 
-    /// The node has handled a message. Returns the message and the time at which the node will have handled
-    /// the next one, if there is one. The next one takes `extra_delay` longer than the capacity says.
+    /// The node has handled a message. Returns the message and the time at which the node will have
+    /// handled the next one, if there is one. The next one takes `extra_delay` longer than the
+    /// capacity says.
     pub(in crate::engine) fn finish(
         &mut self,
         now: Time,
@@ -137,8 +139,12 @@ mod tests {
 
     #[test]
     fn messages_are_handled_in_order_and_a_full_queue_drops_them() {
-        let mut receive_queue = ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 2 });
-        assert_eq!(receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a'), Admission::Handling(at(10)));
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 2 });
+        assert_eq!(
+            receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a'),
+            Admission::Handling(at(10))
+        );
         assert_eq!(receive_queue.admit((at(4), at(4)), at(0), Span::ZERO, 'b'), Admission::Queued);
         assert_eq!(receive_queue.admit((at(5), at(5)), at(0), Span::ZERO, 'c'), Admission::Dropped);
         assert_eq!(receive_queue.finish(at(10), at(0), Span::ZERO), Some(('a', Some(at(20)))));
@@ -156,20 +162,29 @@ mod tests {
 
     #[test]
     fn the_waiting_time_counts_from_the_arrival_at_the_host() {
-        let mut receive_queue = ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
         receive_queue.admit((at(3), at(20)), at(0), Span::ZERO, 'a');
         receive_queue.admit((at(1), at(20)), at(2), Span::ZERO, 'b');
         assert_eq!(receive_queue.finish(at(30), at(2), Span::ZERO), Some(('a', Some(at(40)))));
-        let wait_times = WaitTimes { handled: 1, waited: 1, total_nanos: 17, longest: Span::from_nanos(17) };
-        assert_eq!(receive_queue.wait_times, wait_times, "arrivals before the warm-up ended do not count");
+        let wait_times =
+            WaitTimes { handled: 1, waited: 1, total_nanos: 17, longest: Span::from_nanos(17) };
+        assert_eq!(
+            receive_queue.wait_times, wait_times,
+            "arrivals before the warm-up ended do not count"
+        );
     }
 
     #[test]
     fn a_crash_empties_the_queue() {
-        let mut receive_queue = ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
         receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a');
         receive_queue.admit((at(1), at(1)), at(0), Span::ZERO, 'b');
         assert_eq!(receive_queue.clear().collect::<String>(), "ab");
-        assert_eq!(receive_queue.admit((at(2), at(2)), at(0), Span::ZERO, 'c'), Admission::Handling(at(12)));
+        assert_eq!(
+            receive_queue.admit((at(2), at(2)), at(0), Span::ZERO, 'c'),
+            Admission::Handling(at(12))
+        );
     }
 }

@@ -5,8 +5,8 @@ use super::degradation::LinkQuality;
 use crate::base::units::time::Time;
 use crate::engine::rng::{Bernoulli, Random, RandomByTime};
 
-/// What will happen to the messages of one kind on one link, until a fault changes the link. The results are those of
-/// [`NetworkState::attempt`](super::NetworkState::attempt).
+/// What will happen to the messages of one kind on one link, until a fault changes the link. The
+/// results are those of [`NetworkState::attempt`](super::NetworkState::attempt).
 #[derive(Clone, Copy)]
 pub(crate) struct StableLink<'a> {
     pub(super) sampler: &'a dyn Sampler,
@@ -41,8 +41,8 @@ impl StableLink<'_> {
         sent + self.quality.map_or(latency, |quality| quality.latency(latency))
     }
 
-    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may be an upper bound
-    /// within the same second.
+    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may
+    /// be an upper bound within the same second.
     pub(crate) fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
         let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
         let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };

@@ -1,10 +1,12 @@
 //! TCP connections: what is in transit, what was lost, and what must wait.
 //!
-//! A client opens a connection for its heartbeats or probes, and the replies return on it. Its other messages to the same
-//! server share a second connection. A connection with nothing to deliver has no state, so the fast path can skip it.
+//! A client opens a connection for its heartbeats or probes, and the replies return on it. Its
+//! other messages to the same server share a second connection. A connection with nothing to
+//! deliver has no state, so the fast path can skip it.
 //!
-//! This module has no events: `simulation/tcp_messages.rs` sends the packets and sets the timers. The timeouts are
-//! those of Linux. `docs/reference/validation.md` compares them with a packet capture.
+//! This module has no events: `simulation/tcp_messages.rs` sends the packets and sets the timers.
+//! The timeouts are those of Linux. `docs/reference/validation.md` compares them with a packet
+//! capture.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -64,18 +66,22 @@ pub(crate) enum MessageRole {
     Other,
 }
 
-/// The kind of packets without a message, which selects their random numbers. Their position is the [`Direction`].
+/// The kind of packets without a message, which selects their random numbers. Their position is the
+/// [`Direction`].
 pub(crate) const CONTROL_KIND: usize = 6;
-/// Losses shrink the congestion window to this many packets. Further messages wait for an acknowledgement.
+/// Losses shrink the congestion window to this many packets. Further messages wait for an
+/// acknowledgement.
 const SMALLEST_WINDOW: u8 = 2;
 
-/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which doubles nothing.
+/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which
+/// doubles nothing.
 pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
     const LONGEST: Span = Span::from_secs(120);
     rto.times(1 << retransmissions.saturating_sub(1).min(40)).min(LONGEST.max(rto))
 }
 
-/// The same during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then twice as long each time.
+/// The same during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then twice
+/// as long each time.
 pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
     retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
 }
@@ -133,7 +139,11 @@ impl<M> Connection<M> {
 
     /// Since when the oldest message waits.
     pub(crate) fn stuck_since(&self) -> Option<Time> {
-        self.streams.iter().filter_map(|stream| stream.segments.front()).map(|segment| segment.since).min()
+        self.streams
+            .iter()
+            .filter_map(|stream| stream.segments.front())
+            .map(|segment| segment.since)
+            .min()
     }
 
     /// The handshake is complete.
@@ -214,7 +224,8 @@ impl<M: Copy> Stream<M> {
         self.stall.is_none_or(|stall| stall.failures < SMALLEST_WINDOW)
     }
 
-    /// Adds a message. Returns true if it joins a packet that is sent at this very moment, as in one write to a socket.
+    /// Adds a message. Returns true if it joins a packet that is sent at this very moment, as in
+    /// one write to a socket.
     #[inline]
     pub(crate) fn push(&mut self, message: M, now: Time) -> bool {
         let mut segment = Segment::new(Some(message), now);
@@ -228,9 +239,12 @@ impl<M: Copy> Stream<M> {
         !segment.is_waiting()
     }
 
-    /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number, and the first segment
-    /// as it was before.
-    pub(crate) fn pack(&mut self, is_chosen: impl Fn(&Segment<M>) -> bool) -> (u16, Option<Segment<M>>) {
+    /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number,
+    /// and the first segment as it was before.
+    pub(crate) fn pack(
+        &mut self,
+        is_chosen: impl Fn(&Segment<M>) -> bool,
+    ) -> (u16, Option<Segment<M>>) {
         self.last_packet = self.last_packet.wrapping_add(1);
         let mut first = None;
         for segment in self.segments.iter_mut().filter(|segment| is_chosen(segment)) {
@@ -242,7 +256,9 @@ impl<M: Copy> Stream<M> {
     }
 
     pub(crate) fn in_packet(&mut self, packet: u16) -> impl Iterator<Item = &mut Segment<M>> {
-        self.segments.iter_mut().filter(move |segment| segment.state == SegmentState::InTransit(packet))
+        self.segments
+            .iter_mut()
+            .filter(move |segment| segment.state == SegmentState::InTransit(packet))
     }
 
     /// Takes the next segment if it has arrived.

@@ -15,8 +15,8 @@ pub(super) struct SplitBrain {
 }
 
 impl Scorer {
-    /// An observer declares a subject dead for the cluster. The subject is marked down until all verdicts
-    /// have been withdrawn, so a new leader continues the verdict of the previous one.
+    /// An observer declares a subject dead for the cluster. The subject is marked down until all
+    /// verdicts have been withdrawn, so a new leader continues the verdict of the previous one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
         let opinions = self.subjects.get_or_default(pair.subject);
@@ -31,7 +31,9 @@ impl Scorer {
     fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
         let needed = match self.authority {
-            Authority::Majority => (self.subjects_up - u32::from(!self.down[subject.index()])) / 2 + 1,
+            Authority::Majority => {
+                (self.subjects_up - u32::from(!self.down[subject.index()])) / 2 + 1
+            }
             Authority::FirstObserver | Authority::Protocol => 1,
         };
         match (opinions.declared_by.len() >= needed as usize, opinions.marked_down_since) {
@@ -44,11 +46,15 @@ impl Scorer {
     /// A member has crashed or restarted, which changes how many are a majority.
     pub(super) fn recount_majorities(&mut self, now: Time) {
         if self.authority == Authority::Majority {
-            self.subjects.nodes().into_iter().for_each(|subject| self.follow_verdicts(subject, now));
+            self.subjects
+                .nodes()
+                .into_iter()
+                .for_each(|subject| self.follow_verdicts(subject, now));
         }
     }
 
-    /// An observer withdraws its verdict. This also ends the verdicts of observers that have crashed.
+    /// An observer withdraws its verdict. This also ends the verdicts of observers that have
+    /// crashed.
     pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(pair.subject) {
             opinions.drop_verdicts_of(&self.down);
@@ -72,7 +78,10 @@ impl Scorer {
         let both_up = !self.down[observer.index()] && !self.down[subject.index()];
         both_up
             && observer != subject
-            && self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(subject))
+            && self
+                .subjects
+                .get(observer)
+                .is_some_and(|opinions| opinions.declared_by.contains(subject))
     }
 
     /// A node crashes, which ends its part in a split brain.
@@ -151,17 +160,19 @@ impl Scorer {
         self.subjects.get(subject).filter(|_| self.counts(subject))?.falsely_down_since
     }
 
-    /// Counts a living node that has been marked down for the second half of the measured time, or longer.
+    /// Counts a living node that has been marked down for the second half of the measured time, or
+    /// longer.
     pub(super) fn count_if_stuck_down(&mut self, subject: NodeId, end: Time) {
         let Some(since) = self.falsely_down_since(subject) else { return };
         let is_stuck = self.counted_span(since, end).times(2) > self.counted_span(Time::ZERO, end);
         self.outcome.stuck_down += self.followed.weight_of(subject) * u64::from(is_stuck);
     }
 
-    /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted until now.
-    /// Otherwise a node that is always marked down would have none.
+    /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted
+    /// until now. Otherwise a node that is always marked down would have none.
     pub(super) fn cut_off_false_downtime(&mut self, subject: NodeId, now: Time) {
-        let is_from_warm_up = self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
+        let is_from_warm_up =
+            self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
         if is_from_warm_up && now > self.count_from {
             self.count_false_positive(subject);
         }
@@ -175,6 +186,7 @@ impl Scorer {
             return;
         };
         let weight = u128::from(self.followed.weight_of(subject));
-        self.outcome.false_downtime_nanos += weight * u128::from(self.counted_span(since, now).nanos());
+        self.outcome.false_downtime_nanos +=
+            weight * u128::from(self.counted_span(since, now).nanos());
     }
 }

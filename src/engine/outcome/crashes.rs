@@ -11,8 +11,8 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// The crash of a node that has not restarted.
 ///
-/// A detection does not count if a late heartbeat withdraws it. It does count if it is only forgotten, because
-/// an observer crashes or is replaced.
+/// A detection does not count if a late heartbeat withdraws it. It does count if it is only
+/// forgotten, because an observer crashes or is replaced.
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     record: CrashRecord,
@@ -69,8 +69,8 @@ impl OpenCrash {
 }
 
 impl Scorer {
-    /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer watches the
-    /// node.
+    /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
+    /// watches the node.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.add_time_until(now);
         self.leave_split_brain(node, now);
@@ -84,8 +84,10 @@ impl Scorer {
             let pair = Pair { observer: node, subject };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
             self.keep_detection_by(pair, now);
-            // Its correct opinions stay. A wrong one also stays if no other observer is left to correct it.
-            let is_last = self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1);
+            // Its correct opinions stay. A wrong one also stays if no other observer is left to
+            // correct it.
+            let is_last =
+                self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1);
             if !self.has_failed(subject) && !is_last {
                 self.drop_opinion(pair, now);
             }
@@ -100,7 +102,11 @@ impl Scorer {
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
     pub(crate) fn node_failed(&mut self, node: NodeId, now: Time) {
-        let kind = if self.killed.contains_key(&node) { FailureKind::NotCounted } else { FailureKind::Crash };
+        let kind = if self.killed.contains_key(&node) {
+            FailureKind::NotCounted
+        } else {
+            FailureKind::Crash
+        };
         self.open_failure(node, kind, now);
     }
 
@@ -135,9 +141,15 @@ impl Scorer {
         self.open_crashes.insert(node, OpenCrash::new(crash, kind));
     }
 
-    /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are those that
-    /// count for this node.
-    pub(crate) fn node_restarted(&mut self, node: NodeId, pairs: u64, observers: &[NodeId], now: Time) {
+    /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are
+    /// those that count for this node.
+    pub(crate) fn node_restarted(
+        &mut self,
+        node: NodeId,
+        pairs: u64,
+        observers: &[NodeId],
+        now: Time,
+    ) {
         self.add_time_until(now);
         self.pairs_up += pairs + self.watched_pairs_of(node);
         self.reset_opinions_of(node, now);
@@ -165,8 +177,11 @@ impl Scorer {
             opinions.watched_since.clear();
         }
         if !self.is_unwatched(node) {
-            let observers =
-                self.subjects.get(node).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
+            let observers = self
+                .subjects
+                .get(node)
+                .into_iter()
+                .flat_map(|opinions| opinions.by_observer.nodes());
             let crashed_observers: Vec<NodeId> =
                 observers.filter(|observer| self.down[observer.index()]).collect();
             for observer in crashed_observers {
@@ -185,10 +200,13 @@ impl Scorer {
         self.open_crashes.keys().copied().collect()
     }
 
-    /// An observer is about to lose what it knows. If it has detected a crash of the subject, that is final.
+    /// An observer is about to lose what it knows. If it has detected a crash of the subject, that
+    /// is final.
     pub(super) fn keep_detection_by(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get(pair.subject) else { return };
-        if opinions.declared_by.contains(pair.observer) || self.considered_dead_since(pair).is_some() {
+        if opinions.declared_by.contains(pair.observer)
+            || self.considered_dead_since(pair).is_some()
+        {
             self.keep_detection(pair.subject, now);
         }
     }
@@ -218,25 +236,33 @@ impl Scorer {
 
     /// When an observer started, or started to watch a subject that is down.
     fn watched_since(&self, Pair { observer, subject }: Pair) -> Time {
-        let since = self.subjects.get(subject).and_then(|opinions| opinions.watched_since.get(&observer));
+        let since =
+            self.subjects.get(subject).and_then(|opinions| opinions.watched_since.get(&observer));
         since.copied().unwrap_or_else(|| self.last_started(observer))
     }
 
-    /// The observers that count for a crash: those that have detected it, even if they have crashed since,
-    /// and those of `observers` that are up.
+    /// The observers that count for a crash: those that have detected it, even if they have crashed
+    /// since, and those of `observers` that are up.
     fn detections(&self, crash: &OpenCrash, observers: &[NodeId]) -> BTreeMap<NodeId, Detection> {
         let subject = crash.record.node;
         let detection = |observer: &NodeId| {
             let pair = Pair { observer: *observer, subject };
             (
                 *observer,
-                Detection { watched_since: self.watched_since(pair), at: self.considered_dead_since(pair) },
+                Detection {
+                    watched_since: self.watched_since(pair),
+                    at: self.considered_dead_since(pair),
+                },
             )
         };
-        let with_opinion =
-            self.subjects.get(subject).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
-        let detected =
-            with_opinion.map(|observer| detection(&observer)).filter(|(_, detection)| detection.at.is_some());
+        let with_opinion = self
+            .subjects
+            .get(subject)
+            .into_iter()
+            .flat_map(|opinions| opinions.by_observer.nodes());
+        let detected = with_opinion
+            .map(|observer| detection(&observer))
+            .filter(|(_, detection)| detection.at.is_some());
         let up = observers.iter().filter(|observer| !self.down[observer.index()]).map(detection);
         let mut detections: BTreeMap<_, _> = detected.chain(up).collect();
         detections.extend(&crash.forgotten);
@@ -255,8 +281,10 @@ impl Scorer {
             start_times.push(detection.watched_since);
             detection_times.extend(detected);
         }
-        let Dissemination { first, majority, all } = Dissemination::of(start_times, detection_times);
-        (crash.first_detected, crash.majority_detected, crash.all_detected) = (first, majority, all);
+        let Dissemination { first, majority, all } =
+            Dissemination::of(start_times, detection_times);
+        (crash.first_detected, crash.majority_detected, crash.all_detected) =
+            (first, majority, all);
         crash.declared = match self.authority {
             Authority::FirstObserver => first,
             Authority::Majority | Authority::Protocol => {

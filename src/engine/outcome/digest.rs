@@ -1,7 +1,7 @@
 //! A 128-bit hash of the results of a run.
 //!
-//! It covers integers in a fixed order, never formatted text or floating-point numbers. So it is the same on
-//! all platforms.
+//! It covers integers in a fixed order, never formatted text or floating-point numbers. So it is
+//! the same on all platforms.
 
 use std::fmt;
 
@@ -9,7 +9,9 @@ use crate::base::units::time::Time;
 use crate::engine::rng::mix;
 
 /// A 128-bit hash in two 64-bit halves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
 pub struct Digest {
     lanes: [u64; 2],
 }

@@ -14,13 +14,14 @@ pub(super) struct Dissemination {
 }
 
 impl Dissemination {
-    /// `start_times` says when each observer started, `declared` when those that detected the crash did so.
-    /// An observer that starts later does not delay `majority` and `all`.
+    /// `start_times` says when each observer started, `declared` when those that detected the crash
+    /// did so. An observer that starts later does not delay `majority` and `all`.
     pub(super) fn of(mut start_times: Vec<Time>, mut declared: Vec<Time>) -> Dissemination {
         start_times.sort_unstable();
         declared.sort_unstable();
         let when = |enough: fn(usize, usize) -> bool| {
-            let alive = |time: &Time| start_times.partition_point(|last_started| last_started <= time);
+            let alive =
+                |time: &Time| start_times.partition_point(|last_started| last_started <= time);
             let found = declared.iter().zip(1..).find(|(time, count)| enough(*count, alive(time)));
             found.map(|(time, _)| *time)
         };
@@ -51,10 +52,16 @@ mod tests {
             (&[0, 0, 15], &[14, 17, 33], [Some(14), Some(17), Some(33)]),
             (&[0, 0, 15], &[14, 17], [Some(14), Some(17), None]),
         ] {
-            let dissemination =
-                Dissemination::of(start_times.iter().map(at).collect(), declared.iter().map(at).collect());
+            let dissemination = Dissemination::of(
+                start_times.iter().map(at).collect(),
+                declared.iter().map(at).collect(),
+            );
             let [first, majority, all] = expected.map(|time| time.as_ref().map(at));
-            assert_eq!(dissemination, Dissemination { first, majority, all }, "{start_times:?} {declared:?}");
+            assert_eq!(
+                dissemination,
+                Dissemination { first, majority, all },
+                "{start_times:?} {declared:?}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What happened to each node in a run, as periods of time. It has no messages, so it works with the fast path.
+//! What happened to each node in a run, as periods of time. It has no messages, so it works with
+//! the fast path.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -90,7 +91,8 @@ impl History {
         &self.changes
     }
 
-    /// A status begins, unless the node has it already. A crash ends whatever was true of the process.
+    /// A status begins, unless the node has it already. A crash ends whatever was true of the
+    /// process.
     pub(in crate::engine) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
         let history = self.nodes.entry(node).or_default();
         history.partitions += u32::from(status == Status::CutOff);
@@ -111,7 +113,9 @@ impl History {
         match status {
             Status::CutOff if history.partitions > 0 => (),
             // Of several crashes, another one than the first can end last.
-            Status::Crashed { .. } => history.end(|other| matches!(other, Status::Crashed { .. }), now),
+            Status::Crashed { .. } => {
+                history.end(|other| matches!(other, Status::Crashed { .. }), now)
+            }
             _ => history.end(|other| other == status, now),
         }
         self.changes.push(history.change(node, now));

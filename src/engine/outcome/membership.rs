@@ -1,7 +1,7 @@
 //! Planned leaves and joins, and how soon the cluster knows of them.
 //!
-//! From its leave until its application works again, a node counts as failed. So an observer that considers it dead is
-//! right. But the results of crashes leave it out.
+//! From its leave until its application works again, a node counts as failed. So an observer that
+//! considers it dead is right. But the results of crashes leave it out.
 
 use super::Scorer;
 use super::crashes::FailureKind;
@@ -20,7 +20,11 @@ impl Scorer {
         self.absent.insert(node);
         self.joining.remove(&node);
         self.too_slow.remove(&node);
-        self.open_failure(node, if has_left { FailureKind::Leave } else { FailureKind::NotCounted }, now);
+        self.open_failure(
+            node,
+            if has_left { FailureKind::Leave } else { FailureKind::NotCounted },
+            now,
+        );
     }
 
     pub(crate) fn absence_ended(&mut self, node: NodeId, now: Time) {
@@ -30,7 +34,8 @@ impl Scorer {
         }
     }
 
-    /// A node is down when its absence ends. From now on that is a crash, and actions follow its verdict.
+    /// A node is down when its absence ends. From now on that is a crash, and actions follow its
+    /// verdict.
     pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         self.joining.remove(&node);
         if self.open_crashes.get(&node).is_some_and(|open| open.kind != FailureKind::Crash) {
@@ -42,7 +47,8 @@ impl Scorer {
         }
     }
 
-    /// The process of a node is about to run. Its heartbeats withdraw no detection, although it does not work yet.
+    /// The process of a node is about to run. Its heartbeats withdraw no detection, although it
+    /// does not work yet.
     pub(crate) fn startup_began(&mut self, node: NodeId, now: Time) {
         self.starting.insert(node);
         self.keep_detection(node, now);
@@ -53,12 +59,16 @@ impl Scorer {
         self.record(node, Status::Starting, false, now);
     }
 
-    /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an action.
+    /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an
+    /// action.
     pub(crate) fn crashes_while_starting(&self, node: NodeId) -> bool {
-        self.starting.contains(&node) && !self.absent.contains(&node) && !self.killed.contains_key(&node)
+        self.starting.contains(&node)
+            && !self.absent.contains(&node)
+            && !self.killed.contains_key(&node)
     }
 
-    /// An observer has waited in vain for a node that has started. That is no new verdict, but actions follow it.
+    /// An observer has waited in vain for a node that has started. That is no new verdict, but
+    /// actions follow it.
     pub(crate) fn start_timed_out(&mut self, node: NodeId) {
         if self.is_marked_down(node) {
             self.too_slow.insert(node);

@@ -35,7 +35,8 @@ pub struct MessageCounts {
     pub busiest_node_bytes: u64,
     /// Messages sent and received by all nodes.
     pub handled_messages: u64,
-    /// Messages sent and received by one node in one second, at most. Members count only if there are no other nodes.
+    /// Messages sent and received by one node in one second, at most. Members count only if there
+    /// are no other nodes.
     pub busiest_second_messages: u64,
 }
 
@@ -60,9 +61,12 @@ impl MessageCounts {
         for counts in [&self.sent, &self.delivered, &self.lost, &self.dropped, &self.blocked] {
             counts.iter().for_each(|count| digest.add(*count));
         }
-        for count in
-            [self.bytes, self.busiest_node_messages, self.handled_messages, self.busiest_second_messages]
-        {
+        for count in [
+            self.bytes,
+            self.busiest_node_messages,
+            self.handled_messages,
+            self.busiest_second_messages,
+        ] {
             digest.add(count);
         }
         if let Some(wait_times) = self.wait_times {

@@ -1,4 +1,5 @@
-//! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes count.
+//! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes
+//! count.
 
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
@@ -6,7 +7,8 @@ use crate::engine::protocol::cluster::Cluster;
 
 /// Counts the messages of each node in each second.
 ///
-/// The fast path counts messages before they are due. So each node has a ring of counters for the coming seconds.
+/// The fast path counts messages before they are due. So each node has a ring of counters for the
+/// coming seconds.
 pub(in crate::engine) struct PeakLoad {
     first_node: u32,
     /// The length of each ring, a power of two.
@@ -41,7 +43,8 @@ impl PeakLoad {
     pub(in crate::engine) fn count(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         let Some(number) = node.0.checked_sub(self.first_node) else { return };
         // The indices cannot overflow, and checking that would be a large part of the work.
-        let (start, mask) = ((number as usize).wrapping_mul(self.seconds), self.seconds.wrapping_sub(1));
+        let (start, mask) =
+            ((number as usize).wrapping_mul(self.seconds), self.seconds.wrapping_sub(1));
         let mut peak = self.peak;
         for time in times {
             let counter = &mut self.counters[start | time.second() as usize & mask];

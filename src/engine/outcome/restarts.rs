@@ -30,8 +30,10 @@ impl Scorer {
 
     /// An action is about to kill a node. That is no crash which observers have to detect.
     pub(crate) fn node_killed(&mut self, node: NodeId, is_repeated: bool, now: Time) {
-        let is_repeated = self.too_slow.remove(&node) || is_repeated || self.starting.contains(&node);
-        // The first restart of a loop decides what its reason is. A loop can also begin with a slow start.
+        let is_repeated =
+            self.too_slow.remove(&node) || is_repeated || self.starting.contains(&node);
+        // The first restart of a loop decides what its reason is. A loop can also begin with a slow
+        // start.
         if !is_repeated {
             self.false_verdicts.insert(node, !self.has_failed(node));
         }
@@ -46,7 +48,8 @@ impl Scorer {
 
     /// Whether an action is killing a node because of a false positive.
     pub(crate) fn is_killed_by_mistake(&self, node: NodeId) -> bool {
-        self.killed.contains_key(&node) && self.false_verdicts.get(&node).is_none_or(|is_false| *is_false)
+        self.killed.contains_key(&node)
+            && self.false_verdicts.get(&node).is_none_or(|is_false| *is_false)
     }
 
     /// A node runs again, or the run ends.

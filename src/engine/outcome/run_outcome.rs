@@ -6,9 +6,11 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// Why an observer suspected a living node or considered it dead.
 ///
-/// If several causes apply, the first one in this list counts. "Missing" means that it would have arrived
-/// after the last heartbeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+/// If several causes apply, the first one in this list counts. "Missing" means that it would have
+/// arrived after the last heartbeat.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
 pub enum Cause {
     /// Another node reported it.
     ReportedByOther,
@@ -16,14 +18,15 @@ pub enum Cause {
     Partition,
     /// The subject was paused when it should have sent a message.
     Pause,
-    /// The observer was paused: it did not read a message, had no room for it, or did not send a request.
+    /// The observer was paused: it did not read a message, had no room for it, or did not send a
+    /// request.
     ObserverPause,
     /// A missing message waits in a receive queue, or was dropped because the queue was full.
     Overload,
     /// The network lost a missing message.
     Loss,
-    /// No message is missing, but the observer has not received a heartbeat yet since the subject started or
-    /// the observer began to watch.
+    /// No message is missing, but the observer has not received a heartbeat yet since the subject
+    /// started or the observer began to watch.
     StartUp,
     /// No message is missing. The next heartbeat only came too late.
     Latency,
@@ -57,7 +60,8 @@ impl Cause {
     }
 }
 
-/// What happened to the messages that could have shown that a node is alive, since the last heartbeat.
+/// What happened to the messages that could have shown that a node is alive, since the last
+/// heartbeat.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct MissingCounts {
     /// Messages that the network lost.
@@ -141,8 +145,8 @@ pub struct WrongOpinion {
     pub last_heartbeat: Option<Time>,
     /// What happened to later messages.
     pub missing: MissingCounts,
-    /// How much too late the first heartbeat came that was sent before the verdict. `None` if no such
-    /// heartbeat came while the opinion lasted.
+    /// How much too late the first heartbeat came that was sent before the verdict. `None` if no
+    /// such heartbeat came while the opinion lasted.
     pub late: Option<Span>,
 }
 
@@ -179,8 +183,8 @@ pub(crate) enum CrashOutcome {
 }
 
 impl CrashRecord {
-    /// The result for those who detected the crash at `declared`: the first observer, the majority, all or
-    /// the cluster.
+    /// The result for those who detected the crash at `declared`: the first observer, the majority,
+    /// all or the cluster.
     pub(crate) fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
         match (declared, self.restarted) {
             (Some(_), _) => CrashOutcome::Detected,
@@ -234,8 +238,8 @@ pub struct Outcome {
     pub wrong_opinions_ended: u64,
     /// The sum of these durations.
     pub ended_wrong_opinion_nanos: u128,
-    /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions from the
-    /// warm-up.
+    /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
+    /// from the warm-up.
     pub wrong_opinion_nanos: u128,
     /// Wrong opinions whose end is known, including those from the warm-up.
     pub wrong_opinion_ends: u64,
@@ -249,13 +253,13 @@ pub struct Outcome {
     pub undetected_downtime_nanos: u128,
     /// The time during which living nodes were marked down, summed over all nodes.
     pub false_downtime_nanos: u128,
-    /// The time during which two living nodes had marked each other down; `None` if members do not watch each
-    /// other.
+    /// The time during which two living nodes had marked each other down; `None` if members do not
+    /// watch each other.
     pub split_brain_nanos: Option<u128>,
     /// How often an observer declared a node dead again soon after it had trusted it.
     pub flaps: u64,
-    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if the topology
-    /// does not use detectors.
+    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if
+    /// the topology does not use detectors.
     pub unmonitored_nanos: Option<u128>,
     /// Results about leaders; `None` if nodes do not elect one.
     pub leadership: Option<Leadership>,

@@ -27,7 +27,8 @@ fn scorer(count_from: u64) -> Scorer {
 }
 
 fn scorer_with_authority(authority: Authority, count_from: u64) -> Scorer {
-    let properties = Properties { authority, watches: Watches::group(2..5, 0..2), ..Properties::default() };
+    let properties =
+        Properties { authority, watches: Watches::group(2..5, 0..2), ..Properties::default() };
     let mut scorer = Scorer::new(CLUSTER, &properties, at(count_from));
     for member in CLUSTER.all_members() {
         let watch = |_observer| scorer.watched(member, Time::ZERO);
@@ -59,7 +60,8 @@ fn finish(scorer: Scorer, end: u64) -> Outcome {
 
 /// A scorer for three members that watch each other without a detector.
 fn scorer_of_peers() -> Scorer {
-    let properties = Properties { relays_opinions: true, elects_leader: true, ..Properties::default() };
+    let properties =
+        Properties { relays_opinions: true, elects_leader: true, ..Properties::default() };
     Scorer::new(Cluster::of_peers(3), &properties, at(0))
 }
 
@@ -186,7 +188,11 @@ fn the_first_heartbeat_sent_before_the_verdict_says_how_late_it_is() {
             scorer.heartbeat_from_dead(pair(0, 0), at(*sent), at(*arrived));
         }
         scorer.heartbeat_from_dead(pair(1, 0), at(1), at(16)); // This observer trusts the node.
-        assert_eq!(finish(scorer, 20).wrong_opinions[0].late, late.map(Span::from_secs), "{heartbeats:?}");
+        assert_eq!(
+            finish(scorer, 20).wrong_opinions[0].late,
+            late.map(Span::from_secs),
+            "{heartbeats:?}"
+        );
     }
 }
 
@@ -241,7 +247,10 @@ fn overlapping_wrong_opinions_are_one_false_positive() {
     scorer.declare(pair(0, 0), at(20), evidence(Some(1)));
     let outcome = finish(scorer, 30);
     assert_eq!((outcome.false_positives, outcome.wrong_opinions_total()), (2, 3));
-    assert_eq!((outcome.wrong_opinions_ended, outcome.ended_wrong_opinion_nanos), (2, nanos(2 + 2)));
+    assert_eq!(
+        (outcome.wrong_opinions_ended, outcome.ended_wrong_opinion_nanos),
+        (2, nanos(2 + 2))
+    );
     assert_eq!(
         outcome.wrong_opinion_nanos,
         nanos(2 + 2 + 10),
@@ -262,7 +271,11 @@ fn nothing_counts_before_the_end_of_the_warm_up() {
         (outcome.crashes.len(), outcome.wrong_opinions_total(), outcome.false_suspicions_total()),
         (0, 0, 0)
     );
-    assert_eq!(outcome.wrong_opinion_nanos, nanos(3), "the opinion was still wrong after the warm-up");
+    assert_eq!(
+        outcome.wrong_opinion_nanos,
+        nanos(3),
+        "the opinion was still wrong after the warm-up"
+    );
     assert_eq!((outcome.node_nanos, outcome.pair_nanos), (nanos(2 * 100), nanos(6 * 100)));
 }
 
@@ -313,7 +326,8 @@ fn an_observer_that_restarts_later_does_not_delay_the_detection_by_all() {
     scorer.node_restarted(NodeId(2), 2, &ALL_PEERS[..2], at(30));
     scorer.declare(peers(2, 0), at(33), evidence(None));
     let observers = ALL_PEERS[1..].to_vec();
-    let crash = scorer.finish(at(40), &[observers]).crashes.into_iter().find(|crash| crash.node == N0);
+    let crash =
+        scorer.finish(at(40), &[observers]).crashes.into_iter().find(|crash| crash.node == N0);
     let crash = crash.expect("n0 crashed");
     assert_eq!(
         (crash.first_detected, crash.majority_detected, crash.all_detected),

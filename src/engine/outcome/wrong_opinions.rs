@@ -2,10 +2,13 @@
 
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::{Span, Time};
-use crate::engine::outcome::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
+use crate::engine::outcome::run_outcome::{
+    Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd,
+};
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
-/// The opinion of an observer that has once considered a subject dead. A partition of a large cluster causes millions.
+/// The opinion of an observer that has once considered a subject dead. A partition of a large
+/// cluster causes millions.
 #[derive(Clone, Debug)]
 pub(super) enum LastOpinion {
     Trusted {
@@ -32,7 +35,11 @@ pub(super) struct Details {
 
 impl Default for Details {
     fn default() -> Details {
-        Details { cause: Cause::ReportedByOther, evidence: SilenceEvidence::reported_by_other(), late: None }
+        Details {
+            cause: Cause::ReportedByOther,
+            evidence: SilenceEvidence::reported_by_other(),
+            late: None,
+        }
     }
 }
 
@@ -55,7 +62,8 @@ impl Scorer {
         self.assert_can_have_opinion(pair);
         if self.counts(pair.subject) && !self.has_failed(pair.subject) && now >= self.count_from {
             let cause = self.cause(pair.subject, evidence);
-            self.outcome.false_suspicions_by_cause[cause as usize] += self.followed.weight_of(pair.subject);
+            self.outcome.false_suspicions_by_cause[cause as usize] +=
+                self.followed.weight_of(pair.subject);
         }
     }
 
@@ -81,7 +89,8 @@ impl Scorer {
         let opinion = if self.has_failed(pair.subject) {
             LastOpinion::Dead { since: now }
         } else {
-            let details = Details { cause: self.cause(pair.subject, evidence), evidence, late: None };
+            let details =
+                Details { cause: self.cause(pair.subject, evidence), evidence, late: None };
             LastOpinion::Wrong {
                 since: now,
                 details: (details != Details::default()).then(|| Box::new(details)),
@@ -132,13 +141,21 @@ impl Scorer {
         self.count_if_wrong(pair, before, now, ending);
     }
 
-    fn count_if_wrong(&mut self, pair: Pair, opinion: LastOpinion, now: Time, ending: WrongOpinionEnd) {
+    fn count_if_wrong(
+        &mut self,
+        pair: Pair,
+        opinion: LastOpinion,
+        now: Time,
+        ending: WrongOpinionEnd,
+    ) {
         let LastOpinion::Wrong { since: start, details } = opinion else { return };
-        let Details { cause, evidence, late } = details.map_or_else(Details::default, |details| *details);
+        let Details { cause, evidence, late } =
+            details.map_or_else(Details::default, |details| *details);
         let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
         let wrong_opinion =
             WrongOpinion { pair, start, end: now, ending, cause, last_heartbeat, missing, late };
-        self.subjects.get_or_default(pair.subject).wrong_opinion_count += u64::from(start >= self.count_from);
+        self.subjects.get_or_default(pair.subject).wrong_opinion_count +=
+            u64::from(start >= self.count_from);
         let (is_old, is_known) = (wrong_opinion.start < self.count_from, ending.is_known());
         if is_old && now <= self.count_from {
             return;

@@ -1,10 +1,13 @@
-//! The nodes of a cluster: members, and the monitors, coordinators and global observers that watch them.
+//! The nodes of a cluster: members, and the monitors, coordinators and global observers that watch
+//! them.
 
 use std::fmt;
 use std::ops::Range;
 
 /// A node. The number is an index into all data that is kept per node; members come first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
+)]
 pub struct NodeId(pub u32);
 
 impl NodeId {
@@ -24,7 +27,8 @@ pub struct Pair {
     pub subject: NodeId,
 }
 
-/// How many nodes of each role a cluster has. Nodes are numbered role by role, in the order of these fields.
+/// How many nodes of each role a cluster has. Nodes are numbered role by role, in the order of
+/// these fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
     /// Nodes that are watched: `n0`, `n1`, …
@@ -142,8 +146,8 @@ impl Cluster {
         node.0 - self.range(self.role(node)).start
     }
 
-    /// The number that selects the random streams of a node. It does not depend on how many nodes of other
-    /// roles there are.
+    /// The number that selects the random streams of a node. It does not depend on how many nodes
+    /// of other roles there are.
     #[inline]
     pub(crate) fn random_stream_id(self, node: NodeId) -> u64 {
         const ROLE_BITS: u32 = 29;

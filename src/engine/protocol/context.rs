@@ -8,11 +8,12 @@ use crate::engine::rng::{Random, RandomPurpose};
 
 /// Everything that a node can learn and do.
 ///
-/// It has no way to ask whether another node is up, or to look at the network. So a protocol cannot know more than a real
-/// one by mistake.
+/// It has no way to ask whether another node is up, or to look at the network. So a protocol cannot
+/// know more than a real one by mistake.
 ///
-/// A handler acts through these methods instead of returning a list of actions. Such a list would have to be filled and
-/// read again for each event. This is a trait so that unit tests can replace the engine by a recorder.
+/// A handler acts through these methods instead of returning a list of actions. Such a list would
+/// have to be filled and read again for each event. This is a trait so that unit tests can replace
+/// the engine by a recorder.
 pub(crate) trait Context<T: Topology + ?Sized> {
     /// This node.
     fn me(&self) -> NodeId;
@@ -25,7 +26,8 @@ pub(crate) trait Context<T: Topology + ?Sized> {
         false
     }
 
-    // Random numbers. They depend on the purpose and on what they are for, never on the order of events.
+    // Random numbers. They depend on the purpose and on what they are for, never on the order of
+    // events.
 
     /// Random numbers for `about`, the same until this node restarts.
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random;
@@ -47,11 +49,11 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId;
     /// The payload of the message that is being handled.
     fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem];
-    /// Sets a timer that expires once, at `at` by the clock of this node. Returns the true time, which differs if the
-    /// clock drifts.
+    /// Sets a timer that expires once, at `at` by the clock of this node. Returns the true time,
+    /// which differs if the clock drifts.
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time;
-    /// Sets a timer that expires at `first` and then at every `interval`, until this node crashes. `missed` says what
-    /// happens if it expires while the process is paused.
+    /// Sets a timer that expires at `first` and then at every `interval`, until this node crashes.
+    /// `missed` says what happens if it expires while the process is paused.
     fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer);
 
     // Failure detection. The detector decides; `on_verdict` receives its opinions.
@@ -68,19 +70,23 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
-    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` is not zero if
-    /// there was one of the member with the entry `first + i`. Numbers are faster than `bool` here.
+    /// Reports the heartbeats of several members that came in one message, sent at `sent`.
+    /// `members[i]` is not zero if there was one of the member with the entry `first + i`. Numbers
+    /// are faster than `bool` here.
     fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
-    /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
+    /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at
+    /// `requested_at`.
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// The same for an answer that was reported as missed. Most detectors ignore it.
     fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time.
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply);
-    /// Reports that `subject` said at `sent` that it leaves. If it has planned that, it counts as dead until it has joined
-    /// again. Otherwise it is suspected at once, until a later heartbeat arrives.
+    /// Reports that `subject` said at `sent` that it leaves. If it has planned that, it counts as
+    /// dead until it has joined again. Otherwise it is suspected at once, until a later heartbeat
+    /// arrives.
     fn subject_left(&mut self, subject: NodeId, sent: Time);
-    /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.
+    /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one
+    /// after `period`.
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);
 
     // Opinions and decisions of the protocol itself.

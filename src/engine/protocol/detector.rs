@@ -4,14 +4,16 @@ use crate::base::units::time::{Span, Time};
 
 /// Decides how long a node may be silent.
 ///
-/// A detector is a deadline: it never polls and never sets a timer. If nothing moves the deadline, the node is
-/// suspected at the first instant after it.
+/// A detector is a deadline: it never polls and never sets a timer. If nothing moves the deadline,
+/// the node is suspected at the first instant after it.
 ///
-/// Most libraries ask a detector "is this node alive now?", or for its level of suspicion. A simulator would have to ask
-/// that at every instant. So a detector such as phi accrual solves its formula for the time at which it reaches its
-/// threshold. Systems that really poll are simulated with the key `check`, for all detectors alike.
+/// Most libraries ask a detector "is this node alive now?", or for its level of suspicion. A
+/// simulator would have to ask that at every instant. So a detector such as phi accrual solves its
+/// formula for the time at which it reaches its threshold. Systems that really poll are simulated
+/// with the key `check`, for all detectors alike.
 ///
-/// The history is a separate type because there is one for each pair of nodes, while all pairs share the settings.
+/// The history is a separate type because there is one for each pair of nodes, while all pairs
+/// share the settings.
 pub trait Detector: Clone + Sync {
     /// What is remembered for each pair of observer and subject.
     type History;
@@ -19,7 +21,8 @@ pub trait Detector: Clone + Sync {
     /// The observer starts to watch. Until the first heartbeat, silence counts from `now`.
     fn start(&self, now: Time) -> Self::History;
 
-    /// At most this many heartbeats will arrive in the rest of the run. That may save memory, but must not change results.
+    /// At most this many heartbeats will arrive in the rest of the run. That may save memory, but
+    /// must not change results.
     fn limit_heartbeats(&self, _history: &mut Self::History, _count: u64) {}
 
     /// A heartbeat arrives.
@@ -42,11 +45,12 @@ pub trait Detector: Clone + Sync {
         false
     }
 
-    /// A heartbeat has just ended a suspicion. A detector that counts failures can reset its counter here.
+    /// A heartbeat has just ended a suspicion. A detector that counts failures can reset its
+    /// counter here.
     fn trusted_again(&self, _history: &mut Self::History) {}
 
-    /// Whether the deadline is a fixed time after the one from which the last heartbeat counts. Then the engine can skip
-    /// earlier heartbeats, and keeps only that time.
+    /// Whether the deadline is a fixed time after the one from which the last heartbeat counts.
+    /// Then the engine can skip earlier heartbeats, and keeps only that time.
     fn has_fixed_timeout(&self) -> bool {
         false
     }

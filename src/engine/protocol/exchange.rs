@@ -1,10 +1,13 @@
-//! How a topology describes its heartbeats, so that the engine can count them without the event queue.
+//! How a topology describes its heartbeats, so that the engine can count them without the event
+//! queue.
 //!
-//! An *exchange* is what one timer causes again and again. In each *round*, a node sends one message to each of its
-//! receivers, and they may reply. The fast path (`simulation/fast_path.rs`) calculates such rounds in advance.
+//! An *exchange* is what one timer causes again and again. In each *round*, a node sends one
+//! message to each of its receivers, and they may reply. The fast path (`simulation/fast_path.rs`)
+//! calculates such rounds in advance.
 //!
-//! This repeats in short what `on_timer` and `on_message` do. The engine cannot derive it by watching them, because a
-//! topology may behave differently in any later round. So it is optional, and tests compare it with the plain engine.
+//! This repeats in short what `on_timer` and `on_message` do. The engine cannot derive it by
+//! watching them, because a topology may behave differently in any later round. So it is optional,
+//! and tests compare it with the plain engine.
 
 use super::cluster::{Cluster, NodeId};
 use crate::base::units::range::MinMax;
@@ -86,7 +89,8 @@ pub(crate) struct JitteredInterval {
 }
 
 impl JitteredInterval {
-    /// The first scheduled time after `due` that is still in the future. After a pause, missed times are skipped.
+    /// The first scheduled time after `due` that is still in the future. After a pause, missed
+    /// times are skipped.
     #[inline]
     pub(crate) fn next_due(&self, due: Time, now: Time) -> Time {
         let next = due + self.interval;
@@ -99,7 +103,12 @@ impl JitteredInterval {
 
     /// Adds jitter to a scheduled time. The result is not before `now`.
     #[inline(always)]
-    pub(crate) fn with_jitter(&self, due: Time, now: Time, random: impl FnOnce() -> Random) -> Time {
+    pub(crate) fn with_jitter(
+        &self,
+        due: Time,
+        now: Time,
+        random: impl FnOnce() -> Random,
+    ) -> Time {
         let Some(MinMax { min, max }) = self.jitter else { return due.max(now) };
         let share = min + (max - min) * random().fraction();
         let change = self.interval.fraction(share.abs());

@@ -41,18 +41,22 @@ pub(crate) enum FaultTarget {
     Network,
 }
 
-/// What a fault does while it lasts. Each variant says what happens if several affect the same node.
+/// What a fault does while it lasts. Each variant says what happens if several affect the same
+/// node.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "fault", rename_all = "kebab-case")]
 pub enum FaultEffect {
-    /// The process is gone. It restarts with empty memory when no crash fault is active at the node.
+    /// The process is gone. It restarts with empty memory when no crash fault is active at the
+    /// node.
     Crash {
         /// Whether the host still answers "connection refused".
         refuses_connections: bool,
     },
-    /// The application does no work, which is a failure of the node. Several hangs end with the last one, or with a crash.
+    /// The application does no work, which is a failure of the node. Several hangs end with the
+    /// last one, or with a crash.
     Hang,
-    /// The node says that it leaves, and stops later. It joins again when no such fault is active at the node.
+    /// The node says that it leaves, and stops later. It joins again when no such fault is active
+    /// at the node.
     Leave {
         /// How long it still works.
         #[serde(skip)]
@@ -60,16 +64,17 @@ pub enum FaultEffect {
     },
     /// The node is no member yet, and all others know that. It joins as after a leave.
     NotJoined,
-    /// The process is paused. It resumes when no pause fault is active at the node. A crash ends all pauses,
-    /// and a process that is down cannot be paused.
+    /// The process is paused. It resumes when no pause fault is active at the node. A crash ends
+    /// all pauses, and a process that is down cannot be paused.
     Pause(PauseEffect),
-    /// Handling a message takes this much longer. Several faults add up, and they continue after a crash.
+    /// Handling a message takes this much longer. Several faults add up, and they continue after a
+    /// crash.
     #[serde(rename = "slow")]
     SlowProcessing(#[serde(skip)] Arc<dyn Latency>),
     /// Some nodes cannot reach others. A message is blocked if any active partition blocks it.
     Partition(Arc<NetworkPartition>),
-    /// Some links lose more messages or are slower. The losses of several faults are independent, their
-    /// latency factors multiply.
+    /// Some links lose more messages or are slower. The losses of several faults are independent,
+    /// their latency factors multiply.
     #[serde(rename = "degrade")]
     Degradation(Arc<Degradation>),
     /// The clock of the node runs too fast, or too slow if negative. Several faults add up.
@@ -96,7 +101,8 @@ impl FaultEffect {
     pub(crate) fn stalls_application(&self) -> bool {
         matches!(
             self,
-            FaultEffect::Hang | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
+            FaultEffect::Hang
+                | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
         )
     }
 
@@ -114,11 +120,12 @@ impl FaultEffect {
 pub struct PauseEffect {
     /// Which part of the process is paused.
     pub scope: PauseScope,
-    /// How many messages wait until the process resumes. Further ones are dropped. Of several pauses, the
-    /// smallest number counts.
+    /// How many messages wait until the process resumes. Further ones are dropped. Of several
+    /// pauses, the smallest number counts.
     #[serde(skip)]
     pub receive_buffer: u32,
-    /// What the process does first when it resumes, unless the topology decides. Of several pauses, the first counts.
+    /// What the process does first when it resumes, unless the topology decides. Of several pauses,
+    /// the first counts.
     #[serde(skip)]
     pub on_resume: Option<ResumeOrder>,
 }
@@ -138,8 +145,9 @@ pub enum PauseScope {
 /// What a process does first when it resumes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub enum ResumeOrder {
-    /// It checks the deadlines of the nodes that it watches, which seem to have been silent during the whole
-    /// pause. Its expired timers follow, and only then the messages that would have been in time.
+    /// It checks the deadlines of the nodes that it watches, which seem to have been silent during
+    /// the whole pause. Its expired timers follow, and only then the messages that would have been
+    /// in time.
     #[default]
     #[serde(rename = "timers")]
     TimersFirst,
@@ -151,8 +159,8 @@ pub enum ResumeOrder {
 /// Which nodes cannot reach each other.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NetworkPartition {
-    /// The nodes on each side. With several sides, a node on none of them reaches all nodes. With one side,
-    /// all other nodes form the other side. With no side, the affected node is isolated.
+    /// The nodes on each side. With several sides, a node on none of them reaches all nodes. With
+    /// one side, all other nodes form the other side. With no side, the affected node is isolated.
     #[serde(skip)]
     pub sides: Vec<Vec<Range<u32>>>,
     /// What is blocked, seen from the first side.
@@ -160,12 +168,16 @@ pub struct NetworkPartition {
 }
 
 impl NetworkPartition {
-    /// The nodes that it separates from the rest: those that are isolated, or those outside the largest side.
+    /// The nodes that it separates from the rest: those that are isolated, or those outside the
+    /// largest side.
     pub(crate) fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
         // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
         let rank = |side: &usize| {
             let ranges = self.sides[*side].iter();
-            (ranges.clone().map(ExactSizeIterator::len).sum::<usize>(), ranges.map(|range| range.end).max())
+            (
+                ranges.clone().map(ExactSizeIterator::len).sum::<usize>(),
+                ranges.map(|range| range.end).max(),
+            )
         };
         let largest = (0..self.sides.len()).max_by_key(rank).filter(|_| self.sides.len() > 1);
         let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
@@ -204,7 +216,8 @@ pub struct Degradation {
 /// A selection of links.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DegradedLinks {
-    /// All links from and to these nodes. If the list is empty, all links from and to the affected node.
+    /// All links from and to these nodes. If the list is empty, all links from and to the affected
+    /// node.
     ToAndFrom(Vec<Range<u32>>),
     /// All links from the first nodes to the second ones.
     Between(Vec<Range<u32>>, Vec<Range<u32>>),

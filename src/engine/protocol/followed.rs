@@ -1,10 +1,11 @@
 //! The members whose heartbeat counters are simulated, where all members watch each other.
 //!
-//! Tables of all members make the cost quadratic. But the counter of one member spreads independently of the others.
-//! So all nodes and all messages are simulated, while tables only have the members that crash, and a sample of the rest.
+//! Tables of all members make the cost quadratic. But the counter of one member spreads
+//! independently of the others. So all nodes and all messages are simulated, while tables only have
+//! the members that crash, and a sample of the rest.
 //!
-//! The rest is sorted by its faults, and divided into groups. One random member stands for each group. Groups with the
-//! longest faults are small, so that a rare long pause is not missed.
+//! The rest is sorted by its faults, and divided into groups. One random member stands for each
+//! group. Groups with the longest faults are small, so that a rare long pause is not missed.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -18,22 +19,26 @@ use crate::engine::network::LinkOverride;
 use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 
-/// A group has at most this share of all members, and of the members that are cut off or disturbed in the same way.
+/// A group has at most this share of all members, and of the members that are cut off or disturbed
+/// in the same way.
 const GROUPS_OF_ALL: usize = 32;
 const GROUPS_OF_STRATUM: usize = 8;
-/// Where faults differ, a group is at most a third as large as all groups with longer faults together.
+/// Where faults differ, a group is at most a third as large as all groups with longer faults
+/// together.
 const GROWTH: usize = 3;
 
 /// A sample for thousands of nodes has up to about this many entries.
 const USUAL_ENTRIES: usize = 112;
 
-/// A word for each entry. Those of a usual sample need no allocation, so they are loaded together with their node.
+/// A word for each entry. Those of a usual sample need no allocation, so they are loaded together
+/// with their node.
 pub(crate) type Entries = SmallVec<[u16; USUAL_ENTRIES]>;
 
 /// The followed members. Each has an entry in the tables.
 #[derive(Debug, Default)]
 pub(crate) struct FollowedMembers {
-    /// For each entry, the members that it stands for. The followed one comes first. Empty if all are followed.
+    /// For each entry, the members that it stands for. The followed one comes first. Empty if all
+    /// are followed.
     groups: Vec<Vec<NodeId>>,
     /// By member.
     entries: Vec<Option<u32>>,
@@ -53,7 +58,8 @@ struct Exposure {
 
 impl FollowedMembers {
     /// All members. The entry of each is its number.
-    pub(crate) const ALL: FollowedMembers = FollowedMembers { groups: Vec::new(), entries: Vec::new() };
+    pub(crate) const ALL: FollowedMembers =
+        FollowedMembers { groups: Vec::new(), entries: Vec::new() };
 
     /// About how many members a sample has, besides those that crash.
     pub(crate) fn expected_sample(members: f64, kinds_of_faults: usize) -> f64 {
@@ -62,7 +68,8 @@ impl FollowedMembers {
         (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
     }
 
-    /// Chooses a sample for a run with these special links and these faults. It does not depend on the detector.
+    /// Chooses a sample for a run with these special links and these faults. It does not depend on
+    /// the detector.
     pub(crate) fn sample(
         members: u32,
         links: &[LinkOverride<'_>],
@@ -97,13 +104,15 @@ impl FollowedMembers {
         let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
         for mut stratum in strata.into_values() {
             stratum.sort_by_key(|member| Reverse(severity(member)));
-            let largest =
-                (members as usize).div_ceil(GROUPS_OF_ALL).min(stratum.len().div_ceil(GROUPS_OF_STRATUM));
+            let largest = (members as usize)
+                .div_ceil(GROUPS_OF_ALL)
+                .min(stratum.len().div_ceil(GROUPS_OF_STRATUM));
             let mut start = 0;
             while start < stratum.len() {
                 let next = &stratum[start..stratum.len().min(start + largest)];
                 let are_alike = severity(&next[0]) == severity(&next[next.len() - 1]);
-                let size = if are_alike { next.len() } else { (start / GROWTH).clamp(1, next.len()) };
+                let size =
+                    if are_alike { next.len() } else { (start / GROWTH).clamp(1, next.len()) };
                 let mut group = next[..size].to_vec();
                 group.swap(0, random.below(size as u32) as usize);
                 groups.push(group);
@@ -160,7 +169,8 @@ impl FollowedMembers {
     }
 }
 
-/// The special links that begin at a member, and those that end there. Members only stand for others with the same links.
+/// The special links that begin at a member, and those that end there. Members only stand for
+/// others with the same links.
 fn ends_of_links(member: NodeId, links: &[LinkOverride<'_>]) -> Vec<[bool; 2]> {
     let contains = |ranges: &[Range<u32>]| ranges.iter().any(|range| range.contains(&member.0));
     links.iter().map(|link| [contains(&link.from), contains(&link.to)]).collect()
@@ -182,7 +192,9 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
             match effect {
                 FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.crashes = true,
                 FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.crashes = true,
-                FaultEffect::Partition(_) => exposure.cut_off = exposure.cut_off.max((length, side)),
+                FaultEffect::Partition(_) => {
+                    exposure.cut_off = exposure.cut_off.max((length, side))
+                }
                 FaultEffect::Pause(_) => exposure.paused = exposure.paused.max(length),
                 _ => exposure.disturbed = exposure.disturbed.max(length),
             }
@@ -202,7 +214,9 @@ fn affected(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
         _ => Vec::new(),
     };
     let numbered = sides.into_iter().enumerate();
-    numbered.flat_map(|(side, nodes)| nodes.iter().cloned().flatten().map(move |node| (side, node))).collect()
+    numbered
+        .flat_map(|(side, nodes)| nodes.iter().cloned().flatten().map(move |node| (side, node)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -211,21 +225,30 @@ mod tests {
 
     const MEMBERS: u32 = 5000;
 
-    /// Member 7 crashes, members from 4500 are cut off, and member `n` pauses for `n % 4000` milliseconds. All clocks drift.
+    /// Member 7 crashes, members from 4500 are cut off, and member `n` pauses for `n % 4000`
+    /// milliseconds. All clocks drift.
     fn sample(run: u64) -> FollowedMembers {
         let crash = (7, FaultEffect::Crash { refuses_connections: false }, 1);
         let outages = (4500..MEMBERS).map(|member| (member, FaultEffect::outage(), 30_000));
         let pauses = (0..MEMBERS).map(|member| {
-            (member, FaultEffect::pause(crate::engine::protocol::PauseScope::Process), member % 4000)
+            (
+                member,
+                FaultEffect::pause(crate::engine::protocol::PauseScope::Process),
+                member % 4000,
+            )
         });
-        let drifts = (0..MEMBERS).map(|member| (member, FaultEffect::ClockDrift { ppm: 1.0 }, 60_000));
+        let drifts =
+            (0..MEMBERS).map(|member| (member, FaultEffect::ClockDrift { ppm: 1.0 }, 60_000));
         let mut faults = Vec::new();
         for (fault_id, (member, effect, millis)) in
             (0..).zip(outages.chain(pauses).chain(drifts).chain([crash]))
         {
             let target = FaultTarget::Node(NodeId(member));
             faults.push((Time::ZERO, FaultEvent::Begin { fault_id, target, effect }));
-            faults.push((Time::ZERO + Span::from_millis(millis.into()), FaultEvent::End { fault_id }));
+            faults.push((
+                Time::ZERO + Span::from_millis(millis.into()),
+                FaultEvent::End { fault_id },
+            ));
         }
         FollowedMembers::sample(
             MEMBERS,
@@ -241,16 +264,22 @@ mod tests {
         for followed in (0..10).map(sample) {
             let weight = |member| followed.weight_of(NodeId(member));
             assert_eq!([7, 3999, 3998, 3997].map(weight), [1; 4]);
-            assert_eq!([(0..4500).map(weight).sum::<u64>(), (4500..MEMBERS).map(weight).sum()], [4500, 500]);
-            let ratio = followed.count(MEMBERS) as f64 / FollowedMembers::expected_sample(MEMBERS.into(), 2);
+            assert_eq!(
+                [(0..4500).map(weight).sum::<u64>(), (4500..MEMBERS).map(weight).sum()],
+                [4500, 500]
+            );
+            let ratio = followed.count(MEMBERS) as f64
+                / FollowedMembers::expected_sample(MEMBERS.into(), 2);
             assert!((0.8..1.25).contains(&ratio), "{ratio}");
         }
     }
 
     #[test]
     fn each_member_has_a_weight_of_one_on_average() {
-        let total: u64 =
-            (0..300).map(sample).flat_map(|one| (0..50).map(move |n| one.weight_of(NodeId(n)))).sum();
+        let total: u64 = (0..300)
+            .map(sample)
+            .flat_map(|one| (0..50).map(move |n| one.weight_of(NodeId(n))))
+            .sum();
         assert!((0.8..1.2).contains(&(total as f64 / (300.0 * 50.0))), "{total}");
     }
 }

@@ -8,8 +8,9 @@ use crate::engine::rng::Random;
 
 /// How long messages travel.
 ///
-/// The engine only needs samples, so a `Distribution` of `rand` would be enough for it. But formulas and fault sampling
-/// ask about latencies that are too rare to be drawn. One type answers both, so that they describe the same network.
+/// The engine only needs samples, so a `Distribution` of `rand` would be enough for it. But
+/// formulas and fault sampling ask about latencies that are too rare to be drawn. One type answers
+/// both, so that they describe the same network.
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.
     fn sample(&self, random: &mut Random) -> Span;
@@ -17,13 +18,13 @@ pub trait Latency: Debug + Send + Sync {
     fn sampler(&self) -> &dyn Sampler;
     /// The probability that the latency is at most `seconds`.
     fn cdf(&self, seconds: f64) -> f64;
-    /// The probability that the latency is longer than `seconds`. The default is exact only down to 10⁻¹⁶, so
-    /// distributions with a formula for their tail override it.
+    /// The probability that the latency is longer than `seconds`. The default is exact only down to
+    /// 10⁻¹⁶, so distributions with a formula for their tail override it.
     fn tail(&self, seconds: f64) -> f64 {
         1.0 - self.cdf(seconds)
     }
-    /// The latency in seconds that this share of messages does not exceed: 0 gives the minimum, 1 the maximum, which
-    /// can be infinite.
+    /// The latency in seconds that this share of messages does not exceed: 0 gives the minimum, 1
+    /// the maximum, which can be infinite.
     fn quantile(&self, share: f64) -> f64;
     /// The mean latency in seconds, which can be infinite.
     fn mean(&self) -> f64;

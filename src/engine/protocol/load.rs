@@ -12,7 +12,8 @@ pub(crate) trait Load {
 
 /// The requests that wait at all nodes.
 ///
-/// They follow from the history of the run, and have no events of their own. So the engine asks when it needs to know.
+/// They follow from the history of the run, and have no events of their own. So the engine asks
+/// when it needs to know.
 pub(crate) trait Backlogs {
     /// How far a node is with its work. `now` never goes back.
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work;

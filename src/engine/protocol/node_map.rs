@@ -9,8 +9,9 @@ use super::prefetch::prefetch;
 const MIN_ENTRIES: usize = 32;
 const SLOTS_PER_ENTRY: usize = 8;
 
-/// A hash map while few nodes have a value, and then a table. With thousands of nodes, the cache misses of a tree would be
-/// half of the cost of a wrong opinion, or of an update in SWIM. A table from the start would need gigabytes.
+/// A hash map while few nodes have a value, and then a table. With thousands of nodes, the cache
+/// misses of a tree would be half of the cost of a wrong opinion, or of an update in SWIM. A table
+/// from the start would need gigabytes.
 ///
 /// The order of the hashes is never seen.
 #[derive(Clone, Debug)]
@@ -99,7 +100,9 @@ impl<V> NodeMap<V> {
             NodeMap::Table { slots, entries } => {
                 if slots.capacity() <= node.index() {
                     // Doubling would waste too much in thousands of tables.
-                    slots.reserve_exact(node.index() + 1 - slots.len() + slots.len() / SLOTS_PER_ENTRY);
+                    slots.reserve_exact(
+                        node.index() + 1 - slots.len() + slots.len() / SLOTS_PER_ENTRY,
+                    );
                 }
                 if slots.len() <= node.index() {
                     slots.resize_with(node.index() + 1, || None);
@@ -130,7 +133,8 @@ impl<V> NodeMap<V> {
             NodeMap::Table { slots, .. } => (Vec::new(), &slots[..]),
         };
         sparse.sort_unstable_by_key(|(node, _)| *node);
-        let in_table = (0..).zip(slots).filter_map(|(node, slot)| Some((NodeId(node), slot.as_ref()?)));
+        let in_table =
+            (0..).zip(slots).filter_map(|(node, slot)| Some((NodeId(node), slot.as_ref()?)));
         sparse.into_iter().chain(in_table)
     }
 

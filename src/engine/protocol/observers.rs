@@ -34,7 +34,8 @@ pub enum Authority {
     /// The first observer that considers it dead.
     #[default]
     FirstObserver,
-    /// More than half of the other living members. Only the results know that: the members send no votes.
+    /// More than half of the other living members. Only the results know that: the members send no
+    /// votes.
     Majority,
     /// The node that the protocol appoints; it calls `Context::declare_dead`.
     Protocol,
@@ -73,7 +74,8 @@ impl Properties {
         self.watches == Watches::Nobody
     }
 
-    /// How many nodes can be watched, counted from node 0. Results count only the crashes of these nodes.
+    /// How many nodes can be watched, counted from node 0. Results count only the crashes of these
+    /// nodes.
     pub(crate) fn subjects(&self, cluster: Cluster) -> u32 {
         match &self.watches {
             Watches::Groups(groups) => {
@@ -83,27 +85,34 @@ impl Properties {
         }
     }
 
-    /// Whether the opinions of all nodes count that can have one. Otherwise only those of the present observers count.
+    /// Whether the opinions of all nodes count that can have one. Otherwise only those of the
+    /// present observers count.
     fn counts_all_opinions(&self) -> bool {
         self.relays_heartbeats || self.relays_opinions
     }
 
-    /// The nodes whose opinions of `subject` count in the results, including `subject` itself. `None` if these are the
-    /// nodes that watch it at the time.
-    pub(crate) fn counted_observers(&self, cluster: Cluster, subject: NodeId) -> Option<[Range<u32>; 2]> {
+    /// The nodes whose opinions of `subject` count in the results, including `subject` itself.
+    /// `None` if these are the nodes that watch it at the time.
+    pub(crate) fn counted_observers(
+        &self,
+        cluster: Cluster,
+        subject: NodeId,
+    ) -> Option<[Range<u32>; 2]> {
         let observers = match &self.watches {
             _ if !self.counts_all_opinions() => return None,
             Watches::Groups(_) => self
                 .watches
                 .find_group(|group| group.subjects.contains(&subject.0))
                 .map_or(0..0, |group| group.observers.clone()),
-            Watches::Nobody | Watches::Some(_) | Watches::AllMembers => cluster.range(NodeRole::Member),
+            Watches::Nobody | Watches::Some(_) | Watches::AllMembers => {
+                cluster.range(NodeRole::Member)
+            }
         };
         Some([observers, cluster.range(NodeRole::Global)])
     }
 
-    /// The members of which the opinions of `observer` count, including `observer` itself. Empty if only those of the
-    /// present observers count.
+    /// The members of which the opinions of `observer` count, including `observer` itself. Empty if
+    /// only those of the present observers count.
     pub(crate) fn counted_subjects(&self, cluster: Cluster, observer: NodeId) -> Range<u32> {
         match (&self.watches, cluster.role(observer)) {
             _ if !self.counts_all_opinions() => 0..0,
@@ -114,11 +123,13 @@ impl Properties {
         }
     }
 
-    /// The number of pairs whose opinions count; `None` if these are the pairs in which one watches the other.
+    /// The number of pairs whose opinions count; `None` if these are the pairs in which one watches
+    /// the other.
     pub(crate) fn counted_pairs(&self, cluster: Cluster) -> Option<u64> {
         let observers = |subject: NodeId| {
             let ranges = self.counted_observers(cluster, subject)?;
-            let others = ranges.iter().map(|range| range.len() - usize::from(range.contains(&subject.0)));
+            let others =
+                ranges.iter().map(|range| range.len() - usize::from(range.contains(&subject.0)));
             Some(others.sum::<usize>() as u64)
         };
         cluster.all_members().map(observers).sum()

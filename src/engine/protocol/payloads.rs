@@ -1,7 +1,7 @@
 //! Payloads: message contents of variable length, such as the membership table in a gossip message.
 //!
-//! A payload is stored once for all messages that carry it. Its buffer is reused when no message carries it
-//! any more, so a running simulation does not allocate memory.
+//! A payload is stored once for all messages that carry it. Its buffer is reused when no message
+//! carries it any more, so a running simulation does not allocate memory.
 
 /// A message content of variable length, which is stored beside the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,13 +13,19 @@ pub(in crate::engine) struct Payloads<I> {
     /// How many messages in flight carry each payload.
     reference_counts: Vec<u32>,
     free: Vec<u32>,
-    /// The payload that was stored last. It is kept until the next one, because a node may still send it.
+    /// The payload that was stored last. It is kept until the next one, because a node may still
+    /// send it.
     last_stored: Option<PayloadId>,
 }
 
 impl<I: Copy> Payloads<I> {
     pub(in crate::engine) fn new() -> Payloads<I> {
-        Payloads { buffers: Vec::new(), reference_counts: Vec::new(), free: Vec::new(), last_stored: None }
+        Payloads {
+            buffers: Vec::new(),
+            reference_counts: Vec::new(),
+            free: Vec::new(),
+            last_stored: None,
+        }
     }
 
     /// Stores a payload. It is dropped if no message carries it when the next one is stored.
@@ -81,7 +87,10 @@ mod tests {
         payloads.release(first);
         let third = payloads.store(&[4, 5, 6]);
         assert_eq!(payloads.get(third), [4, 5, 6]);
-        assert!(third == first || third == second, "the second was never sent, the first has arrived");
+        assert!(
+            third == first || third == second,
+            "the second was never sent, the first has arrived"
+        );
         assert_eq!(payloads.buffers.len(), 2);
     }
 

@@ -1,6 +1,7 @@
 //! Loads data into the cache before it is needed. It changes no result.
 //!
-//! With thousands of nodes, a message waits longer for the memory of its receiver than it takes to handle.
+//! With thousands of nodes, a message waits longer for the memory of its receiver than it takes to
+//! handle.
 
 /// The bytes that most processors load at once.
 pub(crate) const CACHE_LINE: usize = 64;

@@ -5,7 +5,8 @@ use std::fmt::Debug;
 use super::cluster::{Cluster, NodeId};
 use super::exchange::{ClusterView, Exchange, RoundTimes};
 use super::{
-    Authority, Capacity, Context, DisconnectPolicy, MessageRole, Opinion, PayloadId, ResumeOrder, Watches,
+    Authority, Capacity, Context, DisconnectPolicy, MessageRole, Opinion, PayloadId, ResumeOrder,
+    Watches,
 };
 use crate::base::units::time::{Span, Time};
 
@@ -14,15 +15,18 @@ pub(crate) const MESSAGE_BYTES: u64 = 64;
 
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
 ///
-/// `&self` holds the settings from the `[topology]` table. `Node` is the memory of one node; a restart creates it
-/// anew. Everything else (time, random numbers, messages, failure detection) comes in through the [`Context`].
+/// `&self` holds the settings from the `[topology]` table. `Node` is the memory of one node; a
+/// restart creates it anew. Everything else (time, random numbers, messages, failure detection)
+/// comes in through the [`Context`].
 ///
-/// A node is a state machine that the engine calls. The alternative is a task for each node that awaits its messages, as
-/// in SimPy. That reads more like a real server. But a pause, a crash and the order of simultaneous events would then
-/// depend on an executor. Here they are simple: the engine calls a paused node later, and replaces a crashed one.
+/// A node is a state machine that the engine calls. The alternative is a task for each node that
+/// awaits its messages, as in SimPy. That reads more like a real server. But a pause, a crash and
+/// the order of simultaneous events would then depend on an executor. Here they are simple: the
+/// engine calls a paused node later, and replaces a crashed one.
 ///
-/// A topology reports the heartbeats that it receives, and leaves their timeouts to a [`Detector`](super::Detector). So
-/// it works with every detector. It notices a fault only as a real node would.
+/// A topology reports the heartbeats that it receives, and leaves their timeouts to a
+/// [`Detector`](super::Detector). So it works with every detector. It notices a fault only as a
+/// real node would.
 pub(crate) trait Topology: Sync {
     /// What one node remembers.
     type Node;
@@ -68,8 +72,8 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
-    /// The message that this node sent to `to` at `sent` was answered with "connection refused": the process has
-    /// crashed, but its host is up.
+    /// The message that this node sent to `to` at `sent` was answered with "connection refused":
+    /// the process has crashed, but its host is up.
     fn on_connection_refused(
         &self,
         _node: &mut Self::Node,
@@ -90,14 +94,22 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
-    /// A handshake is complete: the connection that this node has opened to `to` can carry messages.
-    fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {}
+    /// A handshake is complete: the connection that this node has opened to `to` can carry
+    /// messages.
+    fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {
+    }
 
-    /// This node tells its observers that it leaves. Needs [`Properties::leave_takes`] or [`Properties::stall_limit`].
+    /// This node tells its observers that it leaves. Needs [`Properties::leave_takes`] or
+    /// [`Properties::stall_limit`].
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
     /// This node has just started, and a member is away as planned.
-    fn begin_without(&self, _node: &mut Self::Node, context: &mut impl Context<Self>, member: NodeId) {
+    fn begin_without(
+        &self,
+        _node: &mut Self::Node,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         context.subject_left(member, Time::ZERO);
     }
 
@@ -140,25 +152,26 @@ pub(crate) trait Topology: Sync {
         None
     }
 
-    /// Whether the node sends something when this timer expires. If it is paused then, the pause is the reason for
-    /// the missing message.
+    /// Whether the node sends something when this timer expires. If it is paused then, the pause is
+    /// the reason for the missing message.
     fn sends_on_timer(&self, _timer: &Self::Timer) -> bool {
         true
     }
 
-    /// Whether this timer waits while input and output are blocked, because its thread is stuck in sending. Any other timer
-    /// expires, and only the messages that it sends wait.
+    /// Whether this timer waits while input and output are blocked, because its thread is stuck in
+    /// sending. Any other timer expires, and only the messages that it sends wait.
     fn waits_for_io(&self, _node: &Self::Node, timer: &Self::Timer) -> bool {
         self.sends_on_timer(timer)
     }
 
-    /// This node will soon receive this payload. A topology can [`prefetch`](super::prefetch::prefetch) what it will read then.
+    /// This node will soon receive this payload. A topology can
+    /// [`prefetch`](super::prefetch::prefetch) what it will read then.
     fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
 
     // The fast path, which is optional. It needs [`Properties::has_exchanges`].
 
-    /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds the receivers in the
-    /// order of sending. `None` if anything else can happen.
+    /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds
+    /// the receivers in the order of sending. `None` if anything else can happen.
     fn exchange(
         &self,
         _view: &ClusterView<'_, Self::Node>,
@@ -168,13 +181,14 @@ pub(crate) trait Topology: Sync {
         None
     }
 
-    /// Rounds of this timer were counted. Returns the timer for the next round, which is `due` then.
+    /// Rounds of this timer were counted. Returns the timer for the next round, which is `due`
+    /// then.
     fn postpone(&self, _node: &mut Self::Node, timer: Self::Timer, _due: Time) -> Self::Timer {
         timer
     }
 
-    /// Rounds were counted. Called for the sender, and with a [`protocol_timeout`](Exchange::protocol_timeout) also for
-    /// the receivers.
+    /// Rounds were counted. Called for the sender, and with a
+    /// [`protocol_timeout`](Exchange::protocol_timeout) also for the receivers.
     fn on_rounds_counted(
         &self,
         _node: &mut Self::Node,
@@ -183,25 +197,30 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
-    /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a rank of its own.
+    /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a
+    /// rank of its own.
     fn timer_rank(_timer: &Self::Timer) -> u64 {
         0
     }
 }
 
-/// What the engine must know about a topology before the run. The defaults describe members that send heartbeats.
+/// What the engine must know about a topology before the run. The defaults describe members that
+/// send heartbeats.
 ///
-/// The engine reads these instead of asking for the kind of topology. So it needs no change for a new one.
+/// The engine reads these instead of asking for the kind of topology. So it needs no change for a
+/// new one.
 #[derive(Clone, Debug, Default)]
 pub struct Properties {
-    /// The kind of messages that need the application, and not only the heartbeat thread. If the application is
-    /// paused, they wait.
+    /// The kind of messages that need the application, and not only the heartbeat thread. If the
+    /// application is paused, they wait.
     pub application_message: Option<usize>,
-    /// Whether the application of a member also handles its messages and timers, so that a stall is a pause.
+    /// Whether the application of a member also handles its messages and timers, so that a stall is
+    /// a pause.
     pub application_sends: bool,
     /// A member leaves if its application does no work for this long.
     pub stall_limit: Option<Span>,
-    /// How long a member must go on running to tell the others of a planned leave; `None` if it cannot tell them.
+    /// How long a member must go on running to tell the others of a planned leave; `None` if it
+    /// cannot tell them.
     pub leave_takes: Option<Span>,
     /// The kind of messages that the host answers, even while the process is paused.
     pub host_message: Option<usize>,
@@ -209,7 +228,8 @@ pub struct Properties {
     pub on_resume: ResumeOrder,
     /// Set if a monitor loses its role in a long fault.
     pub monitor_lease: Option<MonitorLease>,
-    /// Whether a heartbeat after the deadline is too late, even if no check has noticed the silence yet.
+    /// Whether a heartbeat after the deadline is too late, even if no check has noticed the silence
+    /// yet.
     pub expiry_is_final: bool,
     /// Whether an observer can send a probe outside its schedule.
     pub probes_on_demand: bool,
@@ -217,21 +237,25 @@ pub struct Properties {
     pub watches: Watches,
     /// Who can declare a node dead for the cluster.
     pub authority: Authority,
-    /// Whether opinions about nodes change what is sent. If not, [`Topology::on_verdict`] is never called, and several
-    /// detectors can share one simulation.
+    /// Whether opinions about nodes change what is sent. If not, [`Topology::on_verdict`] is never
+    /// called, and several detectors can share one simulation.
     pub reacts_to_verdicts: bool,
-    /// Whether observers send requests and nodes answer. Then a paused observer is itself the reason for a silence.
+    /// Whether observers send requests and nodes answer. Then a paused observer is itself the
+    /// reason for a silence.
     pub polls_subjects: bool,
-    /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a silence.
+    /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a
+    /// silence.
     pub relays_heartbeats: bool,
-    /// Whether only a sample of the members is watched, which stands for all. See `Context::followed`.
+    /// Whether only a sample of the members is watched, which stands for all. See
+    /// `Context::followed`.
     pub follows_sample: bool,
-    /// No member has heartbeats more often than this, if its clock is right. Tables then need less memory.
+    /// No member has heartbeats more often than this, if its clock is right. Tables then need less
+    /// memory.
     pub shortest_interval: Option<Span>,
     /// Whether a node can consider another dead because a third node said so.
     pub relays_opinions: bool,
-    /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use several network
-    /// channels at once.
+    /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use
+    /// several network channels at once.
     pub supports_channels: bool,
     /// Whether [`Topology::exchange`] describes the heartbeats.
     pub has_exchanges: bool,
@@ -239,8 +263,9 @@ pub struct Properties {
     pub elects_leader: bool,
     /// How fast the nodes that are not members handle messages; `None` if that takes no time.
     pub capacity: Option<Capacity>,
-    /// The interval of heartbeats if each member sends them in a random phase of its own. Members with similar phases
-    /// are then stored close to each other. This makes the simulation faster, and does not change results.
+    /// The interval of heartbeats if each member sends them in a random phase of its own. Members
+    /// with similar phases are then stored close to each other. This makes the simulation faster,
+    /// and does not change results.
     pub phase_interval: Option<Span>,
 }
 
@@ -256,6 +281,7 @@ impl Properties {
 pub struct MonitorLease {
     /// Another machine takes over if it is down, paused or isolated for longer.
     pub replaced_after: Option<Span>,
-    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to notice that.
+    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
+    /// notice that.
     pub exits_after: Option<Span>,
 }

@@ -1,4 +1,5 @@
-//! The host of a crashed process closes its TCP connections, so that observers notice the crash at once.
+//! The host of a crashed process closes its TCP connections, so that observers notice the crash at
+//! once.
 
 use super::state::SimulationState;
 use super::{EventLoop, PackedTime, ScheduledEvent};
@@ -9,7 +10,8 @@ use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{Detector, Topology};
 
-/// The message that a connection was closed, on its way from the host of a crashed process to an observer.
+/// The message that a connection was closed, on its way from the host of a crashed process to an
+/// observer.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ConnectionClose {
     pair: IndexPair,
@@ -53,17 +55,18 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends that a connection is closed. If the message is lost, it is sent again, as TCP does.
     #[cold]
     pub(super) fn close_connection(&mut self, close: ConnectionClose) {
-        let ConnectionClose { pair: IndexPair { observer, subject }, previous_attempts, .. } = close;
+        let ConnectionClose { pair: IndexPair { observer, subject }, previous_attempts, .. } =
+            close;
         let nodes = [subject, observer].map(|node_index| self.node_order.node_at(node_index));
         let Transport::Tcp { rto } = self.transit.network.transport(nodes, 0) else { return };
         let message_key = MessageKey { time: self.now, kind: CLOSE_KIND, position: 0 };
         let link = self.link(subject, observer);
         let delivery = match self.partitions().blocks(nodes[0], nodes[1]) {
             true => Delivery::Lost,
-            false => self
-                .transit
-                .network
-                .attempt(SendAttempt { ends: nodes, link, channel: 0, previous_attempts }, message_key),
+            false => self.transit.network.attempt(
+                SendAttempt { ends: nodes, link, channel: 0, previous_attempts },
+                message_key,
+            ),
         };
         match delivery {
             Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _) => {
@@ -89,7 +92,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn retry_close(&mut self, close: ConnectionClose, rto: Span) {
-        let retry_at = self.now.saturating_add(retransmission_timeout(rto, close.previous_attempts));
+        let retry_at =
+            self.now.saturating_add(retransmission_timeout(rto, close.previous_attempts));
         self.note_in_flight(close.pair.subject, close.pair.observer, retry_at);
         self.schedule(
             retry_at,
@@ -110,7 +114,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let [subject, observer] =
             [pair.subject, pair.observer].map(|node_index| state.node_order.node_at(node_index));
         if !close.has_arrived && state.partitions().blocks(subject, observer) {
-            if let Transport::Tcp { rto } = state.transit.network.transport([subject, observer], 0) {
+            if let Transport::Tcp { rto } = state.transit.network.transport([subject, observer], 0)
+            {
                 state.retry_close(close, rto);
             }
             return;

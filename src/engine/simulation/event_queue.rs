@@ -1,14 +1,15 @@
 //! The event queue.
 //!
-//! Simultaneous events are delivered in the order in which they were scheduled. The event loop then reorders checks and
-//! timers: see `simulation::simultaneous`.
+//! Simultaneous events are delivered in the order in which they were scheduled. The event loop then
+//! reorders checks and timers: see `simulation::simultaneous`.
 //!
-//! The queue is a lazy radix sort on the integer time, most significant byte first: eight levels of 256
-//! slots. An event is stored at the level of the highest byte in which its time differs from the current
-//! time. A slot is opened only when the current time reaches it. A small slot is then sorted and delivered; a
-//! large one is distributed over the level below. So each event is moved two or three times, always
-//! sequentially, while a binary heap would access log₂ n scattered places. All slots share one arena of
-//! chunks, so memory is proportional to the number of waiting events.
+//! The queue is a lazy radix sort on the integer time, most significant byte first: eight levels of
+//! 256 slots. An event is stored at the level of the highest byte in which its time differs from
+//! the current time. A slot is opened only when the current time reaches it. A small slot is then
+//! sorted and delivered; a large one is distributed over the level below. So each event is moved
+//! two or three times, always sequentially, while a binary heap would access log₂ n scattered
+//! places. All slots share one arena of chunks, so memory is proportional to the number of waiting
+//! events.
 
 use std::ops::Range;
 
@@ -22,8 +23,8 @@ pub(crate) struct Queue<E> {
     opened_until: u64,
     /// The events of the open slot, in the order in which they were scheduled.
     opened: Vec<QueueEntry<E>>,
-    /// The events of `opened` in delivery order. The high bits are the time since `base`, the low bits the
-    /// index in `opened`. Entries before `cursor` are already delivered.
+    /// The events of `opened` in delivery order. The high bits are the time since `base`, the low
+    /// bits the index in `opened`. Entries before `cursor` are already delivered.
     order: Vec<u64>,
     cursor: usize,
     /// How many events at the end of `opened` are not in `order` yet.
@@ -44,11 +45,12 @@ const SLOTS: usize = 256;
 /// How many bits the index of an event in the open slot needs; see [`sortable`].
 const INDEX_BITS: u32 = 12;
 
-/// How many events a slot of this level can have to be sorted as a whole. Larger slots are distributed.
+/// How many events a slot of this level can have to be sorted as a whole. Larger slots are
+/// distributed.
 ///
-/// Sorting thousands of events is faster than distributing them. But events that are scheduled into an open
-/// slot must be inserted in order, so slots that cover a long time are opened only with few events. In the
-/// longest ones, the time and the index do not fit into 64 bits.
+/// Sorting thousands of events is faster than distributing them. But events that are scheduled into
+/// an open slot must be inserted in order, so slots that cover a long time are opened only with few
+/// events. In the longest ones, the time and the index do not fit into 64 bits.
 const fn sortable(level: usize) -> usize {
     match level {
         0..=3 => 1 << INDEX_BITS,
@@ -111,7 +113,8 @@ impl<E: Copy> Queue<E> {
         }
     }
 
-    /// Adds the new events of the open slot to `order`. Sorts again if there are many, and otherwise inserts each one.
+    /// Adds the new events of the open slot to `order`. Sorts again if there are many, and
+    /// otherwise inserts each one.
     #[inline(never)]
     fn order_new_events(&mut self) {
         let (count, end) = (std::mem::take(&mut self.unordered), self.opened.len());
@@ -134,7 +137,8 @@ impl<E: Copy> Queue<E> {
         self.order.resize(start + new.len(), 0);
         let keys = &mut self.order[start..][..new.len()];
         for (position, entry) in new.iter().enumerate() {
-            // The index in the low bits keeps simultaneous events in the order in which they were scheduled.
+            // The index in the low bits keeps simultaneous events in the order in which they were
+            // scheduled.
             keys[position] = (entry.time - base) << bits | (first + position) as u64;
         }
         self.order[self.cursor..].sort_unstable();
@@ -172,14 +176,15 @@ impl<E: Copy> Queue<E> {
         unordered.for_each(|index| self.insert(self.opened[index]));
     }
 
-    /// Removes the earliest event. Simultaneous events are removed in the order in which they were scheduled.
+    /// Removes the earliest event. Simultaneous events are removed in the order in which they were
+    /// scheduled.
     #[cfg(test)]
     fn pop(&mut self) -> Option<(Time, E)> {
         self.pop_before(Time::NEVER, |_| ())
     }
 
-    /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot that is
-    /// opened.
+    /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot
+    /// that is opened.
     #[inline(always)]
     pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
         if self.unordered > 0 {
@@ -195,13 +200,15 @@ impl<E: Copy> Queue<E> {
         Some((time, self.take_opened().event))
     }
 
-    /// Directly after an event was removed: whether another one has the same time. Ignores events scheduled since then.
+    /// Directly after an event was removed: whether another one has the same time. Ignores events
+    /// scheduled since then.
     #[inline(always)]
     pub(crate) fn has_more_at(&self, time: Time) -> bool {
         self.next_opened_time() == Some(time)
     }
 
-    /// The event that will probably be removed after so many others. Ignores events scheduled since the last one was removed.
+    /// The event that will probably be removed after so many others. Ignores events scheduled since
+    /// the last one was removed.
     #[inline(always)]
     pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
         let index = self.order.get(self.cursor + after)? & !u64::MAX.wrapping_shl(self.index_bits);
@@ -216,7 +223,9 @@ impl<E: Copy> Queue<E> {
 
     #[inline(always)]
     fn next_opened_time(&self) -> Option<Time> {
-        self.order.get(self.cursor).map(|key| Time::from_nanos(self.base | key.wrapping_shr(self.index_bits)))
+        self.order
+            .get(self.cursor)
+            .map(|key| Time::from_nanos(self.base | key.wrapping_shr(self.index_bits)))
     }
 
     /// Removes the next event of the open slot, which must not be empty.
@@ -227,7 +236,8 @@ impl<E: Copy> Queue<E> {
         self.opened[index as usize]
     }
 
-    /// Stores an event at the level of the highest byte in which its time differs from the current time.
+    /// Stores an event at the level of the highest byte in which its time differs from the current
+    /// time.
     #[inline]
     fn insert(&mut self, entry: QueueEntry<E>) {
         let differing = (entry.time ^ self.base) | 1;
@@ -237,15 +247,16 @@ impl<E: Copy> Queue<E> {
         self.arena.append(&mut self.slots[level * SLOTS + index], entry);
     }
 
-    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. The current time
-    /// must not pass `limit`, because earlier events may still be scheduled.
+    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. The
+    /// current time must not pass `limit`, because earlier events may still be scheduled.
     #[inline(never)]
     fn open_next_slot(&mut self, limit: u64) -> bool {
         loop {
             // All slots of a lower level are earlier than those of a higher one.
             let Some((level, index)) = self.earliest_slot() else { return false };
             let shift = 8 * level;
-            let above = if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
+            let above =
+                if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
             let start = above | (index as u64) << shift;
             if start >= limit {
                 return false;
@@ -332,8 +343,8 @@ impl<E: Copy> ChunkArena<E> {
         slot.end = chunk * CHUNK as u32;
     }
 
-    /// Moves the events of a slot to `opened`, in the order in which they were scheduled, and frees its
-    /// chunks.
+    /// Moves the events of a slot to `opened`, in the order in which they were scheduled, and frees
+    /// its chunks.
     fn drain(&mut self, slot: QueueSlot, opened: &mut Vec<QueueEntry<E>>) {
         let mut chunk = slot.first;
         let mut remaining = slot.len as usize;
@@ -383,7 +394,8 @@ mod tests {
         }
     }
 
-    /// Compares both queues for random operations. `spread` maps random bits to the delay of a new event.
+    /// Compares both queues for random operations. `spread` maps random bits to the delay of a new
+    /// event.
     fn compare_with_naive_queue(seed: u64, steps: u32, spread: impl Fn(u64) -> u64) {
         let mut random = RandomStreams::new(seed, 0).of(RandomPurpose::Phase).at(0, 0);
         let (mut queue, mut naive) = (Queue::new(), NaiveQueue::default());
@@ -415,7 +427,11 @@ mod tests {
             compare_with_naive_queue(seed, 800, |bits| bits % 5_000_000_000);
             compare_with_naive_queue(seed, 800, |bits| (bits % 3) * 1_000_000_000); // whole seconds
             compare_with_naive_queue(seed, 800, |bits| 1 << (bits % 60)); // all levels
-            compare_with_naive_queue(seed, 800, |bits| if bits % 7 == 0 { 1 << 58 } else { bits % 100 });
+            compare_with_naive_queue(
+                seed,
+                800,
+                |bits| if bits % 7 == 0 { 1 << 58 } else { bits % 100 },
+            );
         }
     }
 
@@ -425,8 +441,9 @@ mod tests {
         let start = 1 << 40;
         queue.push(Time::from_nanos(start), 0);
         queue.pop();
-        let mut events: Vec<(Time, u64)> =
-            (0..10_000).map(|event| (Time::from_nanos(start + event * 7919 % 1000), event)).collect();
+        let mut events: Vec<(Time, u64)> = (0..10_000)
+            .map(|event| (Time::from_nanos(start + event * 7919 % 1000), event))
+            .collect();
         events.iter().for_each(|(time, event)| queue.push(*time, *event));
         events.sort_unstable();
         assert!(std::iter::from_fn(|| queue.pop()).eq(events));

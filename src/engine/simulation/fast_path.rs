@@ -1,17 +1,20 @@
-//! The fast path: counts heartbeats that cannot change an opinion, instead of sending them through the event queue.
+//! The fast path: counts heartbeats that cannot change an opinion, instead of sending them through
+//! the event queue.
 //!
-//! Latency and packet loss depend only on the link and the send time, and all faults are planned before the run. So
-//! when a heartbeat timer expires, the next rounds of its [`Exchange`] can be calculated at once. A round is counted if:
+//! Latency and packet loss depend only on the link and the send time, and all faults are planned
+//! before the run. So when a heartbeat timer expires, the next rounds of its [`Exchange`] can be
+//! calculated at once. A round is counted if:
 //!
 //! - no fault of its nodes or links starts or ends before it is over,
 //! - no other message of the exchange is in flight,
 //! - none of its messages is lost, and all arrive before any timeout expires.
 //!
-//! The timer is then set to the first round that was not counted. All results are the same as without the fast path:
-//! `tests/suite/generated/shortcuts.rs` compares them.
+//! The timer is then set to the first round that was not counted. All results are the same as
+//! without the fast path: `tests/suite/generated/shortcuts.rs` compares them.
 //!
-//! A formula for a whole quiet period would be faster still, but only right on average. Here each message has the latency
-//! that it would have had in the queue. So equal digests show that the shortcut is right, without any statistics.
+//! A formula for a whole quiet period would be faster still, but only right on average. Here each
+//! message has the latency that it would have had in the queue. So equal digests show that the
+//! shortcut is right, without any statistics.
 
 mod interference;
 mod stretch;
@@ -33,14 +36,15 @@ use crate::engine::simulation::node_state::NodeFlag;
 use interference::{FaultTimes, InFlightUntil};
 use stretch::{QuietLink, RoundStart, Stretch};
 
-/// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns out to be short.
+/// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns
+/// out to be short.
 const BATCH_GROWTH: usize = 16;
 /// The most rounds in a batch, summed over all receivers.
 const MAX_BATCH: usize = 1024;
 /// A stretch ends after this many batches, so that a run can report its progress.
 const MAX_BATCHES: usize = 32;
-/// After repeated failures, the fast path is tried only once in this many rounds. With a prime number, each monitor that
-/// probes a member gets its turn.
+/// After repeated failures, the fast path is tried only once in this many rounds. With a prime
+/// number, each monitor that probes a member gets its turn.
 const RETRY_EVERY: u8 = 17;
 
 /// The state of the fast path.
@@ -80,7 +84,10 @@ impl FastPath<'_> {
             uncounted_rounds: vec![0; nodes],
             // `None` is less than any timeout.
             fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
-            max_latency: detectors.iter().map(FailureDetector::max_latency).fold(Span::LONGEST, Span::min),
+            max_latency: detectors
+                .iter()
+                .map(FailureDetector::max_latency)
+                .fold(Span::LONGEST, Span::min),
             messages: 0,
             link_seconds: 0.0,
             receivers: Vec::new(),
@@ -91,7 +98,8 @@ impl FastPath<'_> {
 }
 
 impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
-    /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and returns true.
+    /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and
+    /// returns true.
     #[inline(always)]
     pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
         matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
@@ -102,7 +110,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     #[inline(never)]
     fn skip_timer(&mut self, mut event: EventOf<T>) -> Option<()> {
         let (sender, generation, timer) = match event {
-            ScheduledEvent::Timer { node_index, generation, timer } => (node_index, generation, timer),
+            ScheduledEvent::Timer { node_index, generation, timer } => {
+                (node_index, generation, timer)
+            }
             ScheduledEvent::PeriodicTimer(number) => {
                 let periodic = self.state.agenda.periodic_timers.separate_timer(number);
                 (periodic.node_index, periodic.generation, periodic.timer)
@@ -144,13 +154,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             node_states[index].is_up().then(|| &self.nodes[index])
         };
         let (me, state) = (node_order.node_at(sender), &self.nodes[sender.as_usize()]);
-        let view = ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
+        let view =
+            ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
         let receivers = &mut fast_path.as_mut()?.receivers;
         receivers.clear();
         self.topology.exchange(&view, timer, receivers)
     }
 
-    /// Counts a stretch. Tries less often where that keeps failing, for example with high packet loss.
+    /// Counts a stretch. Tries less often where that keeps failing, for example with high packet
+    /// loss.
     fn count_with_backoff(
         &mut self,
         fast_path: &mut FastPath<'a>,
@@ -164,15 +176,18 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         };
         let uncounted = fast_path.uncounted_rounds[member.as_usize()];
         let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
-        let next = is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
+        let next =
+            is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
         let worthwhile = (self.state.now + exchange.period.interval.times(4))
             .min(self.state.counters.peak_load.horizon(self.state.now));
         let is_long = next.is_some_and(|next| next.time >= worthwhile);
-        fast_path.uncounted_rounds[member.as_usize()] = if is_long { 0 } else { uncounted.wrapping_add(1) };
+        fast_path.uncounted_rounds[member.as_usize()] =
+            if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
 
-    /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was counted.
+    /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was
+    /// counted.
     fn count_stretch(
         &mut self,
         fast_path: &mut FastPath<'a>,
@@ -191,10 +206,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             let messages = self.state.count_messages(sender, &exchange, links, rounds);
             fast_path.messages += messages;
             self.state.counters.events += messages;
-            let receivers = links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
+            let receivers =
+                links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
             for node in receivers.map(|link| link.receiver).chain([sender]) {
                 let mut context = self.state.node_context(node);
-                self.topology.on_rounds_counted(&mut self.nodes[node.as_usize()], &mut context, rounds);
+                self.topology.on_rounds_counted(
+                    &mut self.nodes[node.as_usize()],
+                    &mut context,
+                    rounds,
+                );
             }
             if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
                 break;
@@ -245,9 +265,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         exchange: Exchange,
     ) -> Option<Stretch> {
         let now = self.now;
-        let end = if self.is_measuring() { self.setup.end.just_after() } else { self.setup.count_from };
-        let mut until =
-            end.min(self.counters.peak_load.horizon(now)).min(fast_path.fault_times.next(sender, now));
+        let end =
+            if self.is_measuring() { self.setup.end.just_after() } else { self.setup.count_from };
+        let mut until = end
+            .min(self.counters.peak_load.horizon(now))
+            .min(fast_path.fault_times.next(sender, now));
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
         deadline.after_previous =
@@ -309,7 +331,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         }
         let sender_observes =
             exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
-        let [observer, subject] = if sender_observes { [sender, receiver] } else { [receiver, sender] };
+        let [observer, subject] =
+            if sender_observes { [sender, receiver] } else { [receiver, sender] };
         let mut pair = None;
         if is_up || sender_observes {
             for detector in &self.detectors {
@@ -326,8 +349,15 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             Some(reply) if is_up => Some(self.stable_link(receiver, sender, reply.kind, 0)?),
             _ => None,
         };
-        let mut link =
-            QuietLink { receiver, is_up, handshake: None, outward, back, pair, last_heartbeat: None };
+        let mut link = QuietLink {
+            receiver,
+            is_up,
+            handshake: None,
+            outward,
+            back,
+            pair,
+            last_heartbeat: None,
+        };
         if self.requests_need_handshake() && self.uses_tcp(sender, receiver) {
             let [syn, syn_ack] = Direction::BOTH.map(|direction| {
                 let [from, to] = direction.order([sender, receiver]);
@@ -355,7 +385,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         position: u32,
     ) -> Option<StableLink<'a>> {
         let ends = [self.node_order.node_at(from), self.node_order.node_at(to)];
-        let blocks_acknowledgements = self.partitions().blocks(ends[1], ends[0]) && self.uses_tcp(from, to);
+        let blocks_acknowledgements =
+            self.partitions().blocks(ends[1], ends[0]) && self.uses_tcp(from, to);
         if self.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
             return None;
         }
@@ -379,7 +410,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 links.len() as u64 * exchange.extra_bytes,
             );
             for (link, times) in links.iter().zip(&rounds.receivers) {
-                self.counters.traffic.count_sent(exchange.kind, bytes + exchange.extra_bytes, &rounds.sent);
+                self.counters.traffic.count_sent(
+                    exchange.kind,
+                    bytes + exchange.extra_bytes,
+                    &rounds.sent,
+                );
                 if !link.is_up {
                     self.counters.traffic.lost[exchange.kind] += count;
                     continue;

@@ -27,12 +27,19 @@ use crate::engine::simulation::periodic_timers::PeriodicTimer;
 impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
         match fault_event {
-            FaultEvent::Begin { fault_id, target, effect } => self.start_fault(*fault_id, *target, effect),
+            FaultEvent::Begin { fault_id, target, effect } => {
+                self.start_fault(*fault_id, *target, effect)
+            }
             FaultEvent::End { fault_id } => self.end_fault(*fault_id),
         }
     }
 
-    pub(super) fn start_fault(&mut self, fault_id: u64, target: FaultTarget, effect: &'a FaultEffect) {
+    pub(super) fn start_fault(
+        &mut self,
+        fault_id: u64,
+        target: FaultTarget,
+        effect: &'a FaultEffect,
+    ) {
         let state = &mut self.state;
         let node = match (target, state.detectors[0].scorer.leader()) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
@@ -55,7 +62,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (FaultEffect::Crash { refuses_connections }, Some(node_index)) => {
                 state.node_states[node_index.as_usize()].crash(*refuses_connections)
             }
-            (FaultEffect::Pause(pause), Some(node_index)) => state.pause(node_index, fault_id, *pause),
+            (FaultEffect::Pause(pause), Some(node_index)) => {
+                state.pause(node_index, fault_id, *pause)
+            }
             (FaultEffect::Hang, Some(node_index)) => state.hang(node_index, fault_id),
             _ => node
                 .filter(|_| effect.is_planned_absence())
@@ -70,9 +79,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 state.node_crashed(node, node_index, *refuses_connections)
             }
-            (FaultEffect::Hang, Some((node, _))) => {
-                state.detectors.iter_mut().for_each(|detector| detector.scorer.node_failed(node, state.now))
-            }
+            (FaultEffect::Hang, Some((node, _))) => state
+                .detectors
+                .iter_mut()
+                .for_each(|detector| detector.scorer.node_failed(node, state.now)),
             (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, node_index))) => {
                 self.absence_started(node, node_index)
             }
@@ -88,7 +98,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
-        if let Some((node, node_index)) = node.zip(node_index).filter(|_| effect.stalls_application()) {
+        if let Some((node, node_index)) =
+            node.zip(node_index).filter(|_| effect.stalls_application())
+        {
             self.stall_started(node, node_index);
         }
         // A node that fails while it is marked down gets no new verdict.
@@ -113,10 +125,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Hang, Some(node_index)) => {
                 paused_node = state.end_pause(node_index, fault_id, PauseScope::Application);
-                let hangs = state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
+                let hangs =
+                    state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
                 hangs.remove(&fault_id) && hangs.is_empty()
             }
-            _ => node.filter(|_| effect.is_planned_absence()).is_none_or(|node| state.remove_absence(node)),
+            _ => node
+                .filter(|_| effect.is_planned_absence())
+                .is_none_or(|node| state.remove_absence(node)),
         };
         if !has_ended {
             return;
@@ -124,13 +139,18 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         state.log(Event::FaultEnded(active_fault(fault_id, node, effect)));
         state.add_to_history(node, effect, false);
         match (effect, node.zip(node_index)) {
-            (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
-            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, _))) => self.absence_ended(node),
+            (FaultEffect::Crash { .. }, Some((node, node_index))) => {
+                self.node_restarted(node, node_index)
+            }
+            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, _))) => {
+                self.absence_ended(node)
+            }
             (FaultEffect::Hang, Some((node, node_index))) => {
                 let observers = state.observers_of(node);
                 for detector in &mut state.detectors {
                     detector.scorer.node_recovered(node, &observers, state.now);
-                    // During the hang, a pause of the application may have begun or ended without any effect.
+                    // During the hang, a pause of the application may have begun or ended without
+                    // any effect.
                     detector.scorer.record(
                         node,
                         Status::Paused(PauseScope::Application),
@@ -160,7 +180,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 }
                 state.update_shortcuts();
             }
-            (FaultEffect::Degradation(_), _) => state.transit.network.end_degradation(fault_id, node),
+            (FaultEffect::Degradation(_), _) => {
+                state.transit.network.end_degradation(fault_id, node)
+            }
             (_, None) => (),
         }
     }
@@ -185,7 +207,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     }
 
     /// A node handles what was due during its pause.
-    fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
+    fn resume(
+        &mut self,
+        node_index: NodeIndex,
+        scope: PauseScope,
+        paused_node: PausedNode<EventOf<T>>,
+    ) {
         let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
         let resume_order = match scope {
             // Its timeouts have expired while it could not read.
@@ -193,7 +220,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             _ => resume_order.unwrap_or(self.state.properties.on_resume),
         };
         if scope == PauseScope::Process {
-            let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
+            let (pause, mut context) =
+                (self.state.now - since, self.state.node_context(node_index));
             self.topology.on_resumed(
                 &mut self.nodes[node_index.as_usize()],
                 &mut context,
@@ -205,8 +233,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             self.stall_ended(node_index);
         }
         let run = |simulation: &mut Self, step: ResumeStep| {
-            simulation
-                .handle_delayed_events(&delayed_events, &|event| resume_step(event, resume_order) == step)
+            simulation.handle_delayed_events(&delayed_events, &|event| {
+                resume_step(event, resume_order) == step
+            })
         };
         run(self, ResumeStep::BeforeChecks);
         if scope == PauseScope::Process {
@@ -222,7 +251,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         for number in 0..self.state.detectors.len() {
             let SimulationState { detectors, node_order, now, .. } = &mut self.state;
             let detector_id = detectors[number].id;
-            let subjects = detectors[number].missed_checks(node_order, observer, paused_since, *now);
+            let subjects =
+                detectors[number].missed_checks(node_order, observer, paused_since, *now);
             self.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
             for subject in subjects {
                 let pair = IndexPair { observer, subject };
@@ -250,7 +280,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     /// A message arrives while there is a partition, or at a node that does not act as usual.
     #[cold]
-    pub(super) fn message_arrived_with_faults(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
+    pub(super) fn message_arrived_with_faults(
+        &mut self,
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+    ) {
         let state = &mut self.state;
         let [from, to] = state.sender_and_receiver(&in_flight);
         if state.partitions().blocks(from, to) {
@@ -289,7 +323,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             && state.properties.host_message != Some(T::message_kind(&in_flight.message))
         {
             state.wait_for_paused_receiver(channel, in_flight, scope);
-        } else if node_state.has(NodeFlag::ApplicationPaused) && state.needs_application(&in_flight.message) {
+        } else if node_state.has(NodeFlag::ApplicationPaused)
+            && state.needs_application(&in_flight.message)
+        {
             state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
         } else if node_state.has(NodeFlag::QueuesMessages) {
             state.enqueue(channel, in_flight, arrived);
@@ -328,11 +364,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
         let node = &self.nodes[node_index.as_usize()];
         let scope = self.state.node_states[node_index.as_usize()].stops_io();
-        scope.filter(|scope| *scope == PauseScope::Process || self.topology.waits_for_io(node, timer))
+        scope.filter(|scope| {
+            *scope == PauseScope::Process || self.topology.waits_for_io(node, timer)
+        })
     }
 
-    /// A timer in the ring expires at a node that does not act as usual or has crashed since the start of the
-    /// run.
+    /// A timer in the ring expires at a node that does not act as usual or has crashed since the
+    /// start of the run.
     #[cold]
     pub(super) fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
@@ -369,8 +407,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let expires_later = match missed {
             MissedTimers::One => {
                 // Both pauses must know of it, because either can end last.
-                let are_first = [PauseScope::Process, PauseScope::Io]
-                    .map(|scope| state.faults.paused(scope).delay_first_timer(node_index, position));
+                let are_first = [PauseScope::Process, PauseScope::Io].map(|scope| {
+                    state.faults.paused(scope).delay_first_timer(node_index, position)
+                });
                 are_first == [true; 2]
             }
             MissedTimers::None => false,
@@ -400,7 +439,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.discard_waiting_probes(node_index);
         self.clear_pauses(node_index);
         self.faults.hangs.remove(&node);
-        if refuses_connections && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore {
+        if refuses_connections
+            && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
+        {
             self.close_connections(node_index);
         }
     }
@@ -419,9 +460,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                         None if scorer.is_killed_by_mistake(node) => StopReason::FalsePositive,
                         None => StopReason::Failure,
                     };
-                    scorer.record(node, Status::Crashed { refuses_connections, reason }, begins, self.now);
+                    scorer.record(
+                        node,
+                        Status::Crashed { refuses_connections, reason },
+                        begins,
+                        self.now,
+                    );
                 }
-                (FaultEffect::Hang, Some(node)) => scorer.record(node, Status::Hung, begins, self.now),
+                (FaultEffect::Hang, Some(node)) => {
+                    scorer.record(node, Status::Hung, begins, self.now)
+                }
                 (FaultEffect::Pause(pause), Some(node)) => {
                     scorer.record(node, Status::Paused(pause.scope), begins, self.now)
                 }
@@ -440,7 +488,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if !self.node_states[node_index.as_usize()].is_up() {
             return false;
         }
-        let pause = PauseEffect { scope: PauseScope::Application, receive_buffer: u32::MAX, on_resume: None };
+        let pause = PauseEffect {
+            scope: PauseScope::Application,
+            receive_buffer: u32::MAX,
+            on_resume: None,
+        };
         self.pause(node_index, fault_id, pause);
         let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
         hangs.insert(fault_id);
@@ -464,10 +516,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         for event in waiting {
             match event {
-                ScheduledEvent::Arrival { channel, in_flight } => self.discard_unread(channel, &in_flight),
+                ScheduledEvent::Arrival { channel, in_flight } => {
+                    self.discard_unread(channel, &in_flight)
+                }
                 ScheduledEvent::Departure(in_flight) => self.release_payload(&in_flight),
                 // No other timer of this connection may be left to end it.
-                ScheduledEvent::Tcp(id, _) if self.transit.tcp_connections.exists(id) => self.discard_all(id),
+                ScheduledEvent::Tcp(id, _) if self.transit.tcp_connections.exists(id) => {
+                    self.discard_all(id)
+                }
                 _ => (),
             }
         }
@@ -487,7 +543,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         was_running
     }
 
-    /// A pause fault ends. Returns the delayed events if the node resumes, because no other pause is active.
+    /// A pause fault ends. Returns the delayed events if the node resumes, because no other pause
+    /// is active.
     fn end_pause(
         &mut self,
         node_index: NodeIndex,
@@ -509,7 +566,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn slow_down(&mut self, node_index: NodeIndex, fault_id: u64, distribution: &Arc<dyn Latency>) {
-        self.faults.slow_nodes.entry(node_index).or_default().push((fault_id, Arc::clone(distribution)));
+        self.faults
+            .slow_nodes
+            .entry(node_index)
+            .or_default()
+            .push((fault_id, Arc::clone(distribution)));
         self.transit
             .receive_queues
             .entry(node_index)
@@ -567,7 +628,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-/// The order in which a node handles what has waited. Within a step, it keeps the order in which the events were due.
+/// The order in which a node handles what has waited. Within a step, it keeps the order in which
+/// the events were due.
 #[derive(Clone, Copy, PartialEq)]
 enum ResumeStep {
     BeforeChecks,
@@ -578,11 +640,14 @@ enum ResumeStep {
 }
 
 fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
-    use ScheduledEvent::{Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer};
+    use ScheduledEvent::{
+        Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer,
+    };
     match (event, order) {
-        (Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. }, ResumeOrder::MessagesFirst) => {
-            ResumeStep::BeforeChecks
-        }
+        (
+            Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. },
+            ResumeOrder::MessagesFirst,
+        ) => ResumeStep::BeforeChecks,
         (Departure(_), _) => ResumeStep::BeforeChecks,
         (DeclareDeaths(..), _) => ResumeStep::Verdicts,
         (Timer { .. }, ResumeOrder::TimersFirst) => ResumeStep::Timers,
@@ -592,7 +657,8 @@ fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> Resume
 
 fn active_fault(id: u64, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
     let by_action = node.map(fault_id_of_action) == Some(id);
-    let as_planned = node.is_some_and(|node| [fault_id_of_stop(node), fault_id_of_start(node)].contains(&id));
+    let as_planned =
+        node.is_some_and(|node| [fault_id_of_stop(node), fault_id_of_start(node)].contains(&id));
     ActiveFault { id, node, effect: effect.clone(), by_action, as_planned }
 }
 

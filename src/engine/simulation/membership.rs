@@ -1,7 +1,8 @@
 //! Planned leaves, joins, and the time that a node needs to start.
 //!
-//! A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no further states of a node.
-//! Only the scorer knows that these two are planned, and does not count them.
+//! A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no
+//! further states of a node. Only the scorer knows that these two are planned, and does not count
+//! them.
 
 use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
@@ -107,7 +108,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         self.stop(node);
         let state = &mut self.state;
         state.faults.absences.remove(&node);
-        state.detectors.iter_mut().for_each(|detector| detector.scorer.absence_ended(node, state.now));
+        state
+            .detectors
+            .iter_mut()
+            .for_each(|detector| detector.scorer.absence_ended(node, state.now));
         self.end_fault(fault_id_of_action(node));
         self.end_fault(fault_id_of_stop(node));
         let state = &mut self.state;
@@ -122,10 +126,12 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// A new process gets the list of the present members, so it does not wait for those that are away.
+    /// A new process gets the list of the present members, so it does not wait for those that are
+    /// away.
     pub(super) fn tell_of_absences(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
-        let has_stopped = |node: &&NodeId| state.faults.by_id.contains_key(&fault_id_of_stop(**node));
+        let has_stopped =
+            |node: &&NodeId| state.faults.by_id.contains_key(&fault_id_of_stop(**node));
         for member in Vec::from_iter(state.faults.absences.keys().filter(has_stopped).copied()) {
             self.topology.begin_without(
                 &mut self.nodes[node_index.as_usize()],
@@ -143,7 +149,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             let step = MembershipStep::FirstCheck(detector.id);
             let first_check = detector.subject_started(node_index, state.now);
             if state.faults.absences.contains_key(&node) {
-                detector.await_return(node_index); // It has crashed and restarted while it was draining.
+                // It has crashed and restarted while it was draining.
+                detector.await_return(node_index);
             }
             if state.setup.restart.is_some() && (startup > Span::ZERO || first_check > state.now) {
                 state.schedule(first_check, ScheduledEvent::Membership(node, step));
@@ -153,7 +160,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             for detector in &mut state.detectors {
                 detector.scorer.record(node, Status::Starting, true, state.now);
             }
-            state.schedule(state.now + startup, ScheduledEvent::Membership(node, MembershipStep::Ready));
+            state.schedule(
+                state.now + startup,
+                ScheduledEvent::Membership(node, MembershipStep::Ready),
+            );
             self.start_fault(fault_id_of_start(node), FaultTarget::Node(node), STARTING);
         }
     }
@@ -163,13 +173,19 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         let (now, node_index) = (state.now, state.node_order.index_of(node));
         // The steps of an earlier leave or start have other times.
-        let is_stop_due = state.faults.absences.get(&node).is_some_and(|absence| absence.stops_at == now);
+        let is_stop_due =
+            state.faults.absences.get(&node).is_some_and(|absence| absence.stops_at == now);
         let has_started = now == state.detectors[0].scorer.last_started(node) + state.setup.startup;
         match step {
             MembershipStep::Announce => self.announce_leave(node, node_index),
             MembershipStep::Stop if is_stop_due => self.stop(node),
-            MembershipStep::Ready if has_started && state.node_states[node_index.as_usize()].is_up() => {
-                state.detectors.iter_mut().for_each(|detector| detector.scorer.startup_ended(node, now));
+            MembershipStep::Ready
+                if has_started && state.node_states[node_index.as_usize()].is_up() =>
+            {
+                state
+                    .detectors
+                    .iter_mut()
+                    .for_each(|detector| detector.scorer.startup_ended(node, now));
                 self.end_fault(fault_id_of_start(node));
                 if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
                     self.state.fail_after_start(node);
@@ -178,7 +194,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             }
             MembershipStep::FirstCheck(id) => {
                 let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
-                for (pair, time) in detectors[id.index()].restart_timeouts(node_order, node_index, now) {
+                for (pair, time) in
+                    detectors[id.index()].restart_timeouts(node_order, node_index, now)
+                {
                     scheduler.check_deadline(id, pair, Some(time));
                 }
             }
@@ -191,19 +209,27 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         if state.faults.absences.contains_key(&node)
             && state.node_states[node_index.as_usize()].is_up()
-            && !state.delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
+            && !state
+                .delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
         {
-            self.topology.leave(&mut self.nodes[node_index.as_usize()], &mut state.node_context(node_index));
+            self.topology
+                .leave(&mut self.nodes[node_index.as_usize()], &mut state.node_context(node_index));
             self.notify_observers();
         }
     }
 
     fn begin_without(&mut self, member: NodeId) {
-        for other in (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member) {
+        for other in
+            (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member)
+        {
             let other = self.state.node_order.index_of(other);
             if self.state.node_states[other.as_usize()].is_up() {
                 let mut context = self.state.node_context(other);
-                self.topology.begin_without(&mut self.nodes[other.as_usize()], &mut context, member);
+                self.topology.begin_without(
+                    &mut self.nodes[other.as_usize()],
+                    &mut context,
+                    member,
+                );
                 self.notify_observers();
             }
         }

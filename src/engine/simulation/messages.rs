@@ -34,10 +34,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    /// A node sends or receives this many messages at each of these times. Together, those of one time have
-    /// `extra_bytes` beyond the usual size.
+    /// A node sends or receives this many messages at each of these times. Together, those of one
+    /// time have `extra_bytes` beyond the usual size.
     #[inline(always)]
-    pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32, extra_bytes: u64) {
+    pub(super) fn count_load(
+        &mut self,
+        node: NodeIndex,
+        times: &[Time],
+        messages: u32,
+        extra_bytes: u64,
+    ) {
         let state = &mut self.node_states[node.as_usize()];
         state.message_count += times.len() as u64 * u64::from(messages);
         state.extra_bytes += times.len() as u64 * extra_bytes;
@@ -47,7 +53,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message in the usual case: one UDP channel, no partition, no event log.
     #[inline(always)]
     pub(super) fn send_plain(&mut self, in_flight: InFlight<T::Message>, position: u32) {
-        let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
+        let message_key =
+            MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
         match self.transit.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
@@ -59,7 +66,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message in all other cases, on each channel.
     #[cold]
     pub(super) fn send_with_extras(&mut self, in_flight: InFlight<T::Message>, position: u32) {
-        let (link, kind) = (self.link(in_flight.from, in_flight.to), T::message_kind(&in_flight.message));
+        let (link, kind) =
+            (self.link(in_flight.from, in_flight.to), T::message_kind(&in_flight.message));
         let message_key = MessageKey { time: self.now, kind, position };
         for channel in 0..self.transit.network.channels() {
             self.count_sent(&in_flight);
@@ -102,7 +110,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn hold_back(&mut self, in_flight: InFlight<T::Message>) {
         self.add_payload_reference(&in_flight);
         self.action_delayed(in_flight.from);
-        self.faults.blocked_processes.delay(in_flight.from, ScheduledEvent::Departure(in_flight), self.now);
+        self.faults.blocked_processes.delay(
+            in_flight.from,
+            ScheduledEvent::Departure(in_flight),
+            self.now,
+        );
     }
 
     /// Sends a message that was held back, unless its sender has another pause.
@@ -118,7 +130,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Records what happens to a message, if this run records events.
     #[inline]
-    pub(super) fn log_message(&mut self, channel: u8, in_flight: &InFlight<T::Message>, step: MessageStep) {
+    pub(super) fn log_message(
+        &mut self,
+        channel: u8,
+        in_flight: &InFlight<T::Message>,
+        step: MessageStep,
+    ) {
         if self.detectors[0].event_log.is_some() {
             let [from, to] = self.sender_and_receiver(in_flight);
             let kind = self
@@ -179,7 +196,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         );
         self.report_missing(&in_flight, DropReason::ReceiverPaused);
         let has_room = rejected.is_none();
-        let step = if has_room { MessageStep::ReceiverPaused } else { MessageStep::ReceiveBufferFull };
+        let step =
+            if has_room { MessageStep::ReceiverPaused } else { MessageStep::ReceiveBufferFull };
         self.log_message(channel, &in_flight, step);
         if !has_room {
             self.drop_for_full_queue(&in_flight);
@@ -242,15 +260,18 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// How much longer faults make a node need for the message that it handles now.
     fn processing_delay(&self, node_index: NodeIndex) -> Span {
-        let Some(distributions) = self.faults.slow_nodes.get(&node_index) else { return Span::ZERO };
+        let Some(distributions) = self.faults.slow_nodes.get(&node_index) else {
+            return Span::ZERO;
+        };
         let node_stream = self.node_order.random_stream_id(node_index);
         let streams = self.setup.random_streams.of(RandomPurpose::ProcessingDelay);
         let delays = distributions.iter().map(|(fault_id, distribution)| {
-            // The upper half of the number identifies the fault in the scenario, the lower half one of its
-            // occurrences.
+            // The upper half of the number identifies the fault in the scenario, the lower half one
+            // of its occurrences.
             let (fault, occurrence) = (fault_id >> 32 << 32, fault_id & u64::from(u32::MAX));
-            distribution
-                .sample(&mut streams.at(fault | node_stream, self.now.nanos() ^ occurrence.reverse_bits()))
+            distribution.sample(
+                &mut streams.at(fault | node_stream, self.now.nanos() ^ occurrence.reverse_bits()),
+            )
         });
         delays.fold(Span::ZERO, |sum, delay| {
             Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST)
@@ -328,6 +349,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     #[inline]
     pub(super) fn link(&self, from: NodeIndex, to: NodeIndex) -> Link {
-        Link { from: self.node_order.random_stream_id(from), to: self.node_order.random_stream_id(to) }
+        Link {
+            from: self.node_order.random_stream_id(from),
+            to: self.node_order.random_stream_id(to),
+        }
     }
 }

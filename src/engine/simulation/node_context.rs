@@ -9,7 +9,8 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
 use crate::engine::protocol::followed::FollowedMembers;
 use crate::engine::protocol::{
-    Context, Detector, ElectionRole, MissedReply, MissedTimers, Opinion, PayloadId, SuspicionReason, Topology,
+    Context, Detector, ElectionRole, MissedReply, MissedTimers, Opinion, PayloadId,
+    SuspicionReason, Topology,
 };
 use crate::engine::rng::{Random, RandomPurpose};
 use crate::engine::simulation::node_state::NodeFlag;
@@ -19,7 +20,8 @@ use crate::engine::simulation::periodic_timers::PeriodicTimer;
 pub(super) struct NodeContext<'s, 'a, T: Topology, D: Detector> {
     pub(super) me: NodeId,
     pub(super) node_index: NodeIndex,
-    /// The node whose message is being handled. Its position is known, and most calls are about this node.
+    /// The node whose message is being handled. Its position is known, and most calls are about
+    /// this node.
     pub(super) sender: (NodeId, NodeIndex),
     /// The channel on which this message arrived.
     pub(super) channel: u8,
@@ -43,7 +45,9 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
     fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
         let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors.iter_mut().filter(|detector| !is_late || detector.counts_late_replies()) {
+        for detector in
+            detectors.iter_mut().filter(|detector| !is_late || detector.counts_late_replies())
+        {
             let check = detector.heartbeat_received(node_order, indices, channel, times, now);
             scheduler.check_deadline(detector.id, indices, check);
         }
@@ -52,7 +56,8 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
     /// The true time at which the clock of this node will show `at`.
     fn real_time_at(&self, at: Time) -> Time {
         let now = self.state.now;
-        // Always later than now, so that a node that wakes too early and sets the timer again makes progress.
+        // Always later than now, so that a node that wakes too early and sets the timer again makes
+        // progress.
         if at > now {
             (now + self.state.real_duration(self.node_index, at - now)).max(now.just_after())
         } else {
@@ -120,7 +125,9 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         self.sent_messages += 1;
         if self.state.shortcuts.delivers_directly && self.state.transit.network.is_plain() {
             self.state.send_plain(InFlight { sent, from, to, message }, position);
-        } else if self.sender.1 == from && self.state.node_states[from.as_usize()].has(NodeFlag::IoBlocked) {
+        } else if self.sender.1 == from
+            && self.state.node_states[from.as_usize()].has(NodeFlag::IoBlocked)
+        {
             // A blocked process handles no message. If it seems to, its host answers.
             self.state.hold_back(InFlight { sent, from, to, message });
         } else {
@@ -164,7 +171,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            scheduler.check_deadline(detector.id, indices, detector.watch(node_order, indices, now));
+            scheduler.check_deadline(
+                detector.id,
+                indices,
+                detector.watch(node_order, indices, now),
+            );
         }
     }
 
@@ -176,7 +187,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (node_index, now) = (self.node_index, self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            scheduler.check_table(detector.id, node_index, detector.watch_all(node_order, node_index, now));
+            scheduler.check_table(
+                detector.id,
+                node_index,
+                detector.watch_all(node_order, node_index, now),
+            );
         }
     }
 
@@ -219,8 +234,13 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         for detector in detectors {
             let id = detector.id;
             let check = |indices, time| scheduler.check_deadline(id, indices, Some(time));
-            let next =
-                detector.heartbeats_received(node_order, node_index, (first, members), (sent, now), check);
+            let next = detector.heartbeats_received(
+                node_order,
+                node_index,
+                (first, members),
+                (sent, now),
+                check,
+            );
             scheduler.check_table(id, node_index, next);
         }
     }
@@ -238,7 +258,9 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         if self.state.faults.absences.contains_key(&subject) {
             let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-            detectors.iter_mut().for_each(|detector| detector.subject_left(node_order, indices, now));
+            detectors
+                .iter_mut()
+                .for_each(|detector| detector.subject_left(node_order, indices, now));
         } else {
             self.state.suspect_at_once(indices, sent);
         }

@@ -1,4 +1,5 @@
-//! The true state of a node, which protocols cannot see: whether it is up, and which faults affect it.
+//! The true state of a node, which protocols cannot see: whether it is up, and which faults affect
+//! it.
 
 use crate::engine::protocol::PauseScope;
 
@@ -7,10 +8,11 @@ use crate::engine::protocol::PauseScope;
 pub(crate) struct NodeState {
     /// Messages sent and received since the warm-up.
     pub message_count: u64,
-    /// The bytes that these messages have beyond the usual size. Most topologies have none, and so no work for them.
+    /// The bytes that these messages have beyond the usual size. Most topologies have none, and so
+    /// no work for them.
     pub extra_bytes: u64,
-    /// The generation in the upper half, the flags in the lower half. The usual case "same generation and no
-    /// flag set" is one comparison.
+    /// The generation in the upper half, the flags in the lower half. The usual case "same
+    /// generation and no flag set" is one comparison.
     generation_and_flags: u64,
     /// How many crash faults are active at this node.
     active_crashes: u32,
@@ -98,7 +100,8 @@ impl NodeState {
         was_up
     }
 
-    /// A crash fault ends. Returns true if the node restarts, because no other crash fault is active.
+    /// A crash fault ends. Returns true if the node restarts, because no other crash fault is
+    /// active.
     pub(crate) fn restart(&mut self) -> bool {
         self.active_crashes -= 1;
         let is_up = self.active_crashes == 0;

@@ -51,7 +51,13 @@ impl<E> PausedNodes<E> {
     }
 
     /// A pause fault starts.
-    pub(super) fn pause(&mut self, node_index: NodeIndex, fault_id: u64, pause: PauseEffect, now: Time) {
+    pub(super) fn pause(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: u64,
+        pause: PauseEffect,
+        now: Time,
+    ) {
         let new_pause = || PausedNode {
             since: now,
             resume_order: pause.on_resume,
@@ -67,17 +73,19 @@ impl<E> PausedNodes<E> {
             .push((fault_id, pause.receive_buffer));
     }
 
-    /// A pause fault ends. Returns the waiting events if the process resumes, because no other pause is
-    /// active.
+    /// A pause fault ends. Returns the waiting events if the process resumes, because no other
+    /// pause is active.
     pub(super) fn resume(&mut self, node_index: NodeIndex, fault_id: u64) -> Option<PausedNode<E>> {
         let paused_node = self.by_node.get_mut(&node_index)?;
         let faults_before = paused_node.active_faults.len();
         paused_node.active_faults.retain(|(id, _)| *id != fault_id);
-        let resumes = paused_node.active_faults.len() < faults_before && paused_node.active_faults.is_empty();
+        let resumes =
+            paused_node.active_faults.len() < faults_before && paused_node.active_faults.is_empty();
         if resumes { self.by_node.remove(&node_index) } else { None }
     }
 
-    /// Another pause of a node has ended during this one. What waited for it is older, and now waits here.
+    /// Another pause of a node has ended during this one. What waited for it is older, and now
+    /// waits here.
     pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {
             paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
@@ -101,10 +109,19 @@ impl<E> PausedNodes<E> {
     }
 
     /// Delays a message. Returns it if the receive buffer is full.
-    pub(super) fn store_message(&mut self, node_index: NodeIndex, message: E, now: Time) -> Option<E> {
+    pub(super) fn store_message(
+        &mut self,
+        node_index: NodeIndex,
+        message: E,
+        now: Time,
+    ) -> Option<E> {
         let Some(paused_node) = self.by_node.get_mut(&node_index) else { return Some(message) };
-        let buffer_size =
-            paused_node.active_faults.iter().map(|(_, receive_buffer)| *receive_buffer).min().unwrap_or(0);
+        let buffer_size = paused_node
+            .active_faults
+            .iter()
+            .map(|(_, receive_buffer)| *receive_buffer)
+            .min()
+            .unwrap_or(0);
         if paused_node.message_count >= buffer_size {
             return Some(message);
         }
@@ -114,8 +131,14 @@ impl<E> PausedNodes<E> {
     }
 
     /// Returns false if the timer has expired before during a pause of this node.
-    pub(super) fn delay_first_timer(&mut self, node_index: NodeIndex, timer: TimerPosition) -> bool {
-        self.by_node.get_mut(&node_index).is_none_or(|paused_node| paused_node.delayed_timers.insert(timer))
+    pub(super) fn delay_first_timer(
+        &mut self,
+        node_index: NodeIndex,
+        timer: TimerPosition,
+    ) -> bool {
+        self.by_node
+            .get_mut(&node_index)
+            .is_none_or(|paused_node| paused_node.delayed_timers.insert(timer))
     }
 }
 
@@ -152,8 +175,10 @@ mod tests {
         let mut paused_nodes = PausedNodes::new();
         paused_nodes.pause(N0, 1, pause(3), Time::ZERO);
         paused_nodes.pause(N0, 2, pause(2), Time::ZERO);
-        let rejected: Vec<Option<char>> =
-            "abc".chars().map(|message| paused_nodes.store_message(N0, message, Time::ZERO)).collect();
+        let rejected: Vec<Option<char>> = "abc"
+            .chars()
+            .map(|message| paused_nodes.store_message(N0, message, Time::ZERO))
+            .collect();
         assert_eq!(rejected, [None, None, Some('c')]);
         paused_nodes.delay(N0, 'd', Time::ZERO);
         assert!(paused_nodes.resume(N0, 2).is_none());

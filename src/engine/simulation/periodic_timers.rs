@@ -1,9 +1,9 @@
 //! Timers that expire at a fixed interval, such as those that send heartbeats.
 //!
-//! Most of them start with the run and share one interval. They are sorted by phase once, into a ring that is
-//! then walked round by round, without the event queue. The others, such as those of restarted nodes, are
-//! *separate* timers: the event queue holds the next expiry of each. Where the fast path is possible, all timers
-//! are separate.
+//! Most of them start with the run and share one interval. They are sorted by phase once, into a
+//! ring that is then walked round by round, without the event queue. The others, such as those of
+//! restarted nodes, are *separate* timers: the event queue holds the next expiry of each. Where the
+//! fast path is possible, all timers are separate.
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::NodeIndex;
@@ -16,7 +16,8 @@ pub(crate) enum MissedTimers {
     One,
     /// It is skipped, like in a loop that computes the next time itself.
     None,
-    /// It expires as often as it was missed when the process resumes, like in a scheduler that catches up.
+    /// It expires as often as it was missed when the process resumes, like in a scheduler that
+    /// catches up.
     All,
 }
 
@@ -79,8 +80,8 @@ impl<T: Copy> PeriodicTimers<T> {
     /// Memory needed per timer, at most.
     pub(super) const BYTES_PER_TIMER: usize = size_of::<PeriodicTimer<T>>();
 
-    /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller then puts
-    /// it into the event queue.
+    /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller
+    /// then puts it into the event queue.
     pub(super) fn add(&mut self, first: Time, periodic_timer: PeriodicTimer<T>) -> Option<u32> {
         let phase = first.since_start();
         let has_same_schedule =
@@ -113,7 +114,9 @@ impl<T: Copy> PeriodicTimers<T> {
     /// When the next timer in the ring expires.
     #[inline]
     pub(super) fn next_time(&self) -> Time {
-        self.ring.get(self.cursor).map_or(Time::NEVER, |ring_timer| self.round_start + ring_timer.phase)
+        self.ring
+            .get(self.cursor)
+            .map_or(Time::NEVER, |ring_timer| self.round_start + ring_timer.phase)
     }
 
     /// Takes the next timer in the ring. Returns `None` if its node has crashed.
@@ -128,7 +131,8 @@ impl<T: Copy> PeriodicTimers<T> {
         taken
     }
 
-    /// Removes the timer that was taken last, because its node has crashed or needs a separate timer.
+    /// Removes the timer that was taken last, because its node has crashed or needs a separate
+    /// timer.
     pub(super) fn remove_last(&mut self, node_index: NodeIndex) {
         let last = self.last_position();
         if self.ring[last].node_index == Some(node_index) {
@@ -228,21 +232,32 @@ mod tests {
         periodic_timers.start();
         take(&mut periodic_timers, 2);
         periodic_timers.remove_last(NodeIndex(1)); // Taken last, and the round has already ended.
-        assert_eq!(take(&mut periodic_timers, 4), [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]);
+        assert_eq!(
+            take(&mut periodic_timers, 4),
+            [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]
+        );
     }
 
     #[test]
     fn timers_that_do_not_fit_the_ring_are_separate_and_their_numbers_are_reused() {
         let mut periodic_timers = PeriodicTimers::new();
         assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(0, 10)), None);
-        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(1, 20)), Some(0), "another interval");
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(1), timer_of(1, 20)),
+            Some(0),
+            "another interval"
+        );
         assert_eq!(
             periodic_timers.add(Time::from_nanos(10), timer_of(2, 10)),
             Some(1),
             "not in the first interval"
         );
         periodic_timers.start();
-        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(3, 10)), Some(2), "after the start");
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(1), timer_of(3, 10)),
+            Some(2),
+            "after the start"
+        );
         periodic_timers.remove_separate(1);
         assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(4, 10)), Some(1));
         assert_eq!(periodic_timers.separate_timer(1).node_index, NodeIndex(4));
@@ -252,6 +267,9 @@ mod tests {
     fn an_empty_ring_never_expires() {
         let mut periodic_timers: PeriodicTimers<char> = PeriodicTimers::new();
         periodic_timers.start();
-        assert_eq!((periodic_timers.next_time(), periodic_timers.next_timer()), (Time::NEVER, None));
+        assert_eq!(
+            (periodic_timers.next_time(), periodic_timers.next_timer()),
+            (Time::NEVER, None)
+        );
     }
 }

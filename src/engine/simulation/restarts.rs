@@ -1,4 +1,5 @@
-//! Restarts nodes that are declared dead. No other action changes a node, so no other is part of the simulation.
+//! Restarts nodes that are declared dead. No other action changes a node, so no other is part of
+//! the simulation.
 
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
@@ -37,12 +38,19 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn schedule_restarts(&mut self, policy: &RestartPolicy) {
         let state = &mut self.state;
         for node in state.detectors[0].scorer.take_verdicts() {
-            let is_restarting =
-                state.faults.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
-            let is_spared = state.detectors[0].is_awaited(state.node_order.index_of(node), state.now);
+            let is_restarting = state
+                .faults
+                .kill_times
+                .get(&node)
+                .is_some_and(|time| state.now < *time + policy.takes);
+            let is_spared =
+                state.detectors[0].is_awaited(state.node_order.index_of(node), state.now);
             if state.setup.cluster.is_member(node) && !is_restarting && !is_spared {
                 state.faults.kill_times.insert(node, state.now + policy.after);
-                state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
+                state.schedule(
+                    state.now + policy.after,
+                    ScheduledEvent::Restart(node, RestartStep::Kill),
+                );
             }
         }
     }
@@ -55,7 +63,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let Some(&killed_at) = self.state.faults.kill_times.get(&node) else { return };
         // The steps of an earlier restart have other times.
         let is_due = |delay: Span| now == killed_at + delay;
-        let is_spared = self.state.detectors[0].is_awaited(self.state.node_order.index_of(node), now);
+        let is_spared =
+            self.state.detectors[0].is_awaited(self.state.node_order.index_of(node), now);
         match step {
             RestartStep::Kill if is_due(Span::ZERO) => self.kill(node, false),
             RestartStep::Start if is_due(policy.takes) => self.end_crashes(node),

@@ -1,8 +1,8 @@
 //! The order of events that are due at the same time.
 //!
-//! Checks and timers are ordered by rank, because the order in which they are scheduled depends on earlier checks and
-//! on the fast path.
-//! Events without a rank follow in the order in which they were scheduled.
+//! Checks and timers are ordered by rank, because the order in which they are scheduled depends on
+//! earlier checks and on the fast path. Events without a rank follow in the order in which they
+//! were scheduled.
 
 use std::collections::VecDeque;
 
@@ -32,7 +32,8 @@ impl<E> SimultaneousEvents<E> {
     }
 
     fn sort(&mut self) {
-        // Unlike `sort_by_key`, this shares most of its code between topologies, which shortens the build.
+        // Unlike `sort_by_key`, this shares most of its code between topologies, which shortens the
+        // build.
         self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
     }
 }
@@ -57,9 +58,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             let rank = self.rank(&event);
             let SimultaneousEvents { ranked, unranked } = &mut self.agenda.simultaneous;
             match rank {
-                Some(rank) => {
-                    ranked.insert(ranked.partition_point(|(other, _)| *other <= rank), (rank, event))
-                }
+                Some(rank) => ranked
+                    .insert(ranked.partition_point(|(other, _)| *other <= rank), (rank, event)),
                 None => unranked.push_back(event),
             }
         }
@@ -74,7 +74,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn rank(&self, event: &EventOf<T>) -> Option<Rank> {
         let id = |node_index| self.node_order.node_at(node_index);
         match *event {
-            ScheduledEvent::CheckTable(_, observer) => Some(Rank::TableCheck { observer: id(observer) }),
+            ScheduledEvent::CheckTable(_, observer) => {
+                Some(Rank::TableCheck { observer: id(observer) })
+            }
             ScheduledEvent::CheckDeadline(_, pair) => {
                 Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
             }

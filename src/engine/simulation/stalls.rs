@@ -1,8 +1,9 @@
 //! What a stall of the application does to the heartbeats that a node sends.
 //!
-//! If the application sends them itself, the whole process is paused. Otherwise a node can leave after a limit, as a Kafka consumer
-//! that does not poll. The thread that sends heartbeats then tells the observers, and is silent until the application works again.
-//! That silence is a block of input and output, so a topology needs no state for it.
+//! If the application sends them itself, the whole process is paused. Otherwise a node can leave
+//! after a limit, as a Kafka consumer that does not poll. The thread that sends heartbeats then
+//! tells the observers, and is silent until the application works again. That silence is a block of
+//! input and output, so a topology needs no state for it.
 
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
@@ -43,7 +44,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     #[cold]
     pub(super) fn stall_limit_reached(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
-        let stalled = state.faults.paused_applications.since(node_index).map(|since| state.now - since);
+        let stalled =
+            state.faults.paused_applications.since(node_index).map(|since| state.now - since);
         if stalled < state.properties.stall_limit
             || state.delay_io(node_index, ScheduledEvent::StallLimit(node_index))
         {
@@ -71,7 +73,13 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     fn leave(&mut self, node_index: NodeIndex) {
         // The silence begins after this message, and the stall is its cause.
         let silent_from = self.state.now.just_after();
-        self.state.detectors.iter_mut().for_each(|detector| detector.action_delayed(node_index, silent_from));
-        self.topology.leave(&mut self.nodes[node_index.as_usize()], &mut self.state.node_context(node_index));
+        self.state
+            .detectors
+            .iter_mut()
+            .for_each(|detector| detector.action_delayed(node_index, silent_from));
+        self.topology.leave(
+            &mut self.nodes[node_index.as_usize()],
+            &mut self.state.node_context(node_index),
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! The state of a simulation, except what the nodes themselves remember.
 //!
-//! That memory is kept apart in the event loop. A topology borrows its node and its context at the same time, and the
-//! context needs all of this state.
+//! That memory is kept apart in the event loop. A topology borrows its node and its context at the
+//! same time, and the context needs all of this state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -71,8 +71,8 @@ pub(super) struct Transit<'a, T: Topology> {
     pub(super) waiting_probes: Option<WaitingProbes<T::Message>>,
 }
 
-/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a healthy node,
-/// the event loop only reads its flags in [`NodeState`].
+/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
+/// healthy node, the event loop only reads its flags in [`NodeState`].
 pub(super) struct ActiveFaults<'a, T: Topology> {
     /// Each fault by its number, with the affected node.
     pub(super) by_id: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,
@@ -128,7 +128,8 @@ pub(super) struct Counters {
 pub(super) struct Shortcuts<'a> {
     /// `None` if all messages go through the event queue.
     pub(super) fast_path: Option<Box<FastPath<'a>>>,
-    /// Whether there is no partition, no blocked process, no event log and no load, so that a message needs no further checks.
+    /// Whether there is no partition, no blocked process, no event log and no load, so that a
+    /// message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
@@ -156,7 +157,12 @@ pub(super) struct Scheduler<'s, T: Topology> {
 
 impl<T: Topology> Scheduler<'_, T> {
     #[inline(always)]
-    pub(super) fn check_deadline(&mut self, detector_id: DetectorId, indices: IndexPair, time: Option<Time>) {
+    pub(super) fn check_deadline(
+        &mut self,
+        detector_id: DetectorId,
+        indices: IndexPair,
+        time: Option<Time>,
+    ) {
         if let Some(time) = time
             && time <= self.end
         {
@@ -164,7 +170,12 @@ impl<T: Topology> Scheduler<'_, T> {
         }
     }
 
-    pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex, time: Option<Time>) {
+    pub(super) fn check_table(
+        &mut self,
+        detector_id: DetectorId,
+        observer: NodeIndex,
+        time: Option<Time>,
+    ) {
         if let Some(time) = time
             && time <= self.end
         {
@@ -214,7 +225,10 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             faults: ActiveFaults::none(),
             counters: Counters {
                 traffic: MessageCounts::new(topology.message_kinds(), seconds),
-                peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
+                peak_load: PeakLoad::new(
+                    cluster,
+                    if uses_fast_path { setup.end.second() } else { 0 },
+                ),
                 past_wait_times: None,
                 events: 0,
             },
@@ -224,7 +238,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 can_have_notifications: setup.restart.is_some()
                     || detectors.iter().any(FailureDetector::can_notify),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
-                prefetches_nodes: properties.relays_heartbeats && setup.cluster.members > NODES_IN_CACHE,
+                prefetches_nodes: properties.relays_heartbeats
+                    && setup.cluster.members > NODES_IN_CACHE,
             },
             detectors,
             properties,
@@ -234,8 +249,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             state.agenda.periodic_timers.start();
         }
         if uses_fast_path {
-            state.shortcuts.fast_path =
-                Some(Box::new(FastPath::new(setup, &state.properties, &state.node_order, &state.detectors)));
+            state.shortcuts.fast_path = Some(Box::new(FastPath::new(
+                setup,
+                &state.properties,
+                &state.node_order,
+                &state.detectors,
+            )));
         }
         for node in cluster.members..cluster.nodes() {
             if let Some(capacity) = state.properties.capacity {
@@ -259,24 +278,24 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// The observers that count in the results for a subject.
     pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
         match self.properties.counted_observers(self.setup.cluster, subject) {
-            None => {
-                self.detectors[0].current_observers_of(&self.node_order, self.node_order.index_of(subject))
-            }
+            None => self.detectors[0]
+                .current_observers_of(&self.node_order, self.node_order.index_of(subject)),
             Some(ranges) => {
                 ranges.into_iter().flatten().map(NodeId).filter(|node| *node != subject).collect()
             }
         }
     }
 
-    /// How many pairs count in the results that consist of `node` and another node that is up. Zero if only
-    /// current observers count.
+    /// How many pairs count in the results that consist of `node` and another node that is up. Zero
+    /// if only current observers count.
     pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
         let (properties, cluster) = (&self.properties, self.setup.cluster);
         let is_up = |other: &u32| {
             let node_index = self.node_order.index_of(NodeId(*other));
             *other != node.0 && self.node_states[node_index.as_usize()].is_up()
         };
-        let observers = properties.counted_observers(cluster, node).filter(|_| cluster.is_member(node));
+        let observers =
+            properties.counted_observers(cluster, node).filter(|_| cluster.is_member(node));
         let observers = observers.into_iter().flatten().flatten();
         (observers.chain(properties.counted_subjects(cluster, node)).filter(is_up).count()) as u64
     }
@@ -311,7 +330,9 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// The same for input and output, which also wait while they are blocked.
     pub(super) fn delay_io(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
         let scope = self.node_states[node_index.as_usize()].stops_io();
-        scope.inspect(|scope| self.faults.paused(*scope).delay(node_index, event, self.now)).is_some()
+        scope
+            .inspect(|scope| self.faults.paused(*scope).delay(node_index, event, self.now))
+            .is_some()
     }
 
     /// A partition, a pause of the process or of its input and output has begun or ended.
@@ -371,7 +392,14 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn node_context(&mut self, node_index: NodeIndex) -> NodeContext<'_, 'a, T, D> {
         assert!(self.node_states[node_index.as_usize()].is_up(), "a node that is down acts");
         let me = self.node_order.node_at(node_index);
-        NodeContext { me, node_index, sender: (me, node_index), channel: 0, sent_messages: 0, state: self }
+        NodeContext {
+            me,
+            node_index,
+            sender: (me, node_index),
+            channel: 0,
+            sent_messages: 0,
+            state: self,
+        }
     }
 
     /// The next event in the queue, if it is due before `limit`.
@@ -391,7 +419,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         })
     }
 
-    /// Records an event, if this run records events. Of several detectors, only the opinions of the first are recorded.
+    /// Records an event, if this run records events. Of several detectors, only the opinions of the
+    /// first are recorded.
     #[inline]
     pub(super) fn log(&mut self, event: Event) {
         self.detectors[0].log(self.now, event);
@@ -404,7 +433,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// The share of the run that is done. The fast path can be ahead of the clock.
     pub(super) fn share_done(&self) -> f64 {
-        let link_seconds = self.shortcuts.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
+        let link_seconds =
+            self.shortcuts.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
         let counted = link_seconds / self.detectors[0].pair_count().max(1) as f64;
         (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
     }

@@ -1,6 +1,8 @@
-//! Sends messages over [TCP connections](crate::engine::network::tcp): packets, acknowledgements and retransmissions.
+//! Sends messages over [TCP connections](crate::engine::network::tcp): packets, acknowledgements
+//! and retransmissions.
 //!
-//! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when something is lost.
+//! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when
+//! something is lost.
 
 mod connecting;
 
@@ -45,7 +47,8 @@ pub(super) enum TcpEvent {
 enum Occasion {
     /// What was never sent.
     NewMessage,
-    /// What was lost. If only an acknowledgement was lost, the packet has nothing new for the receiver.
+    /// What was lost. If only an acknowledgement was lost, the packet has nothing new for the
+    /// receiver.
     Timeout,
     /// Both: the acknowledgement shows what is missing.
     Acknowledgement,
@@ -53,9 +56,15 @@ enum Occasion {
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message by TCP.
-    pub(super) fn send_by_tcp(&mut self, channel: u8, in_flight: InFlight<T::Message>, position: u32) {
+    pub(super) fn send_by_tcp(
+        &mut self,
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+        position: u32,
+    ) {
         let role = self.topology.message_role(&in_flight.message);
-        let direction = if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
+        let direction =
+            if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
         let process = |node: NodeIndex| (node, self.node_states[node.as_usize()].generation());
         let ends = direction.order([process(in_flight.from), process(in_flight.to)]);
         let mut id = self.transit.tcp_connections.find(ConnectionKey {
@@ -67,7 +76,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             id = self.open_for_request(id);
         }
         let connection = self.transit.tcp_connections.get(id);
-        let (is_open, stream) = (connection.phase == ConnectionPhase::Open, connection.stream(direction));
+        let (is_open, stream) =
+            (connection.phase == ConnectionPhase::Open, connection.stream(direction));
         if stream.push(TcpMessage { position, in_flight }, self.now) {
             return;
         }
@@ -92,7 +102,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a packet, if there is something to send.
     fn transmit(&mut self, id: ConnectionId, direction: Direction, occasion: Occasion) {
         let connection = self.transit.tcp_connections.get(id);
-        let (channel, is_open) = (connection.key.channel, connection.phase == ConnectionPhase::Open);
+        let (channel, is_open) =
+            (connection.key.channel, connection.phase == ConnectionPhase::Open);
         let (packet, first) = connection.stream(direction).pack(|segment| match occasion {
             _ if !is_open && segment.message.is_some() => false,
             Occasion::NewMessage => segment.state == SegmentState::Unsent,
@@ -107,7 +118,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
         let (kind, position) = match first.and_then(|segment| segment.message) {
-            Some(TcpMessage { position, in_flight }) => (T::message_kind(&in_flight.message), position),
+            Some(TcpMessage { position, in_flight }) => {
+                (T::message_kind(&in_flight.message), position)
+            }
             None => (CONTROL_KIND, direction as u32),
         };
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
@@ -121,7 +134,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if previous_attempts > 0 {
             self.log_packet(id, direction, packet, MessageStep::SentAgain);
         }
-        let loses_acknowledgement = self.transit.network.loses_acknowledgement(attempt, message_key);
+        let loses_acknowledgement =
+            self.transit.network.loses_acknowledgement(attempt, message_key);
         self.continue_at(
             self.now + latency,
             id,
@@ -137,7 +151,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.schedule(time, ScheduledEvent::Tcp(id, event));
     }
 
-    fn log_packet(&mut self, id: ConnectionId, direction: Direction, packet: u16, step: MessageStep) {
+    fn log_packet(
+        &mut self,
+        id: ConnectionId,
+        direction: Direction,
+        packet: u16,
+        step: MessageStep,
+    ) {
         if self.setup.event_filter.is_some() {
             let connection = self.transit.tcp_connections.get(id);
             let channel = connection.key.channel;
@@ -150,7 +170,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    fn packet_lost(&mut self, id: ConnectionId, direction: Direction, packet: u16, reason: DropReason) {
+    fn packet_lost(
+        &mut self,
+        id: ConnectionId,
+        direction: Direction,
+        packet: u16,
+        reason: DropReason,
+    ) {
         let step = if reason == DropReason::Blocked {
             MessageStep::AttemptBlocked
         } else {
@@ -162,7 +188,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.miss_acknowledgement(id, direction, reason);
     }
 
-    /// A packet will not be acknowledged. The sender notices that when its retransmission timeout expires.
+    /// A packet will not be acknowledged. The sender notices that when its retransmission timeout
+    /// expires.
     fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
         let (_, ends) = self.ends_of(id, direction);
         let only_connects = self.probes_only_connect();
@@ -174,13 +201,17 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if stall.retransmit_at.is_none() {
             let is_handshake = !is_open || only_connects && key.carries_heartbeats;
             let timeout = match self.transit.network.transport(ends, key.channel) {
-                Transport::Tcp { rto } if !is_handshake => retransmission_timeout(rto, stall.retransmissions),
+                Transport::Tcp { rto } if !is_handshake => {
+                    retransmission_timeout(rto, stall.retransmissions)
+                }
                 _ => handshake_timeout(stall.retransmissions),
             };
             stall.retransmit_at = Some(self.now + timeout);
             self.continue_at(self.now + timeout, id, TcpEvent::Retransmit(direction));
         }
-        for affected in Direction::BOTH.into_iter().filter(|affected| *affected == direction || !is_open) {
+        for affected in
+            Direction::BOTH.into_iter().filter(|affected| *affected == direction || !is_open)
+        {
             self.report_waiting(id, affected, reason);
         }
     }
@@ -189,8 +220,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
         let connection = self.transit.tcp_connections.get(id);
         let channel = connection.key.channel;
-        let waiting =
-            connection.stream(direction).segments.iter_mut().rev().filter(|segment| segment.is_waiting());
+        let waiting = connection
+            .stream(direction)
+            .segments
+            .iter_mut()
+            .rev()
+            .filter(|segment| segment.is_waiting());
         let unreported: Vec<_> =
             waiting.map_while(|segment| segment.report(reason).then_some(*segment)).collect();
         for Segment { message, state, .. } in unreported.into_iter().rev() {
@@ -206,7 +241,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn retransmit(&mut self, id: ConnectionId, direction: Direction) {
         let stall = self.transit.tcp_connections.get(id).stream(direction).stall.as_mut();
         if let Some(stall) = stall.filter(|stall| stall.retransmit_at == Some(self.now)) {
-            (stall.retransmit_at, stall.retransmissions) = (None, stall.retransmissions.saturating_add(1));
+            (stall.retransmit_at, stall.retransmissions) =
+                (None, stall.retransmissions.saturating_add(1));
             self.transmit(id, direction, Occasion::Timeout);
         }
     }
@@ -222,7 +258,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if self.partitions().blocks(from, to) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
-        let [sender, (receiver, generation)] = direction.order(self.transit.tcp_connections.get(id).key.ends);
+        let [sender, (receiver, generation)] =
+            direction.order(self.transit.tcp_connections.get(id).key.ends);
         if self.generation_if_up(receiver) != Some(generation) {
             return self.find_receiver_down(id, direction);
         }
@@ -239,7 +276,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    /// A sender that has crashed sends nothing again. Its connection ends after what has arrived is delivered.
+    /// A sender that has crashed sends nothing again. Its connection ends after what has arrived is
+    /// delivered.
     fn give_up_if_stalled(&mut self, id: ConnectionId, direction: Direction) {
         if self.transit.tcp_connections.get(id).stream(direction).stall.is_some() {
             self.schedule(self.now, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));

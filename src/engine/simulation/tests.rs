@@ -60,7 +60,14 @@ impl Topology for RecordingTopology {
         context.wake_every(now + Span::SECOND, Span::from_secs(2), self.missed, "heartbeat");
     }
 
-    fn on_message(&self, _: &mut (), context: &mut impl Context<Self>, from: NodeId, _: Time, message: u8) {
+    fn on_message(
+        &self,
+        _: &mut (),
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        _: Time,
+        message: u8,
+    ) {
         let from = context.cluster().name(from);
         self.record(context, &format!("receives {message} from {from}"));
     }
@@ -107,7 +114,8 @@ fn at(seconds: u64) -> Time {
     Time::ZERO + Span::from_secs(seconds)
 }
 
-/// Simulates a run with these faults. Returns the recorded lines, and the result unless the run was stopped.
+/// Simulates a run with these faults. Returns the recorded lines, and the result unless the run was
+/// stopped.
 fn run_with_control(
     fault_events: &[(Time, FaultEvent)],
     end: u64,
@@ -171,8 +179,8 @@ fn run(fault_events: &[(Time, FaultEvent)], end: u64) -> (Vec<String>, EngineOut
     (lines, result.expect("the run is not stopped"))
 }
 
-/// At 3 s, the periodic timers expire before the messages arrive that were sent at 1 s. These messages arrive
-/// in the order in which they were sent.
+/// At 3 s, the periodic timers expire before the messages arrive that were sent at 1 s. These
+/// messages arrive in the order in which they were sent.
 #[test]
 fn at_the_same_time_faults_come_first_then_periodic_timers_then_all_other_events() {
     let crash = crash(1, 1, false);
@@ -212,10 +220,16 @@ fn timers_that_were_set_before_a_crash_do_not_expire() {
 #[test]
 fn a_node_restarts_when_all_crash_faults_have_ended() {
     let end = |fault_id| FaultEvent::End { fault_id };
-    let fault_events =
-        [(at(1), crash(1, 0, false)), (at(2), crash(2, 0, false)), (at(3), end(1)), (at(5), end(2))];
+    let fault_events = [
+        (at(1), crash(1, 0, false)),
+        (at(2), crash(2, 0, false)),
+        (at(3), end(1)),
+        (at(5), end(2)),
+    ];
     let (lines, result) = run(&fault_events, 9);
-    assert!(lines.contains(&"5s n0 starts".to_owned()) && !lines.contains(&"3s n0 starts".to_owned()));
+    assert!(
+        lines.contains(&"5s n0 starts".to_owned()) && !lines.contains(&"3s n0 starts".to_owned())
+    );
     assert_eq!(result.outcome.crashes.len(), 1, "overlapping faults are one crash");
 }
 
@@ -224,7 +238,10 @@ fn a_message_to_a_crashed_node_is_lost_and_refused_only_if_the_host_is_up() {
     for refuses_connections in [false, true] {
         let monitor = Cluster::monitored(2, 1).monitor(0);
         let (lines, result) = run(&[(at(2), crash(1, monitor.0, refuses_connections))], 5);
-        assert_eq!(lines.contains(&"5s n0 receives refusal of 0 from m0".to_owned()), refuses_connections);
+        assert_eq!(
+            lines.contains(&"5s n0 receives refusal of 0 from m0".to_owned()),
+            refuses_connections
+        );
         let MessageCounts { sent, delivered, lost, .. } = result.traffic;
         assert_eq!([sent, delivered, lost], [[3, 3], [0, 0], [2, 2]]);
     }
@@ -234,9 +251,15 @@ fn a_message_to_a_crashed_node_is_lost_and_refused_only_if_the_host_is_up() {
 fn messages_are_counted_by_second_and_by_node() {
     let (_, result) = run(&[], 6);
     let (none, one_of_each) = ([0, 0], [1, 1]);
-    assert_eq!(result.traffic.by_second, [none, one_of_each, none, one_of_each, none, one_of_each, none]);
+    assert_eq!(
+        result.traffic.by_second,
+        [none, one_of_each, none, one_of_each, none, one_of_each, none]
+    );
     assert_eq!(result.traffic.delivered, [2, 2]);
-    assert_eq!((result.traffic.busiest_node_messages, result.traffic.busiest_second_messages), (4, 2));
+    assert_eq!(
+        (result.traffic.busiest_node_messages, result.traffic.busiest_second_messages),
+        (4, 2)
+    );
     assert_eq!(result.traffic.handled_messages, 6 + 4);
 }
 
@@ -277,8 +300,11 @@ impl Topology for LeaderWithoutElection {
 #[test]
 fn a_fault_at_the_leader_ends_at_the_node_where_it_started() {
     let effect = FaultEffect::Crash { refuses_connections: false };
-    let crash =
-        |fault_id| FaultEvent::Begin { fault_id, target: FaultTarget::Leader, effect: effect.clone() };
+    let crash = |fault_id| FaultEvent::Begin {
+        fault_id,
+        target: FaultTarget::Leader,
+        effect: effect.clone(),
+    };
     let restart = |fault_id| FaultEvent::End { fault_id };
     let fault_events = [
         (at(1), crash(1)), // There is no leader yet.
@@ -290,8 +316,9 @@ fn a_fault_at_the_leader_ends_at_the_node_where_it_started() {
         (at(9), restart(3)),
         (at(9), restart(4)),
     ];
-    let result = simulate_topology(&LeaderWithoutElection, &fault_events, 10, &RunControl::default())
-        .expect("the run is not stopped");
+    let result =
+        simulate_topology(&LeaderWithoutElection, &fault_events, 10, &RunControl::default())
+            .expect("the run is not stopped");
     let crashes = result.outcome.crashes.iter();
     let affected: Vec<_> = crashes.map(|crash| (crash.node, crash.at, crash.restarted)).collect();
     assert_eq!(affected, [(NodeId(1), at(5), Some(at(8))), (NodeId(0), at(6), Some(at(9)))]);

@@ -1,6 +1,7 @@
 //! A probe that the application answers waits until the requests before it are served.
 //!
-//! It remembers its place in the backlog, not a time, because the node can be paused while it waits.
+//! It remembers its place in the backlog, not a time, because the node can be paused while it
+//! waits.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -38,7 +39,8 @@ impl<M> WaitingProbes<M> {
 }
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
-    /// The work of a member, and the probes that wait there. `None` if nothing can wait for requests.
+    /// The work of a member, and the probes that wait there. `None` if nothing can wait for
+    /// requests.
     fn backlog_of(
         &mut self,
         node_index: NodeIndex,
@@ -50,8 +52,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         Some((backlogs.work(history, node, self.now), by_node.entry(node_index).or_default()))
     }
 
-    /// If requests wait at its receiver, a probe that arrives now waits behind them. Returns whether it does.
-    pub(super) fn wait_for_requests(&mut self, channel: u8, in_flight: InFlight<T::Message>) -> bool {
+    /// If requests wait at its receiver, a probe that arrives now waits behind them. Returns
+    /// whether it does.
+    pub(super) fn wait_for_requests(
+        &mut self,
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+    ) -> bool {
         let (now, receiver) = (self.now, in_flight.to);
         let is_up = self.node_states[receiver.as_usize()].is_up();
         let Some((work, probes)) =
@@ -59,9 +66,17 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         else {
             return false;
         };
-        probes.push_back(WaitingProbe { place: work.done + work.waiting, arrived: now, channel, in_flight });
+        probes.push_back(WaitingProbe {
+            place: work.done + work.waiting,
+            arrived: now,
+            channel,
+            in_flight,
+        });
         if probes.len() == 1 {
-            self.schedule(now + Span::from_seconds(work.waiting), ScheduledEvent::BacklogServed(receiver));
+            self.schedule(
+                now + Span::from_seconds(work.waiting),
+                ScheduledEvent::BacklogServed(receiver),
+            );
         }
         let node_state = &self.node_states[receiver.as_usize()];
         let (reason, step) =
@@ -76,8 +91,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The probes that wait at a node are lost when it crashes.
     pub(super) fn discard_waiting_probes(&mut self, node_index: NodeIndex) {
-        let probes =
-            self.transit.waiting_probes.as_mut().and_then(|waiting| waiting.by_node.remove(&node_index));
+        let probes = self
+            .transit
+            .waiting_probes
+            .as_mut()
+            .and_then(|waiting| waiting.by_node.remove(&node_index));
         for WaitingProbe { channel, in_flight, .. } in probes.into_iter().flatten() {
             self.discard_unread(channel, &in_flight);
         }
@@ -90,7 +108,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn answer_waiting_probes(&mut self, node_index: NodeIndex) {
         let (state, event) = (&mut self.state, ScheduledEvent::BacklogServed(node_index));
         if state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused) {
-            return state.faults.paused(PauseScope::Application).delay(node_index, event, state.now);
+            return state
+                .faults
+                .paused(PauseScope::Application)
+                .delay(node_index, event, state.now);
         } else if state.delay_io(node_index, event) {
             return;
         }

@@ -6,7 +6,8 @@ use crate::engine::protocol::FaultEffect;
 use crate::engine::simulation::RestartPolicy;
 
 crate::table! {
-    /// What happens to a node that is declared dead. An action goes on even if the verdict is withdrawn.
+    /// What happens to a node that is declared dead. An action goes on even if the verdict is
+    /// withdrawn.
     #[derive(Copy)]
     pub(crate) struct Actions {
         /// Clients use the other nodes until it is marked up again.
@@ -70,8 +71,12 @@ crate::table! {
 
 impl Actions {
     /// The actions of a scenario that names none.
-    pub(super) const DEFAULT: Actions =
-        Actions { remove: Some(Remove { after: Span::ZERO }), restart: None, fail_over: None, fence: None };
+    pub(super) const DEFAULT: Actions = Actions {
+        remove: Some(Remove { after: Span::ZERO }),
+        restart: None,
+        fail_over: None,
+        fence: None,
+    };
 
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
         if self.restart.is_some() && self.fence.is_some() {
@@ -79,7 +84,8 @@ impl Actions {
             table.report("restart", "`restart` and `fence` would both kill the node", help);
         }
         if self.remove.is_some() && self.fail_over.is_some() {
-            let reason = "with `fail_over`, the requests of a node go to its standby, not to the other nodes";
+            let reason = "with `fail_over`, the requests of a node go to its standby, not to the \
+                other nodes";
             table.report("remove", reason, "delete remove, or delete fail_over");
         }
     }
@@ -109,7 +115,9 @@ impl Actions {
     /// The time from a verdict until another node can take over; `None` if none does.
     pub(super) fn takeover_delay(&self) -> Option<Span> {
         let fencing = self.fence.map_or(Span::ZERO, |fence| fence.after);
-        self.remove.map(|remove| remove.after).or(self.fail_over.map(|fail_over| fencing + fail_over.after))
+        self.remove
+            .map(|remove| remove.after)
+            .or(self.fail_over.map(|fail_over| fencing + fail_over.after))
     }
 }
 

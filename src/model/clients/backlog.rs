@@ -1,14 +1,15 @@
 //! Requests that wait at nodes of limited capacity.
 //!
-//! Requests stay rates. They flow into the backlog of each node in service, and out of it at its capacity. So the cost does not
-//! depend on their number. While all backlogs are empty, time jumps from one change of a node to the next. Otherwise it
-//! advances in steps, and each step ends the wait of the requests whose clients give up.
+//! Requests stay rates. They flow into the backlog of each node in service, and out of it at its
+//! capacity. So the cost does not depend on their number. While all backlogs are empty, time jumps
+//! from one change of a node to the next. Otherwise it advances in steps, and each step ends the
+//! wait of the requests whose clients give up.
 //!
-//! Events for the exact times would need no steps. But each retry would repeat every change one timeout later, and retries
-//! of retries would multiply these events.
+//! Events for the exact times would need no steps. But each retry would repeat every change one
+//! timeout later, and retries of retries would multiply these events.
 //!
-//! The engine follows the backlogs during a run, because probes wait in them. The results for clients come from the same code
-//! after the run.
+//! The engine follows the backlogs during a run, because probes wait in them. The results for
+//! clients come from the same code after the run.
 
 mod collapse;
 mod server;
@@ -72,7 +73,8 @@ impl Clients {
         (steps, self.timeout.scaled(1.0 / (steps as f64 + 0.5)).max(SHORTEST_STEP))
     }
 
-    /// The most steps that backlogs need in a run. One takes about as long for each node as an event.
+    /// The most steps that backlogs need in a run. One takes about as long for each node as an
+    /// event.
     pub(crate) fn backlog_steps(&self, duration: Span) -> f64 {
         self.backlog.map_or(0.0, |_| duration.seconds() / self.steps().1.seconds())
     }
@@ -117,10 +119,12 @@ impl Servers {
         servers
     }
 
-    /// Goes to the last change or step that is not after `until`. So the results do not depend on when the engine asks.
+    /// Goes to the last change or step that is not after `until`. So the results do not depend on
+    /// when the engine asks.
     fn advance(&mut self, history: &History, until: Time) {
         loop {
-            let change = history.changes().get(self.followed).map_or(Time::NEVER, |change| change.time);
+            let change =
+                history.changes().get(self.followed).map_or(Time::NEVER, |change| change.time);
             let verdict = self.pending_verdicts.front().map_or(Time::NEVER, |(time, ..)| *time);
             let step = self.now.nanos() / self.step.nanos();
             let end_of_step = if self.is_calm { Time::NEVER } else { self.times_of(step).end };
@@ -135,7 +139,8 @@ impl Servers {
             if next == end_of_step {
                 self.end_step(step);
             }
-            while let Some(change) = history.changes().get(self.followed).filter(|change| change.time == next)
+            while let Some(change) =
+                history.changes().get(self.followed).filter(|change| change.time == next)
             {
                 self.followed += 1;
                 self.follow(change);
@@ -161,18 +166,26 @@ impl Servers {
             self.fail(node.index(), &batch);
         }
         if let Some(delay) = self.removal_delay {
-            self.pending_verdicts.push_back((*time + delay, *node, statuses.contains(&Status::MarkedDown)));
+            self.pending_verdicts.push_back((
+                *time + delay,
+                *node,
+                statuses.contains(&Status::MarkedDown),
+            ));
         }
     }
 
-    /// Each node in service gets the same share of the new requests, and of the retries after a failure at another node.
+    /// Each node in service gets the same share of the new requests, and of the retries after a
+    /// failure at another node.
     fn distribute_requests(&mut self) {
         let in_service = self.all.iter().filter(|server| server.is_in_service()).count();
         let mut for_each = vec![0.0; self.all[0].arriving.len()];
         for_each[0] = self.rate / in_service.max(1) as f64;
         for server in &self.all {
             let others = server.others_among(in_service).max(1) as f64;
-            for_each.iter_mut().zip(&server.retried).for_each(|(rate, retried)| *rate += retried / others);
+            for_each
+                .iter_mut()
+                .zip(&server.retried)
+                .for_each(|(rate, retried)| *rate += retried / others);
         }
         self.all.iter_mut().for_each(|server| server.receive(&for_each, in_service));
         self.in_service = in_service;
@@ -199,8 +212,9 @@ impl Servers {
 
     fn end_step(&mut self, step: u64) {
         for number in 0..self.all.len() {
-            let too_old =
-                step.checked_sub(self.steps_of_patience).and_then(|step| self.all[number].time_out(step));
+            let too_old = step
+                .checked_sub(self.steps_of_patience)
+                .and_then(|step| self.all[number].time_out(step));
             if let Some(batch) = too_old {
                 self.fail(number, &batch);
             }
@@ -209,7 +223,8 @@ impl Servers {
         self.collapse.end_step(self.times_of(step), self.rate * self.step.seconds());
     }
 
-    /// Attempts fail at a node. Clients try again in the next step, if they may and have a node that they have not tried.
+    /// Attempts fail at a node. Clients try again in the next step, if they may and have a node
+    /// that they have not tried.
     fn fail(&mut self, node: usize, Batch { step, attempts, cause }: &Batch) {
         let measured_share = self.tally.seconds(&self.times_of(*step)) / self.step.seconds();
         let (server, outcome) = (&mut self.all[node], &mut self.tally.outcome);

@@ -9,7 +9,8 @@ use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failin
 use super::{Clients, FailureCause};
 use crate::base::units::time::{Span, Time};
 
-/// When clients avoid a node, and why if it has not crashed. A breaker opens without a verdict, so it makes no false positive.
+/// When clients avoid a node, and why if it has not crashed. A breaker opens without a verdict, so
+/// it makes no false positive.
 type Removals = Periods<FailureCause>;
 
 /// How many nodes serve no requests at one moment, by cause.
@@ -56,7 +57,8 @@ pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tal
         failovers.extend(failovers_of(clients, &troubles, &removed));
     }
     changes.sort_unstable_by_key(|change| change.time);
-    let (mut missing, mut since, mut blackouts) = (Missing::default(), Time::ZERO, Periods::default());
+    let (mut missing, mut since, mut blackouts) =
+        (Missing::default(), Time::ZERO, Periods::default());
     for Change { time, cause, state, nodes } in changes {
         if time > since {
             missing.add_requests(clients, tally.requests(&(since..time)), tally);
@@ -77,12 +79,22 @@ pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tal
 
 impl Change {
     fn at_both_ends(period: Range<Time>, cause: FailureCause, state: State) -> [Change; 2] {
-        [(period.start, 1), (period.end, -1)].map(|(time, nodes)| Change { time, cause, state, nodes })
+        [(period.start, 1), (period.end, -1)].map(|(time, nodes)| Change {
+            time,
+            cause,
+            state,
+            nodes,
+        })
     }
 }
 
 /// Adds when one node serves no requests.
-fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Removals, changes: &mut Vec<Change>) {
+fn add_changes(
+    troubles: &Troubles,
+    failing: &Troubles,
+    removed: &Removals,
+    changes: &mut Vec<Change>,
+) {
     for (period, trouble) in failing.iter() {
         changes.extend(
             removed
@@ -101,12 +113,14 @@ fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Removals, chan
 
 fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Removals {
     let Some(delay) = clients.removal_delay() else { return Removals::default() };
-    let removal =
-        |period: &Range<Time>| (period.start + delay..period.end + delay, FailureCause::FalsePositive);
+    let removal = |period: &Range<Time>| {
+        (period.start + delay..period.end + delay, FailureCause::FalsePositive)
+    };
     timeline.marked_down.iter().map(removal).collect()
 }
 
-/// When the circuit breaker of a node is open. Adds the requests with which it tries the node in vain.
+/// When the circuit breaker of a node is open. Adds the requests with which it tries the node in
+/// vain.
 fn open_periods(
     breaker: Breaker,
     clients: &Clients,
@@ -121,23 +135,27 @@ fn open_periods(
         let wait = if trouble.symptom == Symptom::Refused { Span::ZERO } else { clients.timeout };
         let open = episode.start + until_enough + wait..episode.end;
         // A node that fails again while its breaker is open gets no requests that could open it.
-        let open = periods.at(episode.start).map_or(open, |(still_open, _)| still_open.end..episode.end);
+        let open =
+            periods.at(episode.start).map_or(open, |(still_open, _)| still_open.end..episode.end);
         if open.is_empty() || removed.contains(open.start) {
             continue;
         }
         let cycle = (breaker.open_for + wait).max(Span::from_seconds(request_gap));
         let tried = State::Tried(1.0 / (cycle.seconds() * clients.rate.per_second()));
         changes.extend(
-            removed.gaps(open.clone()).flat_map(|period| Change::at_both_ends(period, trouble.cause, tried)),
+            removed
+                .gaps(open.clone())
+                .flat_map(|period| Change::at_both_ends(period, trouble.cause, tried)),
         );
         let cycles = (open.end - open.start).nanos().div_ceil(cycle.nanos());
-        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), trouble.cause);
+        periods
+            .push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), trouble.cause);
     }
     periods
 }
 
-/// From each fault of a node in service until clients have turned to the others, or the node works again. A pause or an
-/// outage that ends sooner does not count.
+/// From each fault of a node in service until clients have turned to the others, or the node works
+/// again. A pause or an outage that ends sooner does not count.
 fn failovers_of(
     clients: &Clients,
     troubles: &Troubles,
@@ -145,8 +163,8 @@ fn failovers_of(
 ) -> impl Iterator<Item = Range<Time>> {
     episodes(troubles).into_iter().filter_map(|(episode, first, has_failure)| {
         let removal = removed.overlapping(episode.clone()).next().map(|(removal, _)| removal.start);
-        let is_noticed =
-            first.cause != FailureCause::FalsePositive && removal.is_none_or(|time| time > episode.start);
+        let is_noticed = first.cause != FailureCause::FalsePositive
+            && removal.is_none_or(|time| time > episode.start);
         let is_hidden = clients.retries > 0 && first.symptom == Symptom::Refused;
         let end = if is_hidden { episode.start } else { removal.unwrap_or(episode.end) };
         (is_noticed && (has_failure || removal.is_some())).then_some(episode.start..end)
@@ -158,7 +176,8 @@ impl Missing {
         self.in_service.iter().chain(&self.removed).sum::<i32>().unsigned_abs() == members
     }
 
-    /// Adds what becomes of the requests that open breakers let through. Returns how many of them fail.
+    /// Adds what becomes of the requests that open breakers let through. Returns how many of them
+    /// fail.
     fn add_trials(&self, clients: &Clients, requests: f64, tally: &mut Tally) -> f64 {
         // Rounding can leave a tiny share after all breakers have closed.
         const ROUNDING: f64 = 1e-12;
@@ -190,16 +209,19 @@ impl Missing {
         let requests = requests - self.add_trials(clients, requests, tally);
         // Each retry goes to a node that was not tried yet.
         let attempts = (0..=clients.retries).map(f64::from).take_while(|tried| *tried < in_service);
-        let all_fail: f64 = attempts.map(|tried| (failing - tried).max(0.0) / (in_service - tried)).product();
+        let all_fail: f64 =
+            attempts.map(|tried| (failing - tried).max(0.0) / (in_service - tried)).product();
         let capacity = clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second());
-        let can_be_served = ((in_service - failing) * capacity / clients.rate.per_second()).min(1.0);
+        let can_be_served =
+            ((in_service - failing) * capacity / clients.rate.per_second()).min(1.0);
         let served = (1.0 - all_fail).min(can_be_served);
         if all_fail > 0.0 {
             add_by_cause(self.in_service, requests * all_fail, tally);
         }
         tally.add_failed(FailureCause::Overload, requests * (1.0 - all_fail - served));
         if served > 0.0 {
-            tally.outcome.retried += requests * (failing / in_service - all_fail) * served / (1.0 - all_fail);
+            tally.outcome.retried +=
+                requests * (failing / in_service - all_fail) * served / (1.0 - all_fail);
         }
     }
 }

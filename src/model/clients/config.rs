@@ -26,9 +26,11 @@ crate::table! {
         pub(super) learn_after: Span = default(Span::ZERO),
         /// How many requests one node can serve. Further ones fail, unless it has a backlog.
         pub capacity: Option<Frequency> = optional().such_as("50/s").or("no limit"),
-        /// How many requests can wait at a node. A probe that the application answers waits behind them.
+        /// How many requests can wait at a node. A probe that the application answers waits behind
+        /// them.
         pub backlog: Option<u32> = optional().such_as("1000").or("none"),
-        /// The share of clients that stay with a leader until it stops, and reach it in a partition.
+        /// The share of clients that stay with a leader until it stops, and reach it in a
+        /// partition.
         pub local_share: f64 = default(0.0).between(0, 1),
         /// Whether a successor lacks all that a leader has accepted since it was cut off.
         pub async_replication: bool = default(false),
@@ -38,7 +40,8 @@ crate::table! {
         pub(super) members: u32 => context.members,
         /// Whether a write only succeeds when a majority of the nodes has stored it.
         #[serde(skip)]
-        pub(super) needs_majority: bool => context.is_elected_by_majority && target == Target::Leader && !async_replication,
+        pub(super) needs_majority: bool
+            => context.is_elected_by_majority && target == Target::Leader && !async_replication,
         #[serde(skip)]
         pub(super) actions: Actions => context.actions.unwrap_or(Actions::DEFAULT),
     }
@@ -92,22 +95,33 @@ impl Clients {
 
     /// The same clients with another backlog, if they can have one.
     pub(crate) fn with_backlog(self, backlog: Option<u32>) -> Clients {
-        Clients { backlog: backlog.filter(|_| self.capacity.is_some() && self.breaker.is_none()), ..self }
+        Clients {
+            backlog: backlog.filter(|_| self.capacity.is_some() && self.breaker.is_none()),
+            ..self
+        }
     }
 
     /// About the longest time from a verdict until requests succeed again.
     pub(crate) fn delay_after_verdict(&self) -> Span {
         let restart = self.actions.restart_policy().map(|restart| restart.after + restart.takes);
-        self.actions.takeover_delay().or(restart.filter(|time| *time < Span::LONGEST)).unwrap_or(Span::ZERO)
+        self.actions
+            .takeover_delay()
+            .or(restart.filter(|time| *time < Span::LONGEST))
+            .unwrap_or(Span::ZERO)
             + self.learn_after
     }
 
     fn check(&mut self, table: &TableReader<'_>, context: &ClientsReadContext) {
         if self.rate.per_second() == 0.0 {
-            table.report("rate", "there are no requests", "write a rate above zero, or delete [clients]");
+            table.report(
+                "rate",
+                "there are no requests",
+                "write a rate above zero, or delete [clients]",
+            );
         }
         if self.backlog.is_some() && self.capacity.is_none() {
-            let reason = "`backlog` has no effect, because a node serves any number of requests at once";
+            let reason =
+                "`backlog` has no effect, because a node serves any number of requests at once";
             table.report("backlog", reason, "write a capacity such as \"50/s\", or delete backlog");
         } else if self.backlog.is_some() && self.breaker.is_some() {
             table.report(
@@ -119,12 +133,14 @@ impl Clients {
         let action = context.actions.and_then(|actions| actions.only_for_clients());
         match (self.target, action) {
             (Target::Leader, _) if !context.has_leader => {
-                let help = "use the topology \"leader\" or \"lease\"; or delete target, and write fail_over = {} in [actions]";
+                let help = "use the topology \"leader\" or \"lease\"; or delete target, and write \
+                    fail_over = {} in [actions]";
                 table.report("target", "this topology elects no leader", help);
             }
             (Target::Leader, Some(action)) => {
-                let reason =
-                    format!("the action `{action}` has no effect, because clients use the elected leader");
+                let reason = format!(
+                    "the action `{action}` has no effect, because clients use the elected leader"
+                );
                 table.report(
                     "target",
                     reason,
@@ -137,20 +153,27 @@ impl Clients {
     }
 
     fn check_with_leader(&self, table: &TableReader<'_>) {
-        for (key, is_set) in [("breaker", self.breaker.is_some()), ("capacity", self.capacity.is_some())] {
+        for (key, is_set) in
+            [("breaker", self.breaker.is_some()), ("capacity", self.capacity.is_some())]
+        {
             if is_set {
-                let reason = format!("`{key}` has no effect, because requests cannot go to other nodes");
-                table.report(key, reason, format!("delete {key}, or use all nodes and the action remove"));
+                let reason =
+                    format!("`{key}` has no effect, because requests cannot go to other nodes");
+                table.report(
+                    key,
+                    reason,
+                    format!("delete {key}, or use all nodes and the action remove"),
+                );
             }
         }
         if self.needs_majority && self.fencing_tokens {
-            let reason =
-                "`fencing_tokens` has no effect, because an old leader has no majority for its writes";
+            let reason = "`fencing_tokens` has no effect, because an old leader has no majority \
+                for its writes";
             table.report("fencing_tokens", reason, "delete fencing_tokens");
         }
         if self.async_replication && self.fencing_tokens {
-            let reason =
-                "fencing tokens need shared storage, but with async_replication each leader has its own";
+            let reason = "fencing tokens need shared storage, but with async_replication each \
+                leader has its own";
             table.report(
                 "fencing_tokens",
                 reason,
@@ -167,14 +190,19 @@ impl Clients {
         ] {
             if is_set {
                 let help = format!(
-                    "delete {key}; or use the topology \"leader\" or \"lease\", or the action fail_over"
+                    "delete {key}; or use the topology \"leader\" or \"lease\", or the action \
+                     fail_over"
                 );
                 table.report(key, format!("`{key}` has no effect without a leader"), help);
             }
         }
         if self.learn_after > Span::ZERO && self.actions.remove.is_none() {
             let reason = "`learn_after` has no effect, because no node is taken out of service";
-            table.report("learn_after", reason, "write remove = {} in [actions], or delete learn_after");
+            table.report(
+                "learn_after",
+                reason,
+                "write remove = {} in [actions], or delete learn_after",
+            );
         }
         if self.retries > 0 && self.members == 1 {
             let reason = "`retries` has no effect, because there is no other node";

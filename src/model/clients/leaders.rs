@@ -1,6 +1,7 @@
 //! Clients that need one certain node: the elected leader, or a node whose standby takes over.
 //!
-//! Both are a succession of terms. Clients use the leader of a term until they learn of the next one.
+//! Both are a succession of terms. Clients use the leader of a term until they learn of the next
+//! one.
 
 use std::ops::Range;
 
@@ -16,7 +17,8 @@ use crate::base::units::time::{Span, Time};
 struct Term<'a> {
     node: &'a NodeTimeline,
     leads: Range<Time>,
-    /// Whether the next term only has another name for the same machine, so that clients have nothing to learn.
+    /// Whether the next term only has another name for the same machine, so that clients have
+    /// nothing to learn.
     is_renamed: bool,
 }
 
@@ -33,21 +35,27 @@ enum Side {
 pub(super) fn add_elected(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tally) {
     let mut terms = Vec::new();
     for node in timelines {
-        terms.extend(node.leading.iter().map(|leads| Term { node, leads: leads.clone(), is_renamed: false }));
+        terms.extend(node.leading.iter().map(|leads| Term {
+            node,
+            leads: leads.clone(),
+            is_renamed: false,
+        }));
     }
     terms.sort_by_key(|term| term.leads.start);
     let without_majority = match clients.needs_majority {
         true => WithoutMajority::of(clients.members, timelines),
         false => WithoutMajority::default(),
     };
-    // The first election is part of the simulation, not of a running cluster. It only counts if a fault may have delayed it.
+    // The first election is part of the simulation, not of a running cluster. It only counts if a
+    // fault may have delayed it.
     let first_fault = timelines
         .iter()
         .filter_map(|node| node.seen_from_outside().iter().next())
         .map(|(fault, _)| fault.start)
         .min();
     let first_election = terms.first().map(|term| term.leads.start);
-    if let Some(start) = first_election.filter(|election| first_fault.is_none_or(|fault| *election <= fault))
+    if let Some(start) =
+        first_election.filter(|election| first_fault.is_none_or(|fault| *election <= fault))
     {
         tally.begin_at(start);
     }
@@ -56,9 +64,12 @@ pub(super) fn add_elected(clients: &Clients, timelines: &[NodeTimeline], tally: 
 
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.
 ///
-/// When a replaced node is back, the two have changed roles. From then on, its timeline stands for the one that leads.
+/// When a replaced node is back, the two have changed roles. From then on, its timeline stands for
+/// the one that leads.
 pub(super) fn add_standbys(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tally) {
-    let (Some(fail_over), Some(delay)) = (clients.actions.fail_over, clients.actions.takeover_delay()) else {
+    let (Some(fail_over), Some(delay)) =
+        (clients.actions.fail_over, clients.actions.takeover_delay())
+    else {
         return;
     };
     let standby = NodeTimeline::default();
@@ -74,7 +85,8 @@ pub(super) fn add_standbys(clients: &Clients, timelines: &[NodeTimeline], tally:
             let demotion = verdict.end.max(promotion) + fail_over.demote_after;
             let back = away.at(demotion).map_or(demotion, |(away, ())| away.end);
             // A node that was fenced does not lead again, even if it is back before the promotion.
-            let replaced = if clients.actions.fence.is_some() { verdict.start } else { promotion }..back;
+            let replaced =
+                if clients.actions.fence.is_some() { verdict.start } else { promotion }..back;
             terms.push(Term {
                 node,
                 leads: since..end_of_lead(node, replaced, fail_over).max(since),
@@ -84,25 +96,34 @@ pub(super) fn add_standbys(clients: &Clients, timelines: &[NodeTimeline], tally:
             since = back;
         }
         terms.push(Term { node, leads: since..FOREVER, is_renamed: false });
-        add_terms(clients, &terms, &WithoutMajority::default(), 1.0 / f64::from(clients.members), tally);
+        add_terms(
+            clients,
+            &terms,
+            &WithoutMajority::default(),
+            1.0 / f64::from(clients.members),
+            tally,
+        );
     }
 }
 
 /// When a node that is replaced stops leading: it is demoted, it is down, or it stops by itself.
 fn end_of_lead(node: &NodeTimeline, replaced: Range<Time>, fail_over: FailOver) -> Time {
     let crash = node.down.overlapping(replaced.clone()).next().map(|(down, _)| down.start);
-    let stop = self_stops(node, fail_over.stop_after, replaced.clone()).next().map(|stop| stop.start);
+    let stop =
+        self_stops(node, fail_over.stop_after, replaced.clone()).next().map(|stop| stop.start);
     [crash, stop].into_iter().flatten().fold(replaced.end, Time::min)
 }
 
-/// The periods that overlap `range` in which a node accepts no writes, because it has been cut off for too long.
+/// The periods that overlap `range` in which a node accepts no writes, because it has been cut off
+/// for too long.
 fn self_stops(
     node: &NodeTimeline,
     stop_after: Option<Span>,
     range: Range<Time>,
 ) -> impl Iterator<Item = Range<Time>> {
     let outages = node.cut_off.overlapping(range.clone());
-    let stops = outages.filter_map(move |(outage, ())| Some(outage.start + stop_after?..outage.end));
+    let stops =
+        outages.filter_map(move |(outage, ())| Some(outage.start + stop_after?..outage.end));
     stops.filter(move |stop| !overlap(stop, &range).is_empty())
 }
 
@@ -114,9 +135,10 @@ fn add_terms(
     share: f64,
     tally: &mut Tally,
 ) {
-    for (side, share) in
-        [(Side::Outside, share * (1.0 - clients.local_share)), (Side::Local, share * clients.local_share)]
-    {
+    for (side, share) in [
+        (Side::Outside, share * (1.0 - clients.local_share)),
+        (Side::Local, share * clients.local_share),
+    ] {
         if side == Side::Local && share == 0.0 {
             continue;
         }
@@ -160,7 +182,15 @@ impl<'a> View<'a> {
     ) -> View<'a> {
         let failing = Troubles::from_iter([(Time::ZERO..first_election, Trouble::PAUSE)]);
         let (switches, troubles) = (vec![first_election], Troubles::default());
-        View { clients, without_majority, side, switches, troubles, failing, late_writes: Vec::new() }
+        View {
+            clients,
+            without_majority,
+            side,
+            switches,
+            troubles,
+            failing,
+            late_writes: Vec::new(),
+        }
     }
 
     /// Uses the leader of a term until the clients turn to the next one.
@@ -178,21 +208,28 @@ impl<'a> View<'a> {
         let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
         let refuses_from = if is_fenced { term.leads.end.min(succession) } else { term.leads.end };
         // A node that has restarted is a follower, but the crash is the reason.
-        let cause = term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
-        let refusing =
-            Troubles::from_iter([(overlap(&(refuses_from..FOREVER), &used), Trouble::refused(cause))]);
-        let mut troubles = refusing.under(self.lacks_majority(term.node, used.clone())).under(of_node);
+        let cause =
+            term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
+        let refusing = Troubles::from_iter([(
+            overlap(&(refuses_from..FOREVER), &used),
+            Trouble::refused(cause),
+        )]);
+        let mut troubles =
+            refusing.under(self.lacks_majority(term.node, used.clone())).under(of_node);
         if self.side == Side::Local {
-            // Whatever has stopped their leader, only the partition keeps these clients from its successor.
+            // Whatever has stopped their leader, only the partition keeps these clients from its
+            // successor.
             let stranded = term.node.cut_off.within(overlap(&(succession..FOREVER), &used));
             let stranded = stranded.flat_map(|(period, ())| troubles.within(period));
-            let stranded =
-                stranded.map(|(period, trouble)| (period, Trouble { cause: FailureCause::Pause, ..trouble }));
+            let stranded = stranded.map(|(period, trouble)| {
+                (period, Trouble { cause: FailureCause::Pause, ..trouble })
+            });
             let stranded = stranded.collect();
             troubles = troubles.under(stranded);
         }
-        self.failing
-            .extend(failing_attempts(&troubles, self.clients.timeout, succession.min(used.end)).iter());
+        self.failing.extend(
+            failing_attempts(&troubles, self.clients.timeout, succession.min(used.end)).iter(),
+        );
         self.troubles.extend(troubles.iter());
     }
 
@@ -213,9 +250,11 @@ impl<'a> View<'a> {
     fn troubles_of(&self, node: &NodeTimeline, period: Range<Time>) -> Troubles {
         let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
         let by_partitions: Troubles = match self.side {
-            Side::Outside => {
-                node.cut_off.within(period.clone()).map(|(outage, ())| (outage, Trouble::PAUSE)).collect()
-            }
+            Side::Outside => node
+                .cut_off
+                .within(period.clone())
+                .map(|(outage, ())| (outage, Trouble::PAUSE))
+                .collect(),
             Side::Local => self_stops(node, stop_after, period.clone())
                 .map(|stop| (overlap(&stop, &period), Trouble::refused(FailureCause::Pause)))
                 .collect(),
@@ -228,7 +267,8 @@ impl<'a> View<'a> {
         let WithoutMajority { outside, cut_off } = self.without_majority;
         let while_connected =
             leader.cut_off.gaps(period.clone()).flat_map(|connected| outside.within(connected));
-        let while_cut_off = leader.cut_off.within(period).flat_map(|(outage, ())| cut_off.within(outage));
+        let while_cut_off =
+            leader.cut_off.within(period).flat_map(|(outage, ())| cut_off.within(outage));
         Troubles::from_iter(while_connected).under(while_cut_off.collect())
     }
 
@@ -243,7 +283,8 @@ impl<'a> View<'a> {
         let outage = node.cut_off.at(succession).filter(|_| self.clients.async_replication);
         let late = outage.map_or(succession, |(outage, ())| outage.start)..leads.end;
         self.late_writes.extend(troubles.gaps(overlap(&late, &used)));
-        // Writes wait for a paused leader. It executes them when it resumes, because it does not know of its successor.
+        // Writes wait for a paused leader. It executes them when it resumes, because it does not
+        // know of its successor.
         for (pause, trouble) in node.of_process.overlapping(used.clone()) {
             let resumes_late =
                 succession < pause.end && pause.end <= leads.end && !node.down.contains(pause.end);
@@ -273,7 +314,8 @@ impl<'a> View<'a> {
         }
     }
 
-    /// A crash or a hang always counts. A pause or an outage only counts if clients have turned to another leader.
+    /// A crash or a hang always counts. A pause or an outage only counts if clients have turned to
+    /// another leader.
     fn add_failovers(&self, tally: &mut Tally) {
         for (episode, first, has_failure) in episodes(&self.troubles) {
             let has_switched = self.switches.binary_search(&episode.end).is_ok();

@@ -5,7 +5,8 @@ use super::periods::Periods;
 use super::timeline::{FOREVER, NodeTimeline, Symptom, Trouble, Troubles};
 use crate::base::units::time::Time;
 
-/// The periods in which a leader has no majority. Which nodes it reaches depends on its side of a partition.
+/// The periods in which a leader has no majority. Which nodes it reaches depends on its side of a
+/// partition.
 #[derive(Default)]
 pub(super) struct WithoutMajority {
     pub outside: Troubles,
@@ -19,12 +20,16 @@ impl WithoutMajority {
         let majority = members as usize / 2 + 1;
         let spare = members as usize - majority;
         let from_cut_off = |node: &NodeTimeline| {
-            let out_of_reach: Periods = node.cut_off.gaps(Time::ZERO..FOREVER).map(|gap| (gap, ())).collect();
+            let out_of_reach: Periods =
+                node.cut_off.gaps(Time::ZERO..FOREVER).map(|gap| (gap, ())).collect();
             out_of_reach.with_value(Trouble::PAUSE).under(node.of_process.clone())
         };
         let never_cut_off = members as usize - timelines.len();
         WithoutMajority {
-            outside: more_missing_than(spare, timelines.iter().map(NodeTimeline::seen_from_outside)),
+            outside: more_missing_than(
+                spare,
+                timelines.iter().map(NodeTimeline::seen_from_outside),
+            ),
             cut_off: match spare.checked_sub(never_cut_off) {
                 Some(spare) => more_missing_than(spare, timelines.iter().map(from_cut_off)),
                 None => Troubles::from_iter([(Time::ZERO..FOREVER, Trouble::PAUSE)]),
@@ -41,11 +46,15 @@ fn more_missing_than(spare: usize, troubles: impl Iterator<Item = Troubles>) -> 
         changes.extend([(period.start, 1, is_crash), (period.end, -1, is_crash)]);
     }
     changes.sort_unstable();
-    let (mut periods, mut since, mut missing, mut crashed) = (Troubles::default(), Time::ZERO, 0, 0);
+    let (mut periods, mut since, mut missing, mut crashed) =
+        (Troubles::default(), Time::ZERO, 0, 0);
     for (time, nodes, is_crash) in changes {
         if missing > spare as isize && since < time {
             let by_crashes = Trouble { cause: FailureCause::Crash, symptom: Symptom::Lost };
-            periods.push(since..time, if crashed > spare as isize { by_crashes } else { Trouble::PAUSE });
+            periods.push(
+                since..time,
+                if crashed > spare as isize { by_crashes } else { Trouble::PAUSE },
+            );
         }
         missing += nodes;
         crashed += if is_crash { nodes } else { 0 };

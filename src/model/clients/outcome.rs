@@ -32,7 +32,8 @@ impl FailureCause {
         FailureCause::Deployment,
     ];
     /// With these, it is right to take a node out of service.
-    pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] = [FailureCause::Crash, FailureCause::Deployment];
+    pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] =
+        [FailureCause::Crash, FailureCause::Deployment];
 }
 
 /// What clients experience in one run. Requests are rates, so their numbers can have fractions.
@@ -91,7 +92,10 @@ impl Tally {
 
     /// Leaves out the requests before this time.
     pub(super) fn begin_at(&mut self, start: Time) {
-        *self = Tally::new(self.rate, start.clamp(self.measured.start, self.measured.end)..self.measured.end);
+        *self = Tally::new(
+            self.rate,
+            start.clamp(self.measured.start, self.measured.end)..self.measured.end,
+        );
     }
 
     pub(super) fn measured(&self) -> Range<Time> {
@@ -100,7 +104,8 @@ impl Tally {
 
     /// The measured part of a period, in seconds.
     pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
-        let (start, end) = (period.start.max(self.measured.start), period.end.min(self.measured.end));
+        let (start, end) =
+            (period.start.max(self.measured.start), period.end.min(self.measured.end));
         if start < end { (end - start).seconds() } else { 0.0 }
     }
 

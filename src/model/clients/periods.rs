@@ -1,7 +1,7 @@
 //! Periods of time that do not overlap, each with a value.
 //!
-//! Everything is built in the order of time, so a sorted list is enough. Trees of ranges made clients three times as
-//! expensive.
+//! Everything is built in the order of time, so a sorted list is enough. Trees of ranges made
+//! clients three times as expensive.
 
 use std::ops::Range;
 
@@ -18,9 +18,12 @@ impl<V> Default for Periods<V> {
 }
 
 impl<V: Copy + PartialEq> Periods<V> {
-    /// Adds a period that does not start before the last one. Where both overlap, the earlier value stays.
+    /// Adds a period that does not start before the last one. Where both overlap, the earlier value
+    /// stays.
     pub(super) fn push(&mut self, mut period: Range<Time>, value: V) {
-        if let Some((last, last_value)) = self.0.last_mut().filter(|(last, _)| period.start <= last.end) {
+        if let Some((last, last_value)) =
+            self.0.last_mut().filter(|(last, _)| period.start <= last.end)
+        {
             if *last_value == value {
                 last.end = last.end.max(period.end);
                 return;
@@ -56,14 +59,17 @@ impl<V: Copy + PartialEq> Periods<V> {
 
     /// The same, cut at the ends of the range.
     pub(super) fn within(&self, range: Range<Time>) -> impl Iterator<Item = (Range<Time>, V)> {
-        self.overlapping(range.clone()).map(move |(period, value)| (overlap(&period, &range), value))
+        self.overlapping(range.clone())
+            .map(move |(period, value)| (overlap(&period, &range), value))
     }
 
     /// The parts of a range that are in no period.
     pub(super) fn gaps(&self, range: Range<Time>) -> impl Iterator<Item = Range<Time>> {
         let mut start = range.start;
-        let obstacles =
-            self.within(range.clone()).map(|(period, _)| period).chain(std::iter::once(range.end..range.end));
+        let obstacles = self
+            .within(range.clone())
+            .map(|(period, _)| period)
+            .chain(std::iter::once(range.end..range.end));
         obstacles
             .map(move |next| std::mem::replace(&mut start, next.end)..next.start)
             .filter(|gap| !gap.is_empty())
@@ -75,7 +81,8 @@ impl<V: Copy + PartialEq> Periods<V> {
             return if self.0.is_empty() { top } else { self };
         }
         let mut all = top.0.clone();
-        self.iter().for_each(|(period, value)| all.extend(top.gaps(period).map(|gap| (gap, value))));
+        self.iter()
+            .for_each(|(period, value)| all.extend(top.gaps(period).map(|gap| (gap, value))));
         all.sort_by_key(|(period, _)| period.start);
         all.into_iter().collect()
     }
@@ -151,7 +158,10 @@ mod tests {
         ] {
             let range = Time::from_nanos(start)..Time::from_nanos(end);
             assert_eq!(periods.within(range.clone()).collect::<Periods<char>>(), drawn(within));
-            assert_eq!(periods.gaps(range).map(|gap| (gap, 'x')).collect::<Periods<char>>(), drawn(gaps));
+            assert_eq!(
+                periods.gaps(range).map(|gap| (gap, 'x')).collect::<Periods<char>>(),
+                drawn(gaps)
+            );
         }
     }
 }

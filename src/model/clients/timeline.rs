@@ -63,7 +63,8 @@ impl NodeTimeline {
                         .not_joined
                         .extend((reason == StopReason::NotJoined).then(|| (period.clone(), ())));
                     timeline.down.push(period.clone(), trouble.cause);
-                    // A process that starts again at once still loses the requests that wait for it.
+                    // A process that starts again at once still loses the requests that wait for
+                    // it.
                     failures.push(period.start..period.end.max(period.start.just_after()), trouble);
                 }
             }
@@ -78,9 +79,12 @@ impl NodeTimeline {
 }
 
 impl Trouble {
-    pub(super) const PAUSE: Trouble = Trouble { cause: FailureCause::Pause, symptom: Symptom::Waiting };
-    pub(super) const HANG: Trouble = Trouble { cause: FailureCause::Crash, symptom: Symptom::Waiting };
-    pub(super) const START: Trouble = Trouble { cause: FailureCause::Deployment, symptom: Symptom::Refused };
+    pub(super) const PAUSE: Trouble =
+        Trouble { cause: FailureCause::Pause, symptom: Symptom::Waiting };
+    pub(super) const HANG: Trouble =
+        Trouble { cause: FailureCause::Crash, symptom: Symptom::Waiting };
+    pub(super) const START: Trouble =
+        Trouble { cause: FailureCause::Deployment, symptom: Symptom::Refused };
 
     pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Trouble {
         let cause = match reason {
@@ -88,7 +92,10 @@ impl Trouble {
             StopReason::FalsePositive => FailureCause::FalsePositive,
             StopReason::Left | StopReason::NotJoined => FailureCause::Deployment,
         };
-        Trouble { cause, symptom: if refuses_connections { Symptom::Refused } else { Symptom::Lost } }
+        Trouble {
+            cause,
+            symptom: if refuses_connections { Symptom::Refused } else { Symptom::Lost },
+        }
     }
 
     pub(super) fn refused(cause: FailureCause) -> Trouble {
@@ -96,7 +103,8 @@ impl Trouble {
     }
 }
 
-/// The periods in which attempts fail. An attempt succeeds if the node continues within the timeout, and before `deadline`.
+/// The periods in which attempts fail. An attempt succeeds if the node continues within the
+/// timeout, and before `deadline`.
 pub(super) fn failing_attempts(troubles: &Troubles, timeout: Span, deadline: Time) -> Troubles {
     let mut failing: Vec<(Range<Time>, Trouble)> = troubles.iter().collect();
     // A request goes on waiting if another trouble follows at once. So this goes back in time.
@@ -115,7 +123,8 @@ pub(super) fn failing_attempts(troubles: &Troubles, timeout: Span, deadline: Tim
     failing.into_iter().collect()
 }
 
-/// The periods of trouble without a break, each with its first trouble, and whether a crash or a hang is part of it.
+/// The periods of trouble without a break, each with its first trouble, and whether a crash or a
+/// hang is part of it.
 pub(super) fn episodes(troubles: &Troubles) -> Vec<(Range<Time>, Trouble, bool)> {
     let mut episodes: Vec<(Range<Time>, Trouble, bool)> = Vec::new();
     for (period, trouble) in troubles.iter() {

@@ -7,11 +7,17 @@ use crate::base::units::time::Span;
 /// From this many heartbeats, a standard deviation is known within a tenth.
 pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
-/// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
+/// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about
+/// it.
 pub(crate) trait Advice: DynDetector {
-    /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`. `interval`
-    /// is the time between heartbeats.
-    fn to_wait_longer(&self, silence_timeout: Span, extra: Span, interval: Span) -> SuggestedSetting;
+    /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`.
+    /// `interval` is the time between heartbeats.
+    fn to_wait_longer(
+        &self,
+        silence_timeout: Span,
+        extra: Span,
+        interval: Span,
+    ) -> SuggestedSetting;
 
     /// What a lower setting saves, as a clause: `one miss fewer saves 5s`.
     fn to_detect_sooner(&self, interval: Span) -> String;
@@ -21,7 +27,8 @@ pub(crate) trait Advice: DynDetector {
         TimeoutKey::Duration("verdict.confirm_after")
     }
 
-    /// The shortest time to a suspicion that it can learn. That is usually the time on a perfect network.
+    /// The shortest time to a suspicion that it can learn. That is usually the time on a perfect
+    /// network.
     fn shortest_time_to_suspicion(&self, interval: Span) -> Option<SilenceBeforeSuspicion> {
         self.time_to_suspicion(&SteadyHeartbeats {
             interval,
@@ -31,12 +38,14 @@ pub(crate) trait Advice: DynDetector {
         })
     }
 
-    /// The time from a crash to the suspicion. `None` if it depends on the heartbeats that were received.
+    /// The time from a crash to the suspicion. `None` if it depends on the heartbeats that were
+    /// received.
     fn time_to_suspicion(&self, _steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         None
     }
 
-    /// The memory in bytes that a history has allocated after this many heartbeats, besides its own size.
+    /// The memory in bytes that a history has allocated after this many heartbeats, besides its own
+    /// size.
     fn history_bytes(&self, _heartbeats: f64) -> f64 {
         0.0
     }
@@ -66,7 +75,8 @@ pub(crate) trait Advice: DynDetector {
         interval.times(HEARTBEATS_TO_LEARN)
     }
 
-    /// How many probes must be unanswered before its time starts. `None` if that starts with the last heartbeat.
+    /// How many probes must be unanswered before its time starts. `None` if that starts with the
+    /// last heartbeat.
     fn probes_to_miss(&self) -> Option<u32> {
         None
     }

@@ -4,7 +4,8 @@ use super::{DetectorKind, Misses, Timeout, misses};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 
-/// Any detector. The two most common ones are called directly, and their histories need no allocation.
+/// Any detector. The two most common ones are called directly, and their histories need no
+/// allocation.
 #[derive(Clone, Copy)]
 pub struct AnyDetector<'a> {
     variant: Variant<'a>,
@@ -32,8 +33,12 @@ impl DetectorKind {
     pub(crate) fn detector(&self) -> AnyDetector<'_> {
         let any = self.implementation().as_any_detector();
         match self {
-            DetectorKind::Timeout(detector) => AnyDetector { variant: Variant::Timeout(detector), ..any },
-            DetectorKind::Misses(detector) => AnyDetector { variant: Variant::Misses(detector), ..any },
+            DetectorKind::Timeout(detector) => {
+                AnyDetector { variant: Variant::Timeout(detector), ..any }
+            }
+            DetectorKind::Misses(detector) => {
+                AnyDetector { variant: Variant::Misses(detector), ..any }
+            }
             _ => any,
         }
     }

@@ -1,8 +1,8 @@
 //! The expected arrival time of the next heartbeat, used by [`super::chen`] and [`super::bertier`].
 //!
-//! Heartbeat number i is due one interval after number i − 1. How late the last heartbeats arrived on
-//! average, compared with this schedule, predicts how late the next one arrives. Clocks need not agree: an
-//! offset between two clocks makes all heartbeats late by the same amount.
+//! Heartbeat number i is due one interval after number i − 1. How late the last heartbeats arrived
+//! on average, compared with this schedule, predicts how late the next one arrives. Clocks need not
+//! agree: an offset between two clocks makes all heartbeats late by the same amount.
 
 use super::window::{Window, value_of};
 use crate::base::units::time::{Span, Time};
@@ -23,8 +23,8 @@ pub struct ArrivalEstimate {
     lateness: Window,
 }
 
-/// Each timestamp corrects the schedule of the sender by this fraction (one eighth) of the difference. Then
-/// neither jitter nor a drifting clock makes the count of heartbeats wrong.
+/// Each timestamp corrects the schedule of the sender by this fraction (one eighth) of the
+/// difference. Then neither jitter nor a drifting clock makes the count of heartbeats wrong.
 const SCHEDULE_SMOOTHING: i64 = 8;
 
 impl ArrivalEstimate {
@@ -43,8 +43,8 @@ impl ArrivalEstimate {
         self.lateness.len() == 0
     }
 
-    /// Records a heartbeat; the average covers the last `max_values`. Returns how many nanoseconds later than
-    /// expected it arrived, or `None` for the first one.
+    /// Records a heartbeat; the average covers the last `max_values`. Returns how many nanoseconds
+    /// later than expected it arrived, or `None` for the first one.
     #[inline]
     pub(super) fn heartbeat_received(
         &mut self,
@@ -67,20 +67,25 @@ impl ArrivalEstimate {
             self.newest_due += (sent - self.newest_due) / SCHEDULE_SMOOTHING;
         }
         let due = number.saturating_mul(value_of(interval));
-        let late = (nanos_of(arrival.counts_from) - nanos_of(self.first_arrival)).saturating_sub(due);
+        let late =
+            (nanos_of(arrival.counts_from) - nanos_of(self.first_arrival)).saturating_sub(due);
         let unexpected = late as f64 - self.lateness.mean();
         self.lateness.push(late, max_values);
         Some(unexpected)
     }
 
-    /// When the next heartbeat is expected. Before the first one: one interval after monitoring started.
+    /// When the next heartbeat is expected. Before the first one: one interval after monitoring
+    /// started.
     #[inline]
     pub(super) fn next_arrival(&self, interval: Span) -> Time {
         if self.has_no_heartbeat() {
             return self.last_arrival.saturating_add(interval);
         }
         let due = (self.newest_number + 1).saturating_mul(value_of(interval));
-        offset_time(self.first_arrival, due.saturating_add(libm::round(self.lateness.mean()) as i64))
+        offset_time(
+            self.first_arrival,
+            due.saturating_add(libm::round(self.lateness.mean()) as i64),
+        )
     }
 
     /// Heap memory after so many heartbeats.
@@ -154,8 +159,9 @@ mod tests {
         }
     }
 
-    /// The largest error of the estimate, in seconds, for a sender whose interval is `interval` seconds and
-    /// whose heartbeats deviate by up to `jitter` seconds. The first hundred heartbeats do not count.
+    /// The largest error of the estimate, in seconds, for a sender whose interval is `interval`
+    /// seconds and whose heartbeats deviate by up to `jitter` seconds. The first hundred heartbeats
+    /// do not count.
     fn max_error(jitter: f64, interval: f64) -> f64 {
         let source = RandomStreams::new(1, 0).of(RandomPurpose::Jitter);
         let mut expected = ArrivalEstimate::start(Time::ZERO);
@@ -166,7 +172,9 @@ mod tests {
                 largest = largest.max((expected.next_arrival(SECOND).seconds() - due).abs());
             }
             let sent = Time::ZERO
-                + Span::from_seconds(due + jitter * (2.0 * source.at(0, heartbeat).fraction() - 1.0));
+                + Span::from_seconds(
+                    due + jitter * (2.0 * source.at(0, heartbeat).fraction() - 1.0),
+                );
             expected.heartbeat_received(
                 HeartbeatArrival { sent, arrived: sent, counts_from: sent, exchange_started: sent },
                 SECOND,
@@ -178,9 +186,13 @@ mod tests {
 
     #[test]
     fn heartbeats_are_numbered_correctly_despite_jitter_and_drift() {
-        for (jitter, interval, bound) in
-            [(0.0, 1.0, 1e-9), (0.3, 1.0, 0.25), (0.0, 1.001, 0.02), (0.2, 1.001, 0.2), (0.0, 0.98, 0.25)]
-        {
+        for (jitter, interval, bound) in [
+            (0.0, 1.0, 1e-9),
+            (0.3, 1.0, 0.25),
+            (0.0, 1.001, 0.02),
+            (0.2, 1.001, 0.2),
+            (0.0, 0.98, 0.25),
+        ] {
             let error = max_error(jitter, interval);
             assert!(error <= bound, "jitter {jitter}, intervals of {interval}: error {error}");
         }

@@ -1,12 +1,14 @@
-//! Bertier's detector: the expected arrival of [`super::chen`] plus a margin that adapts to the network.
+//! Bertier's detector: the expected arrival of [`super::chen`] plus a margin that adapts to the
+//! network.
 //!
-//! The margin is learned as TCP learns its retransmission timeout. (Bertier, Marin and Sens, "Implementation
-//! and performance evaluation of an adaptable failure detector", 2002; Jacobson, "Congestion avoidance and
-//! control", 1988.)
+//! The margin is learned as TCP learns its retransmission timeout. (Bertier, Marin and Sens,
+//! "Implementation and performance evaluation of an adaptable failure detector", 2002; Jacobson,
+//! "Congestion avoidance and control", 1988.)
 //!
-//! It tolerates late heartbeats, but hardly ever a lost one: the margin is only as long as heartbeats vary.
-//! With a constant latency the margin is zero, and each heartbeat arrives exactly at its deadline, which is
-//! in time. If heartbeats arrive earlier than before, the margin can be negative.
+//! It tolerates late heartbeats, but hardly ever a lost one: the margin is only as long as
+//! heartbeats vary. With a constant latency the margin is zero, and each heartbeat arrives exactly
+//! at its deadline, which is in time. If heartbeats arrive earlier than before, the margin can be
+//! negative.
 //!
 //! - `phi`: a larger value tolerates later heartbeats and detects crashes later.
 //! - `window`: see [`super::chen`].
@@ -24,7 +26,8 @@ const GAMMA: f64 = 0.1;
 crate::table! {
     /// The expected arrival of the next heartbeat plus a margin that adapts to the network.
     pub struct Bertier(heartbeats: HeartbeatTiming) {
-        /// The weight of the variation of the latency in the margin. A larger value tolerates later heartbeats.
+        /// The weight of the variation of the latency in the margin. A larger value tolerates later
+        /// heartbeats.
         phi: f64 = default(4.0).between(1e-6, 1000),
         /// How many heartbeats the estimate uses.
         window: u32 = default(1000).between(1, Window::MAX_VALUES),
@@ -37,7 +40,8 @@ crate::table! {
 #[derive(Clone, Debug)]
 pub struct History {
     estimate: ArrivalEstimate,
-    /// Moving average of the error: how much later than expected heartbeats arrive. *delay* in the paper.
+    /// Moving average of the error: how much later than expected heartbeats arrive. *delay* in the
+    /// paper.
     mean_error: f64,
     /// Moving average of the distance from `mean_error`. *var* in the paper.
     error_deviation: f64,
@@ -58,7 +62,8 @@ impl Detector for Bertier {
     }
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
-        let Some(late) = history.estimate.heartbeat_received(arrival, self.interval, self.window) else {
+        let Some(late) = history.estimate.heartbeat_received(arrival, self.interval, self.window)
+        else {
             return;
         };
         let error = late - history.mean_error;
@@ -85,8 +90,14 @@ impl Detector for Bertier {
 }
 
 impl Advice for Bertier {
-    /// Suggests a larger `phi`; without a number if it would have to be more than 20 times as large.
-    fn to_wait_longer(&self, silence_timeout: Span, extra: Span, interval: Span) -> SuggestedSetting {
+    /// Suggests a larger `phi`; without a number if it would have to be more than 20 times as
+    /// large.
+    fn to_wait_longer(
+        &self,
+        silence_timeout: Span,
+        extra: Span,
+        interval: Span,
+    ) -> SuggestedSetting {
         const MAX_FACTOR: f64 = 20.0;
         let margin = silence_timeout.seconds() - interval.seconds();
         let factor = 1.25 * (1.0 + extra.seconds() / margin);
@@ -208,10 +219,16 @@ mod tests {
             for (number, (arrived, [expected, margin, deadline])) in
                 arrivals.iter().zip(expected_value).enumerate()
             {
-                detector
-                    .heartbeat_received(&mut history, heartbeat(number as f64 * interval as f64, *arrived));
+                detector.heartbeat_received(
+                    &mut history,
+                    heartbeat(number as f64 * interval as f64, *arrived),
+                );
                 for (what, expected_value, found) in [
-                    ("expected", expected, history.estimate.next_arrival(detector.interval).seconds()),
+                    (
+                        "expected",
+                        expected,
+                        history.estimate.next_arrival(detector.interval).seconds(),
+                    ),
                     ("margin", margin, detector.margin(&history) / 1e9),
                     ("deadline", deadline, detector.deadline(&history).seconds()),
                 ] {
@@ -264,8 +281,8 @@ mod tests {
                 [("margin", spreads, expected_value, error), ("bias", biases, 0.0, 0.0)]
             {
                 let mean = runs.iter().sum::<f64>() / RUNS as f64;
-                let variance =
-                    runs.iter().map(|run| (run - mean) * (run - mean)).sum::<f64>() / (RUNS - 1) as f64;
+                let variance = runs.iter().map(|run| (run - mean) * (run - mean)).sum::<f64>()
+                    / (RUNS - 1) as f64;
                 let allowed = 4.0 * (error * error + variance / RUNS as f64).sqrt();
                 assert!(
                     (mean - expected_value).abs() < allowed,
@@ -290,8 +307,13 @@ mod tests {
         for (what, heartbeats, expected_value) in [
             ("no heartbeat yet", &[][..], 2.0),
             ("after an outage", &[(0.0, 0.1), (1.0, 0.1), (60.0, 0.1)], 61.1),
-            // The mean is 2/30 s above, and the error of 0.2 s makes a bias of 20 ms and a spread of 20 ms.
-            ("late after an outage", &[(0.0, 0.1), (1.0, 0.1), (60.0, 0.3)], 61.1 + 0.2 / 3.0 + 0.02 + 0.08),
+            // The mean is 2/30 s above, and the error of 0.2 s makes a bias of 20 ms and a spread
+            // of 20 ms.
+            (
+                "late after an outage",
+                &[(0.0, 0.1), (1.0, 0.1), (60.0, 0.3)],
+                61.1 + 0.2 / 3.0 + 0.02 + 0.08,
+            ),
             // The overtaken heartbeat has an error of 1.2 s; the next one is expected as before.
             ("overtaken", &[(0.0, 0.1), (2.0, 0.1), (1.0, 1.3)], 3.1 + 1.2 / 3.0 + 0.12 + 0.48),
         ] {

@@ -2,13 +2,13 @@
 //!
 //! (NFD-E in Chen, Toueg and Aguilera, "On the quality of service of failure detectors", 2002.)
 //!
-//! The deadline does not depend on when the last heartbeat arrived, but on when the next one is expected. So
-//! one late heartbeat does not delay the detection of a crash.
+//! The deadline does not depend on when the last heartbeat arrived, but on when the next one is
+//! expected. So one late heartbeat does not delay the detection of a crash.
 //!
-//! - `margin`: a longer margin tolerates later heartbeats, and one more lost heartbeat for each whole
-//!   interval. Each second more delays detection by a second.
-//! - `window`: with more heartbeats the estimate is steadier, but follows a change of the network more
-//!   slowly.
+//! - `margin`: a longer margin tolerates later heartbeats, and one more lost heartbeat for each
+//!   whole interval. Each second more delays detection by a second.
+//! - `window`: with more heartbeats the estimate is steadier, but follows a change of the network
+//!   more slowly.
 
 use super::arrival_estimate::ArrivalEstimate;
 use super::window::Window;
@@ -22,7 +22,8 @@ use crate::engine::protocol::{Detector, HeartbeatArrival};
 crate::table! {
     /// The expected arrival of the next heartbeat plus a fixed margin.
     pub struct Chen(heartbeats: HeartbeatTiming) {
-        /// How late the next heartbeat may arrive. One or two intervals plus the highest latency are usual.
+        /// How late the next heartbeat may arrive. One or two intervals plus the highest latency
+        /// are usual.
         margin: Span = required("2s").above(0),
         /// How many heartbeats the estimate uses.
         window: u32 = default(100).between(1, Window::MAX_VALUES),

@@ -3,11 +3,11 @@
 //! What counts as a miss depends on the protocol and on the settings:
 //!
 //! - Heartbeats, `count_by = "elapsed"`: a timeout of `misses` intervals since the last arrival.
-//! - Heartbeats, `count_by = "ticks"`: a watchdog ticks once per interval, and counts the ticks before which
-//!   nothing arrived.
-//! - Probes: a miss is a probe that timed out. A reply resets the count (`on_success = "reset"`), or
-//!   reduces it by one (`"decrement"`). With `"decrement"`, a node that fails more often than it replies is
-//!   found, too.
+//! - Heartbeats, `count_by = "ticks"`: a watchdog ticks once per interval, and counts the ticks
+//!   before which nothing arrived.
+//! - Probes: a miss is a probe that timed out. A reply resets the count (`on_success = "reset"`),
+//!   or reduces it by one (`"decrement"`). With `"decrement"`, a node that fails more often than it
+//!   replies is found, too.
 
 #[cfg(test)]
 mod tests;
@@ -15,8 +15,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
-    TimeoutKey,
+    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
+    SuggestedSetting, TimeoutKey,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
@@ -27,11 +27,13 @@ use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 crate::table! {
     /// A number of missed heartbeats or failed probes in a row.
     pub struct Misses(heartbeats: HeartbeatTiming) {
-        /// How many in a row. Each one more tolerates one more loss and delays detection by an interval.
+        /// How many in a row. Each one more tolerates one more loss and delays detection by an
+        /// interval.
         pub misses: u32 = default(3).at_least(1),
         /// Additional time for a late heartbeat.
         pub margin: Span = default(Span::ZERO),
-        /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where nodes are probed.
+        /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where
+        /// nodes are probed.
         count_by: Option<MissCounting> = default(MissCounting::Elapsed) => match count_by {
             _ if heartbeats.probe_timeout.is_some() => None,
             MissCounting::Elapsed if heartbeats.announced.is_some() => Some(MissCounting::Announced),
@@ -39,7 +41,8 @@ crate::table! {
         },
         /// The time of the first tick after watching starts. Only with `"ticks"`.
         phase: Option<Span> = optional(),
-        /// A reply resets the number of failed probes, or reduces it by one. Only where nodes are probed.
+        /// A reply resets the number of failed probes, or reduces it by one. Only where nodes are
+        /// probed.
         on_success: Option<OnSuccess> = default(OnSuccess::Reset)
             => heartbeats.probe_timeout.is_some().then_some(on_success),
         #[serde(skip)]
@@ -83,10 +86,11 @@ impl Keyword for OnSuccess {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(Rust, packed(4))] // Saves 8 bytes for each pair.
 pub struct History {
-    /// The start of monitoring. Where heartbeats announce the next one: the current timeout, as a time after
-    /// the start of the run.
+    /// The start of monitoring. Where heartbeats announce the next one: the current timeout, as a
+    /// time after the start of the run.
     reference: Time,
-    /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the limit.
+    /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the
+    /// limit.
     last: Time,
     /// Unanswered probes that still count, at most [`Misses::misses`].
     misses: u32,
@@ -110,7 +114,8 @@ impl Misses {
         report("on_success", "has no meaning where nodes send heartbeats", help);
         match self.count_by {
             Some(MissCounting::Ticks) if heartbeats.announced.is_some() => {
-                let reason = "ticks are periodic, but here each heartbeat announces when the next one is due";
+                let reason = "ticks are periodic, but here each heartbeat announces when the next \
+                    one is due";
                 table.report("count_by", reason, "write count_by = \"elapsed\", or leave it out");
             }
             Some(MissCounting::Ticks) => {}
@@ -196,7 +201,11 @@ impl Detector for Misses {
     #[inline]
     fn deadline(&self, history: &History) -> Time {
         if self.probe_timeout.is_some() {
-            return if history.misses < self.misses { Time::NEVER } else { history.last + self.margin };
+            return if history.misses < self.misses {
+                Time::NEVER
+            } else {
+                history.last + self.margin
+            };
         }
         let last_tick = match self.count_by {
             None | Some(MissCounting::Elapsed) => history.last,
@@ -224,7 +233,9 @@ impl Advice for Misses {
         match (self.misses, self.margin) {
             (1, Span::ZERO) => format!("more frequent heartbeats save up to {interval}"),
             (1, _) => "a margin 1s shorter saves 1s".to_owned(),
-            _ if self.probe_timeout.is_some() => format!("one miss fewer saves at least {interval}"),
+            _ if self.probe_timeout.is_some() => {
+                format!("one miss fewer saves at least {interval}")
+            }
             _ => format!("one miss fewer saves {interval}"),
         }
     }
@@ -245,7 +256,9 @@ impl Advice for Misses {
                 min: silence_timeout + timeout,
                 max: silence_timeout + timeout,
             },
-            (None, None | Some(MissCounting::Elapsed)) => SilenceBeforeSuspicion::of(silence_timeout),
+            (None, None | Some(MissCounting::Elapsed)) => {
+                SilenceBeforeSuspicion::of(silence_timeout)
+            }
             (None, Some(MissCounting::Announced)) => {
                 let MinMax { min, max } =
                     self.announced.unwrap_or(MinMax { min: self.interval, max: self.interval });

@@ -88,11 +88,19 @@ impl DetectorConfig {
         }
         if self.timestamp != HeartbeatTimestamp::Arrival {
             let help = "leave it out: a miss is a probe that timed out";
-            table.report("timestamp", "`timestamp` has no meaning where unanswered probes are counted", help);
+            table.report(
+                "timestamp",
+                "`timestamp` has no meaning where unanswered probes are counted",
+                help,
+            );
         }
         if self.cutoff.is_some() {
             let help = "leave it out: a reply is too late after probe_timeout";
-            table.report("cutoff", "`cutoff` has no meaning where unanswered probes are counted", help);
+            table.report(
+                "cutoff",
+                "`cutoff` has no meaning where unanswered probes are counted",
+                help,
+            );
         }
     }
 }
@@ -131,7 +139,10 @@ impl Keyword for PhaseWord {}
 
 impl<C> FromValue<C> for ScanPhase {
     fn value_type() -> ValueType {
-        ValueType::AnyOf(vec![<PhaseWord as FromValue>::value_type(), <Span as FromValue>::value_type()])
+        ValueType::AnyOf(vec![
+            <PhaseWord as FromValue>::value_type(),
+            <Span as FromValue>::value_type(),
+        ])
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ScanPhase> {
@@ -160,7 +171,11 @@ impl<C> FromValue<C> for CheckSchedule {
         ])
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<CheckSchedule> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<CheckSchedule> {
         match &value.kind {
             ValueKind::Table(_) => {
                 let PeriodicCheck { every, phase, bucket } = position.read(value, context)?;

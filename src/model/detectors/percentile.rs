@@ -1,14 +1,14 @@
 //! A timeout that adapts to the latency of messages.
 //!
-//! It compares a high percentile of the latencies of the last `window` with the median. If the ratio exceeds
-//! 2, latencies vary a lot, and the timeout is raised by half. If the ratio is less than
-//! 1.5, the timeout is lowered by a quarter. After each change it stays the same for at least
+//! It compares a high percentile of the latencies of the last `window` with the median. If the
+//! ratio exceeds 2, latencies vary a lot, and the timeout is raised by half. If the ratio is less
+//! than 1.5, the timeout is lowered by a quarter. After each change it stays the same for at least
 //! `hold`.
 //!
-//! The rule sees how much latencies *vary*: neither how long they are, nor how many messages are lost. A
-//! network that loses every tenth heartbeat but delays none gets the shortest timeout. A long window and a
-//! long `hold` make the timeout steadier, but slower to adapt. Narrow `min` and `max` limit both the benefit
-//! and the damage.
+//! The rule sees how much latencies *vary*: neither how long they are, nor how many messages are
+//! lost. A network that loses every tenth heartbeat but delays none gets the shortest timeout. A
+//! long window and a long `hold` make the timeout steadier, but slower to adapt. Narrow `min` and
+//! `max` limit both the benefit and the damage.
 
 mod latency_window;
 
@@ -37,7 +37,8 @@ crate::table! {
         min: Span = optional::<Span>().above(0).or("`timeout` / 2, at least 2 intervals")
             => min.unwrap_or(timeout.fraction(0.5).max(heartbeats.interval.times(2)).min(timeout)),
         /// The maximum timeout.
-        max: Span = optional::<Span>().above(0).or("5 × `timeout`") => max.unwrap_or(timeout.times(5)),
+        max: Span = optional::<Span>().above(0).or("5 × `timeout`")
+            => max.unwrap_or(timeout.times(5)),
         /// How long latencies are kept; at least two intervals. A hundred heartbeats are usual.
         window: Span = default(Span::from_secs(60)).above(0),
         /// The minimum time between two changes, and before the first.
@@ -57,8 +58,8 @@ pub struct History {
     last: Time,
     /// The current timeout.
     timeout: Span,
-    /// The last change of the timeout, the start of monitoring, or the end of a silence that emptied the
-    /// window.
+    /// The last change of the timeout, the start of monitoring, or the end of a silence that
+    /// emptied the window.
     last_change: Time,
     latencies: LatencyWindow,
 }
@@ -81,7 +82,8 @@ impl Percentile {
         let max_values = LatencyWindow::MAX_VALUES;
         if window.nanos() / interval.nanos() > u64::from(max_values) {
             let reason = format!(
-                "window {window} holds more than {max_values} heartbeats: they come every {interval}"
+                "window {window} holds more than {max_values} heartbeats: they come every \
+                 {interval}"
             );
             table.report("window", reason, format!("write window = \"{}\"", interval.times(1000)));
         }
@@ -104,7 +106,12 @@ impl Detector for Percentile {
     type History = History;
 
     fn start(&self, now: Time) -> History {
-        History { last: now, timeout: self.timeout, last_change: now, latencies: LatencyWindow::default() }
+        History {
+            last: now,
+            timeout: self.timeout,
+            last_change: now,
+            latencies: LatencyWindow::default(),
+        }
     }
 
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
@@ -118,11 +125,14 @@ impl Detector for Percentile {
         if history.latencies.len() == 0 && !was_empty {
             history.last_change = now;
         }
-        history.latencies.push(now, (now.max(arrival.exchange_started) - arrival.exchange_started).nanos());
+        history
+            .latencies
+            .push(now, (now.max(arrival.exchange_started) - arrival.exchange_started).nanos());
         if now < history.last_change.saturating_add(self.hold) {
             return;
         }
-        let (slow, median) = (history.latencies.quantile(PERCENTILE), history.latencies.quantile(0.5));
+        let (slow, median) =
+            (history.latencies.quantile(PERCENTILE), history.latencies.quantile(0.5));
         let timeout = self.adapted(history.timeout, slow, median);
         if timeout != history.timeout {
             history.timeout = timeout;
@@ -144,7 +154,8 @@ impl Detector for Percentile {
 }
 
 impl Advice for Percentile {
-    /// A higher `min` always helps, but it cannot exceed `timeout`. Beyond that, `timeout` must rise.
+    /// A higher `min` always helps, but it cannot exceed `timeout`. Beyond that, `timeout` must
+    /// rise.
     fn to_wait_longer(&self, silence_timeout: Span, extra: Span, _: Span) -> SuggestedSetting {
         if silence_timeout < self.timeout && silence_timeout + extra < self.timeout {
             SuggestedSetting::longer_duration(

@@ -1,15 +1,17 @@
-//! The phi accrual failure detector (Hayashibara, Défago, Yared and Katayama, "The φ accrual failure
-//! detector", 2004).
+//! The phi accrual failure detector (Hayashibara, Défago, Yared and Katayama, "The φ accrual
+//! failure detector", 2004).
 //!
-//! It learns how long the intervals between heartbeats are, and computes how improbable the current silence
-//! is: at φ = 3, one interval in a thousand is as long. A node is suspected when φ exceeds `threshold`. φ
-//! only grows while nothing arrives, so the time when it exceeds the threshold is known in advance:
+//! It learns how long the intervals between heartbeats are, and computes how improbable the current
+//! silence is: at φ = 3, one interval in a thousand is as long. A node is suspected when φ exceeds
+//! `threshold`. φ only grows while nothing arrives, so the time when it exceeds the threshold is
+//! known in advance:
 //!
-//! - normal and logistic: last heartbeat + mean interval + `acceptable_pause` + factor × standard deviation;
+//! - normal and logistic: last heartbeat + mean interval + `acceptable_pause` + factor × standard
+//!   deviation;
 //! - exponential: last heartbeat + `acceptable_pause` + factor × mean interval.
 //!
-//! The factor depends on `threshold` only ([`Model::factor`]). The standard deviation is that of the window,
-//! but at least `min_deviation`. Deadlines are rounded to the nearest nanosecond.
+//! The factor depends on `threshold` only ([`Model::factor`]). The standard deviation is that of
+//! the window, but at least `min_deviation`. Deadlines are rounded to the nearest nanosecond.
 
 #[cfg(test)]
 mod false_positives;
@@ -23,8 +25,8 @@ use super::advice::HEARTBEATS_TO_LEARN;
 use super::arrival_estimate::nanos_of;
 use super::window::{Window, value_of};
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
-    rounded_up,
+    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting,
+    TimeoutKey, rounded_up,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
@@ -32,9 +34,11 @@ use crate::engine::protocol::{Detector, HeartbeatArrival};
 pub(crate) use model::Model;
 
 crate::table! {
-    /// The phi accrual detector: it suspects a node when a silence as long as the current one is too unlikely.
+    /// The phi accrual detector: it suspects a node when a silence as long as the current one is
+    /// too unlikely.
     pub struct Phi(heartbeats: HeartbeatTiming) {
-        /// The assumed distribution of the intervals. `exponential` gives by far the longest timeout.
+        /// The assumed distribution of the intervals. `exponential` gives by far the longest
+        /// timeout.
         pub distribution: Model = default(Model::Normal),
         /// How unlikely the silence must be: 8 means a probability of 10⁻⁸. 5 to 16 are usual.
         pub threshold: f64 = default(8.0).above(0),
@@ -51,7 +55,8 @@ crate::table! {
         /// Longer intervals are not learned. Two intervals are usual, or no limit.
         max_interval: Option<Span> = optional().above(0),
         /// Whether an interval is learned after which the node was suspected.
-        outages: Outages = optional::<Outages>().or("`\"skip\"` for `logistic` (as in Akka), otherwise `\"learn\"`")
+        outages: Outages = optional::<Outages>().or("`\"skip\"` for `logistic` (as in Akka), \
+            otherwise `\"learn\"`")
             => outages.unwrap_or(if distribution == Model::Logistic { Outages::Skip } else { Outages::Learn }),
         /// Multiplies the standard deviation, or the mean.
         #[serde(skip)]
@@ -82,16 +87,25 @@ pub struct IntervalHistory {
 impl Phi {
     fn check(&mut self, table: &TableReader<'_>, heartbeats: &HeartbeatTiming) {
         if self.distribution.has_deviation() && self.window == 1 {
-            table.report("window", "a single interval has no standard deviation", "write window = 1000");
+            table.report(
+                "window",
+                "a single interval has no standard deviation",
+                "write window = 1000",
+            );
         }
         if !self.distribution.has_deviation() && table.has("min_deviation") {
             let help = "leave it out, or write distribution = \"normal\"";
-            table.report("min_deviation", "distribution \"exponential\" learns only the mean interval", help);
+            table.report(
+                "min_deviation",
+                "distribution \"exponential\" learns only the mean interval",
+                help,
+            );
         }
         let interval = heartbeats.interval;
         if let Some(max) = self.max_interval.filter(|max| *max < interval) {
             let reason = format!(
-                "heartbeats come every {interval}, but intervals above {max} are ignored, so nothing is learned"
+                "heartbeats come every {interval}, but intervals above {max} are ignored, so \
+                 nothing is learned"
             );
             let help = format!("write max_interval = \"{}\", or leave it out", interval.times(2));
             table.report("max_interval", reason, help);
@@ -114,8 +128,8 @@ impl Phi {
         Span::from_nanos((nanos + 0.5) as u64).min(Span::LONGEST)
     }
 
-    /// The assumed intervals before the first real one: two that differ by half an interval, as in Akka, or a
-    /// single one, as in Cassandra.
+    /// The assumed intervals before the first real one: two that differ by half an interval, as in
+    /// Akka, or a single one, as in Cassandra.
     fn initial_intervals(&self) -> [i64; 2] {
         let mean = self.first_estimate;
         let offset = if self.distribution.has_deviation() { mean.nanos() / 4 } else { 0 };
@@ -124,9 +138,15 @@ impl Phi {
 
     /// Whether to learn the interval that ends with this arrival.
     #[inline]
-    fn is_learned(&self, history: &IntervalHistory, interval: i64, arrival: &HeartbeatArrival) -> bool {
+    fn is_learned(
+        &self,
+        history: &IntervalHistory,
+        interval: i64,
+        arrival: &HeartbeatArrival,
+    ) -> bool {
         let too_long = self.max_interval.is_some_and(|max| interval > value_of(max));
-        let is_skipped = || self.outages == Outages::Skip && arrival.arrived > self.deadline(history);
+        let is_skipped =
+            || self.outages == Outages::Skip && arrival.arrived > self.deadline(history);
         !too_long && !is_skipped()
     }
 }
@@ -153,8 +173,8 @@ impl Detector for Phi {
                 history.window.push(longer, self.window);
             }
         } else {
-            // Negative if a heartbeat counts from its timestamp and was overtaken. Then the interval before
-            // was too long by the same amount.
+            // Negative if a heartbeat counts from its timestamp and was overtaken. Then the
+            // interval before was too long by the same amount.
             let interval = nanos_of(arrival.counts_from) - nanos_of(history.last);
             if self.is_learned(history, interval, &arrival) {
                 history.window.push(interval, self.window);
@@ -225,25 +245,29 @@ impl Advice for Phi {
         self.first_estimate != interval
     }
 
-    /// The timeout after a long time without faults. Each interval is a random number of heartbeat intervals
-    /// (because of losses) plus the difference of two latencies.
+    /// The timeout after a long time without faults. Each interval is a random number of heartbeat
+    /// intervals (because of losses) plus the difference of two latencies.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
-        /// Above this many standard deviations per interval, overtaking heartbeats are too rare to matter.
+        /// Above this many standard deviations per interval, overtaking heartbeats are too rare to
+        /// matter.
         const MAX_OVERTAKING: f64 = 3.0;
         /// Above this many standard deviations, a limit is reached too rarely to matter.
         const MARGIN: f64 = 5.0;
         let (interval, arriving) = (steady.interval.seconds(), 1.0 - steady.loss);
         let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
-        let (mean, loss_deviation) = (interval / arriving, interval * steady.loss.sqrt() / arriving);
+        let (mean, loss_deviation) =
+            (interval / arriving, interval * steady.loss.sqrt() / arriving);
         if !mean.is_finite()
             || !steady.mean_latency.is_finite()
             || MAX_OVERTAKING * latency_deviation > interval
         {
             return None;
         }
-        let deviation = (loss_deviation * loss_deviation + latency_deviation * latency_deviation).sqrt();
+        let deviation =
+            (loss_deviation * loss_deviation + latency_deviation * latency_deviation).sqrt();
         let silence_timeout = self.timeout_after(mean, deviation);
-        let limits = [self.max_interval, (self.outages == Outages::Skip).then_some(silence_timeout)];
+        let limits =
+            [self.max_interval, (self.outages == Outages::Skip).then_some(silence_timeout)];
         let is_never_reached =
             |limit: Span| steady.loss == 0.0 && limit.seconds() >= mean + MARGIN * deviation;
         let is_known = limits.into_iter().flatten().all(is_never_reached);
@@ -255,7 +279,8 @@ impl Advice for Phi {
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
-        // Every heartbeat but the first adds an interval; the first adds the one or two assumed ones.
+        // Every heartbeat but the first adds an interval; the first adds the one or two assumed
+        // ones.
         let initial = if self.distribution.has_deviation() { 1.0 } else { 0.0 };
         Window::bytes(self.window, if heartbeats > 0.0 { heartbeats + initial } else { 0.0 })
     }

@@ -1,6 +1,7 @@
 //! A fixed timeout: a node is suspected if no heartbeat arrives for this long.
 //!
-//! A longer timeout tolerates more lost and late heartbeats. Each second more delays detection by a second.
+//! A longer timeout tolerates more lost and late heartbeats. Each second more delays detection by a
+//! second.
 
 use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
 use crate::base::config::required;

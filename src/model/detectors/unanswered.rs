@@ -1,11 +1,12 @@
-//! Suspects a node if a probe has been unanswered for a fixed time, as Ceph, Redis Cluster and websockets do.
+//! Suspects a node if a probe has been unanswered for a fixed time, as Ceph, Redis Cluster and
+//! websockets do.
 //!
-//! Any reply ends the wait, even one after the `probe_timeout` of the topology. So that key only says when the detector
-//! hears of a missing reply.
+//! Any reply ends the wait, even one after the `probe_timeout` of the topology. So that key only
+//! says when the detector hears of a missing reply.
 
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
-    TimeoutKey,
+    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
+    SuggestedSetting, TimeoutKey,
 };
 use crate::base::config::{TableReader, required};
 use crate::base::units::time::{Span, Time};
@@ -37,11 +38,15 @@ impl Unanswered {
             None => table.report(
                 "kind",
                 "this topology sends no probes that could be unanswered",
-                "write kind = \"timeout\", or use a topology that probes: \"pull\", or \"peers\" with direction = \"pull\"",
+                "write kind = \"timeout\", or use a topology that probes: \"pull\", or \"peers\" \
+                 with direction = \"pull\"",
             ),
             Some(probe_timeout) if probe_timeout > self.timeout => table.report(
                 "timeout",
-                format!("a missing reply is only noticed after the probe_timeout of {probe_timeout}"),
+                format!(
+                    "a missing reply is only noticed after the probe_timeout of \
+                    {probe_timeout}"
+                ),
                 format!("write probe_timeout = \"{}\" in [topology]", self.timeout),
             ),
             Some(_) => (),
@@ -102,7 +107,11 @@ impl Advice for Unanswered {
 
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let silence = self.interval + self.timeout;
-        Some(SilenceBeforeSuspicion { since: SilenceStart::LastAnsweredRequest, min: silence, max: silence })
+        Some(SilenceBeforeSuspicion {
+            since: SilenceStart::LastAnsweredRequest,
+            min: silence,
+            max: silence,
+        })
     }
 
     fn timeout_key(&self) -> TimeoutKey {
@@ -119,18 +128,27 @@ mod tests {
         let at = |second| Time::ZERO + Span::from_secs(second);
         let detector = Unanswered { timeout: Span::from_secs(10), interval: Span::SECOND };
         // There is one probe per second: `+` is a reply, and `-` a miss.
-        for (probes, deadline) in
-            [("++", Time::NEVER), ("+-", at(12)), ("+---", at(12)), ("--+", Time::NEVER), ("-+--", at(13))]
-        {
+        for (probes, deadline) in [
+            ("++", Time::NEVER),
+            ("+-", at(12)),
+            ("+---", at(12)),
+            ("--+", Time::NEVER),
+            ("-+--", at(13)),
+        ] {
             let mut history = detector.start(Time::ZERO);
             for (second, probe) in (1..).zip(probes.chars()) {
                 let (sent, end) = (at(second), at(second + 1));
                 if probe == '+' {
-                    let arrival =
-                        HeartbeatArrival { sent, arrived: end, counts_from: end, exchange_started: sent };
+                    let arrival = HeartbeatArrival {
+                        sent,
+                        arrived: end,
+                        counts_from: end,
+                        exchange_started: sent,
+                    };
                     detector.heartbeat_received(&mut history, arrival);
                 } else {
-                    detector.reply_missed(&mut history, MissedReply { requested_at: sent, since: end });
+                    detector
+                        .reply_missed(&mut history, MissedReply { requested_at: sent, since: end });
                 }
             }
             assert_eq!(detector.deadline(&history), deadline, "{probes}");

@@ -56,7 +56,8 @@ impl Window {
         const MIN_CAPACITY: usize = 8;
         let (length, capacity) = (self.values.len(), self.values.capacity());
         if length == capacity {
-            self.values.reserve_exact((capacity.max(MIN_CAPACITY)).min(max_values as usize - length));
+            self.values
+                .reserve_exact((capacity.max(MIN_CAPACITY)).min(max_values as usize - length));
         }
     }
 
@@ -81,7 +82,8 @@ impl Window {
         let count = i128::from(self.len());
         let centre = i128::from(self.mean() as i64);
         let count_times_centre = product(count, centre);
-        let about_centre = self.squares - product(2 * centre, self.sum) + product(count_times_centre, centre);
+        let about_centre =
+            self.squares - product(2 * centre, self.sum) + product(count_times_centre, centre);
         let offset = to_f64(self.sum - count_times_centre);
         let count = f64::from(self.len());
         ((to_f64(about_centre) - offset * offset / count) / count).max(0.0)
@@ -104,7 +106,8 @@ fn to_f64(value: i128) -> f64 {
     i64::try_from(value).map_or_else(|_| large(value), |small| small as f64)
 }
 
-/// Cannot overflow: see [`Window::MAX_VALUE`]. An overflow check would cost more than the rest of `push`.
+/// Cannot overflow: see [`Window::MAX_VALUE`]. An overflow check would cost more than the rest of
+/// `push`.
 #[inline]
 fn product(a: i128, b: i128) -> i128 {
     a.wrapping_mul(b)
@@ -125,7 +128,11 @@ mod tests {
         let last = &values[values.len().saturating_sub(max_values)..];
         let count = last.len() as f64;
         let mean = last.iter().sum::<i64>() as f64 / count;
-        (mean, last.iter().map(|value| (*value as f64 - mean) * (*value as f64 - mean)).sum::<f64>() / count)
+        (
+            mean,
+            last.iter().map(|value| (*value as f64 - mean) * (*value as f64 - mean)).sum::<f64>()
+                / count,
+        )
     }
 
     #[test]
@@ -153,7 +160,8 @@ mod tests {
         let mut window = Window::default();
         for heartbeat in 0..10_000_000_i64 {
             // Sometimes a long silence enters the window.
-            let value = if heartbeat % 1_000_003 == 0 { 3_600 * SECOND } else { SECOND + heartbeat % 2 };
+            let value =
+                if heartbeat % 1_000_003 == 0 { 3_600 * SECOND } else { SECOND + heartbeat % 2 };
             window.push(value, 1000);
         }
         assert_eq!((window.mean(), window.variance()), (SECOND as f64 + 0.5, 0.25));
@@ -174,7 +182,9 @@ mod tests {
 
     #[test]
     fn memory_is_estimated() {
-        for (max_values, pushed, bytes) in [(1000, 1e6, 8000.0), (1000, 100.0, 1600.0), (10, 0.0, 0.0)] {
+        for (max_values, pushed, bytes) in
+            [(1000, 1e6, 8000.0), (1000, 100.0, 1600.0), (10, 0.0, 0.0)]
+        {
             assert_eq!(Window::bytes(max_values, pushed), bytes);
         }
     }

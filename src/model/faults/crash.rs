@@ -44,7 +44,9 @@ impl Crash {
         let start_window = match timing.start_times() {
             StartTimes::Random(_) => Span::LONGEST,
             _ if timing.is_staggered() => Span::ZERO,
-            StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, .. } => latest - earliest,
+            StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, .. } => {
+                latest - earliest
+            }
         };
         CrashProfile {
             min_duration: timing.min_duration(),
@@ -56,7 +58,8 @@ impl Crash {
     }
 }
 
-/// When and where processes crash, for the formulas that predict results. The default stands for no crash.
+/// When and where processes crash, for the formulas that predict results. The default stands for no
+/// crash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CrashProfile {
     /// The minimum time until the restart; `None` if the process stays down.
@@ -73,7 +76,8 @@ pub(crate) struct CrashProfile {
 
 impl Fault for Crash {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let effect = FaultEffect::Crash { refuses_connections: self.connections == AfterCrash::Refused };
+        let effect =
+            FaultEffect::Crash { refuses_connections: self.connections == AfterCrash::Refused };
         self.schedule.plan(&effect, context)
     }
 

@@ -1,4 +1,5 @@
-//! Some links lose more messages, or are slower: a damaged cable, a detour through another continent.
+//! Some links lose more messages, or are slower: a damaged cable, a detour through another
+//! continent.
 
 use std::sync::Arc;
 
@@ -7,7 +8,9 @@ use super::{FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{TableReader, default, optional, required};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{
+    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
+};
 
 crate::table! {
     /// Links have more latency or loss, but messages still pass.
@@ -44,7 +47,8 @@ impl Degrade {
     }
 
     fn targets(&self) -> impl Iterator<Item = &Target> {
-        let ends = self.links.iter().flat_map(|links| [links.from.as_target(), links.to.as_target()]);
+        let ends =
+            self.links.iter().flat_map(|links| [links.from.as_target(), links.to.as_target()]);
         self.nodes.iter().chain(ends)
     }
 }

@@ -17,10 +17,14 @@ impl FaultConfig {
     /// A pause of one member that starts within this range.
     pub(crate) fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
         let timing = FaultTiming::within(start, None, length);
-        FaultConfig::Pause(Pause::of_process(FaultSchedule { nodes: Target::member(member), timing }))
+        FaultConfig::Pause(Pause::of_process(FaultSchedule {
+            nodes: Target::member(member),
+            timing,
+        }))
     }
 
-    /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a new one after `every`.
+    /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a
+    /// new one after `every`.
     pub(crate) fn repeated_failure(
         failure: Failure,
         nodes: Target,
@@ -28,7 +32,8 @@ impl FaultConfig {
         every: Span,
         length: Span,
     ) -> FaultConfig {
-        let schedule = FaultSchedule { nodes, timing: FaultTiming::within(first, Some(every), length) };
+        let schedule =
+            FaultSchedule { nodes, timing: FaultTiming::within(first, Some(every), length) };
         match failure {
             Failure::Crash => FaultConfig::Crash(Crash::of_machine(schedule)),
             Failure::Hang => FaultConfig::Hang(Hang { schedule }),

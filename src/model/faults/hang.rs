@@ -1,6 +1,7 @@
 //! A process hangs: it still sends and answers heartbeats, but does no work.
 //!
-//! Unlike a pause of the application, this is a failure. An observer that declares the node dead is right.
+//! Unlike a pause of the application, this is a failure. An observer that declares the node dead is
+//! right.
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::units::time::{Span, Time};

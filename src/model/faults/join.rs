@@ -1,6 +1,7 @@
 //! A node becomes a member during the run, as when a cluster grows.
 //!
-//! The number of nodes is fixed, so it is one of them. It is away until it joins, and all others know that.
+//! The number of nodes is fixed, so it is one of them. It is away until it joins, and all others
+//! know that.
 
 use super::timing::{FaultOccurrence, StartTime, fault_events};
 use super::{FaultReadContext, FaultTiming, Target};
@@ -34,9 +35,11 @@ impl Join {
 
 impl Fault for Join {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        // A node whose turn comes after the run is away all the time. None joins at the very start, because it would not say so.
-        let joins =
-            self.timing.occurrences(&self.nodes, &FaultContext { end: Time::AFTER_ANY_RUN, ..*context });
+        // A node whose turn comes after the run is away all the time. None joins at the very start,
+        // because it would not say so.
+        let joins = self
+            .timing
+            .occurrences(&self.nodes, &FaultContext { end: Time::AFTER_ANY_RUN, ..*context });
         let until_join = |join: FaultOccurrence| FaultOccurrence {
             start: Time::ZERO,
             end: Some(join.start.max(Time::ZERO.just_after())),

@@ -1,6 +1,8 @@
-//! A node leaves as planned, as in a deployment. It tells its observers, finishes its work, and stops.
+//! A node leaves as planned, as in a deployment. It tells its observers, finishes its work, and
+//! stops.
 //!
-//! That is neither a crash nor a false positive. If the news is lost, only the timeout finds out that the node is gone.
+//! That is neither a crash nor a false positive. If the news is lost, only the timeout finds out
+//! that the node is gone.
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{TableReader, default};
@@ -9,7 +11,8 @@ use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent, Latency};
 
 crate::table! {
-    /// The node tells its observers that it leaves, and stops. After `for` it joins again, with empty memory.
+    /// The node tells its observers that it leaves, and stops. After `for` it joins again, with
+    /// empty memory.
     pub struct Leave(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
@@ -23,9 +26,12 @@ impl Leave {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         context.check_membership(&self.schedule.nodes, table);
         let (drain, lengths) = (self.drain, self.schedule.timing().duration());
-        if drain > Span::ZERO && lengths.is_some_and(|lengths| lengths.quantile(1.0) <= drain.seconds()) {
-            let reason =
-                format!("`for` includes the drain of {drain}, so the node would be back before it stops");
+        if drain > Span::ZERO
+            && lengths.is_some_and(|lengths| lengths.quantile(1.0) <= drain.seconds())
+        {
+            let reason = format!(
+                "`for` includes the drain of {drain}, so the node would be back before it stops"
+            );
             table.report("drain", reason, "make `for` longer than drain");
         }
     }

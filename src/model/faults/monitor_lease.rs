@@ -1,7 +1,8 @@
 //! A monitor that must itself hold a lease, or lead a quorum, loses its role in a long fault.
 //!
-//! Its verdicts then have no effect, and whoever takes the role starts all timeouts again. For the nodes that is the
-//! same as a crash and a restart of the monitor. So the plan of the faults is changed, and the engine needs no new rule.
+//! Its verdicts then have no effect, and whoever takes the role starts all timeouts again. For the
+//! nodes that is the same as a crash and a restart of the monitor. So the plan of the faults is
+//! changed, and the engine needs no new rule.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +10,13 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, MonitorLease, PauseScope};
 
-/// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor takes over, if there is one.
-pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: MonitorLease, cluster: Cluster) {
+/// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor
+/// takes over, if there is one.
+pub(crate) fn apply_monitor_lease(
+    plan: &mut Vec<(Time, FaultEvent)>,
+    lease: MonitorLease,
+    cluster: Cluster,
+) {
     let end_of = |(time, event): &(Time, FaultEvent)| match event {
         FaultEvent::End { fault_id } => Some((*fault_id, *time)),
         FaultEvent::Begin { .. } => None,
@@ -31,21 +37,27 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
             continue;
         };
         let expiry = |duration: Option<Span>| {
-            Some(*start + duration?).filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
+            Some(*start + duration?)
+                .filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
         };
-        // What silences all nodes at once, as a fault of their switch does, silences the successors, too.
+        // What silences all nodes at once, as a fault of their switch does, silences the
+        // successors, too.
         let has_successor = silenced_at[start].len() < cluster.nodes() as usize;
         let takeover = expiry(lease.replaced_after).filter(|_| has_successor);
-        let exits = matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
+        let exits =
+            matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
         if takeover.is_none() && !exits {
             continue;
         }
         if !matches!(effect, FaultEffect::Crash { .. }) {
-            (*target, *effect) = (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
+            (*target, *effect) =
+                (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
         }
         takeovers.extend(takeover.map(|time| (*fault_id, time)));
     }
-    plan.retain(|event| end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id)));
+    plan.retain(|event| {
+        end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id))
+    });
     plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));
     plan.sort_by_key(|(time, _)| *time);
 }
@@ -55,11 +67,15 @@ fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
     match (target, effect) {
         (FaultTarget::Node(node), FaultEffect::Partition(_)) => Some(node),
         (FaultTarget::Network, FaultEffect::Partition(partition)) => match &partition.sides[..] {
-            [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => Some(NodeId(isolated[0].start)),
+            [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => {
+                Some(NodeId(isolated[0].start))
+            }
             _ => None,
         },
         (FaultTarget::Node(node), FaultEffect::Crash { .. }) => Some(node),
-        (FaultTarget::Node(node), FaultEffect::Pause(pause)) if pause.scope != PauseScope::Application => {
+        (FaultTarget::Node(node), FaultEffect::Pause(pause))
+            if pause.scope != PauseScope::Application =>
+        {
             Some(node)
         }
         _ => None,

@@ -1,4 +1,5 @@
-//! A network partition: some nodes cannot reach others, because of a failed switch or a wrong firewall rule.
+//! A network partition: some nodes cannot reach others, because of a failed switch or a wrong
+//! firewall rule.
 //!
 //! An isolated set of nodes is one side of the partition: its members still reach each other.
 
@@ -21,11 +22,14 @@ use crate::engine::protocol::{
 crate::table! {
     /// Some nodes cannot reach others.
     pub struct Partition(context: FaultReadContext<'_>) {
-        /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all others.
+        /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all
+        /// others.
         groups: Option<Groups> = optional().such_as("[\"n0..n4\", [\"n5..n9\", \"m0\"]]"),
-        /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one group.
+        /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one
+        /// group.
         pub(super) isolate: Option<Target> = optional().such_as("n0").misnamed("nodes"),
-        /// Which direction is blocked, as seen from the isolated nodes or from the first of two groups.
+        /// Which direction is blocked, as seen from the isolated nodes or from the first of two
+        /// groups.
         direction: BlockedDirection = default(BlockedDirection::Both),
         #[serde(flatten)]
         pub(super) timing: FaultTiming,
@@ -45,8 +49,9 @@ impl Partition {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let groups = self.groups().len();
         if self.direction != BlockedDirection::Both && groups > 2 {
-            let reason =
-                format!("directions \"in\" and \"out\" need exactly two groups, but there are {groups}");
+            let reason = format!(
+                "directions \"in\" and \"out\" need exactly two groups, but there are {groups}"
+            );
             table.report("direction", reason, "name two groups, or write direction = \"both\"");
         }
         self.timing.check_nodes(self.isolate.as_ref(), table, context);
@@ -56,7 +61,11 @@ impl Partition {
             && isolated.size(&context.cluster) == context.cluster.nodes()
         {
             let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
-            table.report("isolate", "these are all nodes, so there is nothing to isolate them from", help);
+            table.report(
+                "isolate",
+                "these are all nodes, so there is nothing to isolate them from",
+                help,
+            );
         }
     }
 
@@ -72,7 +81,8 @@ impl Partition {
     pub(crate) fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();
         let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
-        let named = |node: u32| groups.iter().flat_map(NodeSet::ranges).any(|range| range.contains(&node));
+        let named =
+            |node: u32| groups.iter().flat_map(NodeSet::ranges).any(|range| range.contains(&node));
         (first..cluster.nodes()).filter(move |node| !named(*node)).map(NodeId)
     }
 
@@ -144,7 +154,10 @@ impl Fault for Partition {
         };
         fault_events(
             occurrences,
-            &FaultEffect::Partition(Arc::new(NetworkPartition { sides, direction: self.direction })),
+            &FaultEffect::Partition(Arc::new(NetworkPartition {
+                sides,
+                direction: self.direction,
+            })),
         )
     }
 

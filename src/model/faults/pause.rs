@@ -1,8 +1,9 @@
-//! A process is paused, and continues later as if nothing had happened: garbage collection, a suspended
-//! virtual machine, a debugger.
+//! A process is paused, and continues later as if nothing had happened: garbage collection, a
+//! suspended virtual machine, a debugger.
 //!
-//! It keeps its memory. Timers and messages that were due during the pause are handled when it resumes. A machine that
-//! swaps or starves is worse: its timers go on while its messages wait, so it takes the others for dead.
+//! It keeps its memory. Timers and messages that were due during the pause are handled when it
+//! resumes. A machine that swaps or starves is worse: its timers go on while its messages wait, so
+//! it takes the others for dead.
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{Keyword, TableReader, default, optional};
@@ -13,12 +14,13 @@ use crate::engine::protocol::{
 };
 
 crate::table! {
-    /// The process is paused and then continues, as in a garbage collection or a VM migration. It keeps its memory.
+    /// The process is paused and then continues, as in a garbage collection or a VM migration. It
+    /// keeps its memory.
     pub struct Pause(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// What is paused: the whole process; only the application, so that heartbeats continue; or only input and output,
-        /// so that timeouts expire.
+        /// What is paused: the whole process; only the application, so that heartbeats continue; or
+        /// only input and output, so that timeouts expire.
         scope: PauseScope = default(PauseScope::Process),
         /// How many messages can wait for the paused process. Further ones are dropped.
         receive_buffer: Option<u32> = optional().or("no limit"),

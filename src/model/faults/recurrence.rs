@@ -23,10 +23,12 @@ pub(crate) struct Recurrence {
 }
 
 impl FaultConfig {
-    /// The timing of a fault that occurs again and again. Failures at fixed times are only examples.
+    /// The timing of a fault that occurs again and again. Failures at fixed times are only
+    /// examples.
     pub(crate) fn recurring_timing(&self) -> Option<&FaultTiming> {
-        let of_failure =
-            self.failure_timing().filter(|timing| timing.is_random() && timing.duration().is_some());
+        let of_failure = self
+            .failure_timing()
+            .filter(|timing| timing.is_random() && timing.duration().is_some());
         of_failure.or(self.disturbance_timing()).filter(|timing| timing.period().is_some())
     }
 
@@ -38,21 +40,24 @@ impl FaultConfig {
         }
     }
 
-    /// Whether a measured time contains it about as often as the long term does. All runs have fixed times in common, so
-    /// more runs do not make up for a difference.
+    /// Whether a measured time contains it about as often as the long term does. All runs have
+    /// fixed times in common, so more runs do not make up for a difference.
     pub(crate) fn is_typical_in(&self, measured: Range<Span>) -> bool {
         /// That is the usual precision of a rate.
         const TOLERANCE: f64 = 0.1;
         let length = (measured.end - measured.start).seconds();
-        let starts = self.failure_timing().or(self.disturbance_timing()).map(FaultTiming::start_times);
+        let starts =
+            self.failure_timing().or(self.disturbance_timing()).map(FaultTiming::start_times);
         match (self, starts) {
             (FaultConfig::Replay(log), _) => {
                 log.offset.is_none() || log.period.seconds() <= TOLERANCE * length
             }
             (_, Some(StartTimes::Scheduled { first, every: Some(every) })) => {
-                let (first, every) = (first.min.seconds().midpoint(first.max.seconds()), every.seconds());
+                let (first, every) =
+                    (first.min.seconds().midpoint(first.max.seconds()), every.seconds());
                 let before = |time: Span| ((time.seconds() - first) / every).ceil().max(0.0);
-                ((before(measured.end) - before(measured.start)) * every / length - 1.0).abs() <= TOLERANCE
+                ((before(measured.end) - before(measured.start)) * every / length - 1.0).abs()
+                    <= TOLERANCE
             }
             _ => true,
         }
@@ -60,7 +65,8 @@ impl FaultConfig {
 
     /// The same fault in the same phase, without the periods before its first start.
     pub(crate) fn in_first_period(&self) -> FaultConfig {
-        let earlier = self.recurring_timing().and_then(|timing| self.with_timing(timing.in_first_period()));
+        let earlier =
+            self.recurring_timing().and_then(|timing| self.with_timing(timing.in_first_period()));
         earlier.unwrap_or_else(|| self.clone())
     }
 
@@ -68,8 +74,10 @@ impl FaultConfig {
     pub(crate) fn recurrence(&self, cluster: Cluster, seed: u64) -> Option<Recurrence> {
         let timing = self.recurring_timing()?;
         // `mtbf` is the time between the end of one and the start of the next.
-        let length =
-            timing.duration().filter(|_| timing.is_random()).map_or(0.0, |lengths| lengths.quantile(0.5));
+        let length = timing
+            .duration()
+            .filter(|_| timing.is_random())
+            .map_or(0.0, |lengths| lengths.quantile(0.5));
         let period = timing.period()? + Span::from_seconds(length);
         let first = self.with_timing(timing.only_first_start())?;
         let (mut effect, mut by_run): (_, Vec<Vec<Vec<FaultTarget>>>) = (None, Vec::new());
@@ -85,12 +93,16 @@ impl FaultConfig {
             }
             let have_own_times = timing.is_random() && !self.hits_all_at_once();
             let together = starts.chunk_by(|one, other| one.0 == other.0 && !have_own_times);
-            by_run.push(together.map(|starts| starts.iter().map(|(_, target)| *target).collect()).collect());
+            by_run.push(
+                together.map(|starts| starts.iter().map(|(_, target)| *target).collect()).collect(),
+            );
         }
-        // Each run chooses its own `random` nodes, and it can matter which: one of them may be the leader.
+        // Each run chooses its own `random` nodes, and it can matter which: one of them may be the
+        // leader.
         let has_same_nodes = |targets: &Vec<Vec<FaultTarget>>| {
             let (all, first) = (targets.concat(), by_run[0].concat());
-            all.len() == first.len() && (all == first || all.iter().all(|target| first.contains(target)))
+            all.len() == first.len()
+                && (all == first || all.iter().all(|target| first.contains(target)))
         };
         let runs = if by_run.iter().all(has_same_nodes) { 1 } else { by_run.len() };
         Some(Recurrence {

@@ -1,4 +1,5 @@
-//! Outages, pauses and delays from a log, in the order and at the intervals at which they were measured.
+//! Outages, pauses and delays from a log, in the order and at the intervals at which they were
+//! measured.
 
 use std::sync::Arc;
 
@@ -8,13 +9,15 @@ use crate::base::units::numbers::{percent, short_duration};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget, PauseScope,
+    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
+    PauseScope,
 };
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 
 crate::table! {
-    /// Each affected node experiences the events of a log, again and again. `hbsim measure` writes such faults.
+    /// Each affected node experiences the events of a log, again and again. `hbsim measure` writes
+    /// such faults.
     pub struct Replay(context: FaultReadContext<'_>) {
         /// The affected nodes.
         nodes: Target = required("each"),
@@ -23,7 +26,8 @@ crate::table! {
         /// The time in the log at which the run starts.
         pub(super) offset: Option<Span> = optional().or("random for each node"),
         /// What the log contains.
-        pub events: Vec<ReplayEvent> = required("[{ kind = \"pause\", at = \"1m\", for = \"3s\" }]"),
+        pub events: Vec<ReplayEvent> = required("[{ kind = \"pause\", at = \"1m\", for = \"3s\" \
+            }]"),
     }
     check Replay::check;
 }
@@ -31,7 +35,8 @@ crate::table! {
 crate::table! {
     /// An event in a log.
     pub struct ReplayEvent {
-        /// The node is cut off from all others, its process is paused, the messages that it sends are late, or its links lose messages.
+        /// The node is cut off from all others, its process is paused, the messages that it sends
+        /// are late, or its links lose messages.
         pub kind: ReplayKind = required("pause"),
         /// When it starts in the log.
         pub at: Span = required("1m"),
@@ -76,7 +81,9 @@ impl ReplayEvent {
     pub(crate) fn describe(&self) -> String {
         let length = short_duration(self.length());
         let text = match self.loss {
-            Some(loss) => format!("the {length} with {} packet loss {}", percent(loss), self.source),
+            Some(loss) => {
+                format!("the {length} with {} packet loss {}", percent(loss), self.source)
+            }
             None => format!("the {} of {length} {}", self.kind.word(), self.source),
         };
         text.trim_end().to_owned()
@@ -88,15 +95,18 @@ impl ReplayEvent {
             ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
             ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
-                let (links, loss) = (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
-                let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
+                let (links, loss) =
+                    (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
+                let degradation =
+                    Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
                 (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
             }
             ReplayKind::Latency => {
                 let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
                 let added_latency = self.latency.unwrap_or_default();
-                let degradation = Degradation { links, loss: 0.0, latency_factor: 1.0, added_latency };
+                let degradation =
+                    Degradation { links, loss: 0.0, latency_factor: 1.0, added_latency };
                 (FaultTarget::Network, FaultEffect::Degradation(Arc::new(degradation)))
             }
         }
@@ -120,7 +130,11 @@ impl Replay {
             );
         }
         if self.nodes.is_all_at_once() {
-            table.report("nodes", "each node replays a log on its own", "write nodes = \"everybody\"");
+            table.report(
+                "nodes",
+                "each node replays a log on its own",
+                "write nodes = \"everybody\"",
+            );
         }
         let latest = self.events.iter().map(|event| event.at).chain(self.offset).max();
         if let Some(latest) = latest.filter(|latest| *latest > self.period) {
@@ -142,8 +156,9 @@ impl Fault for Replay {
                 .offset
                 .unwrap_or_else(|| self.period.fraction(context.time(context.entity(affected), 0)));
             for event in &self.events {
-                let mut start =
-                    Time::from_nanos((event.at + self.period - offset).nanos() % self.period.nanos());
+                let mut start = Time::from_nanos(
+                    (event.at + self.period - offset).nanos() % self.period.nanos(),
+                );
                 while start <= context.end {
                     let fault_id = context.fault_id(planned.len() / 2);
                     let (target, effect) = event.effect_on(node, context.cluster);

@@ -24,7 +24,11 @@ impl FaultSchedule {
     }
 
     /// All events of a fault that has this effect on each affected node.
-    pub(crate) fn plan(&self, effect: &FaultEffect, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+    pub(crate) fn plan(
+        &self,
+        effect: &FaultEffect,
+        context: &FaultContext,
+    ) -> Vec<(Time, FaultEvent)> {
         fault_events(self.timing.occurrences(&self.nodes, context), effect)
     }
 

@@ -26,8 +26,8 @@ pub(crate) struct Target {
 /// How the affected nodes are chosen.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Selection {
-    /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch. A list of
-    /// nodes could be too large before the memory is checked.
+    /// Nodes with these numbers, affected at the same time. The ranges are sorted and do not touch.
+    /// A list of nodes could be too large before the memory is checked.
     Together(Vec<Range<u32>>),
     /// This many members, chosen anew each time. Each is affected at its own time.
     Random(u32),
@@ -35,15 +35,15 @@ pub(super) enum Selection {
     Each,
     /// Every node of any role, each at its own time.
     EveryNode,
-    /// All nodes of any role at the same times and for the same length, because they share a switch or a host.
+    /// All nodes of any role at the same times and for the same length, because they share a switch
+    /// or a host.
     AllAtOnce,
     /// The node that leads at that time.
     Leader,
 }
 
 /// A regular expression for any selector, in a syntax that every editor supports.
-const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals|leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|\
-     region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
+const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals|leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
 /// A regular expression for selectors of a fixed set of nodes.
 const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
      region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
@@ -67,8 +67,12 @@ impl FromValue<FaultReadContext<'_>> for Target {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Target> {
-        let advice =
-            SelectorAdvice { context, key: position.key(), what: "the affected nodes", in_list: false };
+        let advice = SelectorAdvice {
+            context,
+            key: position.key(),
+            what: "the affected nodes",
+            in_list: false,
+        };
         Target::read(value, position, advice)
     }
 }
@@ -84,10 +88,12 @@ impl FromValue<FaultReadContext<'_>> for NodeSet {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<NodeSet> {
-        let advice = SelectorAdvice { context, key: position.key(), what: "a set of nodes", in_list: false };
+        let advice =
+            SelectorAdvice { context, key: position.key(), what: "a set of nodes", in_list: false };
         let target = Target::read(value, position, advice)?;
         if target.set().is_none() {
-            let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work for the nodes of a fault";
+            let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work \
+                for the nodes of a fault";
             let reason = "a set of nodes can hold only names, ranges and regions";
             return position.report_with_help(value, reason, help);
         }
@@ -123,7 +129,11 @@ impl Target {
     }
 
     /// Reads a selector: a string or a list of strings.
-    fn read(value: &Value, position: &ValuePosition<'_>, advice: SelectorAdvice<'_>) -> Option<Target> {
+    fn read(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        advice: SelectorAdvice<'_>,
+    ) -> Option<Target> {
         let ValueKind::List(items) = &value.kind else {
             let (text, selection) = parse_selector(value, &advice, position)?;
             return Some(Target { names: vec![text], selection });
@@ -188,9 +198,10 @@ impl Target {
             Selection::Together(ranges) => {
                 ranges.iter().cloned().flatten().map(NodeId).map(FaultTarget::Node).collect()
             }
-            Selection::Random(count) => {
-                draw_members(*count, occurrence, context).into_iter().map(FaultTarget::Node).collect()
-            }
+            Selection::Random(count) => draw_members(*count, occurrence, context)
+                .into_iter()
+                .map(FaultTarget::Node)
+                .collect(),
             Selection::Each => cluster.all_members().map(FaultTarget::Node).collect(),
             Selection::EveryNode | Selection::AllAtOnce => {
                 (0..cluster.nodes()).map(NodeId).map(FaultTarget::Node).collect()
@@ -215,8 +226,8 @@ impl Target {
     }
 }
 
-/// The `count` members with the lowest random numbers. Each member has its own random stream, so a larger
-/// cluster changes the choice as little as possible.
+/// The `count` members with the lowest random numbers. Each member has its own random stream, so a
+/// larger cluster changes the choice as little as possible.
 fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<NodeId> {
     let source = context.random_streams.of(RandomPurpose::FaultTarget);
     let entity = |node: NodeId| context.fault_index << 32 | u64::from(node.0);
@@ -256,8 +267,13 @@ fn parse_set(
 ) -> Option<(String, Vec<Range<u32>>)> {
     let (text, selection) = parse_selector(value, advice, position)?;
     let Selection::Together(ranges) = selection else {
-        let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, `hosts`, `switch` or `leader`";
-        return position.report_with_help(value, "a list can hold only names, ranges and regions", help);
+        let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, `hosts`, \
+            `switch` or `leader`";
+        return position.report_with_help(
+            value,
+            "a list can hold only names, ranges and regions",
+            help,
+        );
     };
     Some((text, ranges))
 }
@@ -287,7 +303,9 @@ fn parse_selector(
         "everybody" | "hosts" => Some(Selection::EveryNode),
         "switch" => Some(Selection::AllAtOnce),
         "monitors" => observer_range(&text, NodeRole::Monitor, value, advice, position).map(nodes),
-        "coordinators" => observer_range(&text, NodeRole::Coordinator, value, advice, position).map(nodes),
+        "coordinators" => {
+            observer_range(&text, NodeRole::Coordinator, value, advice, position).map(nodes)
+        }
         "globals" => observer_range(&text, NodeRole::Global, value, advice, position).map(nodes),
         "leader" if advice.context.has_leader => Some(Selection::Leader),
         "leader" => {
@@ -319,7 +337,8 @@ fn range(
     if !first.is_empty() && !last.is_empty() {
         let first = node(first, value, advice, position)?;
         let last = node(last, value, advice, position)?;
-        if first <= last && advice.context.cluster.role(first) == advice.context.cluster.role(last) {
+        if first <= last && advice.context.cluster.role(first) == advice.context.cluster.role(last)
+        {
             return Some(first.0..last.0 + 1);
         }
     }
@@ -327,7 +346,12 @@ fn range(
     position.report_with_help(value, format!("`{name}` is not a range"), help)
 }
 
-fn random(share: &str, value: &Value, cluster: Cluster, position: &ValuePosition<'_>) -> Option<u32> {
+fn random(
+    share: &str,
+    value: &Value,
+    cluster: Cluster,
+    position: &ValuePosition<'_>,
+) -> Option<u32> {
     let members = cluster.members;
     let count = match share.strip_suffix('%') {
         Some(percent) => match percent.trim().parse::<f64>() {
@@ -347,7 +371,10 @@ fn random(share: &str, value: &Value, cluster: Cluster, position: &ValuePosition
         Some(count) if count > members => position.report_with_help(
             value,
             format!("{count} nodes are more than the {members} in the cluster"),
-            format!("use a cluster of at least {count} nodes, or choose fewer for this fault, such as \"random:10%\""),
+            format!(
+                "use a cluster of at least {count} nodes, or choose fewer for this fault, such \
+                as \"random:10%\""
+            ),
         ),
         count => count,
     }
@@ -384,7 +411,11 @@ fn observer_range(
     if !range.is_empty() {
         return Some(range);
     }
-    position.report_with_help(value, format!("this topology has no {name}"), available_observers(advice))
+    position.report_with_help(
+        value,
+        format!("this topology has no {name}"),
+        available_observers(advice),
+    )
 }
 
 /// Help for an unknown monitor: the roles that exist.
@@ -413,7 +444,8 @@ fn node(
         return coordinator(name, suffix, value, advice, position);
     }
     let letter = name.get(..1).unwrap_or_default();
-    let digits = name.get(1..).filter(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_digit()));
+    let digits =
+        name.get(1..).filter(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_digit()));
     let number: Option<u32> = digits.map(|digits| digits.parse().unwrap_or(u32::MAX));
     let role = [NodeRole::Member, NodeRole::Monitor, NodeRole::Global]
         .into_iter()
@@ -455,15 +487,22 @@ fn coordinator(
     let (region, digits) = suffix.rsplit_once('-').unwrap_or((suffix, ""));
     let number = digits.parse::<u32>().ok().filter(|_| digits.bytes().all(|b| b.is_ascii_digit()));
     match (names.iter().position(|known| *known == region), number) {
-        (Some(region), Some(number)) if number < each => Some(NodeId(start + region as u32 * each + number)),
+        (Some(region), Some(number)) if number < each => {
+            Some(NodeId(start + region as u32 * each + number))
+        }
         (known, _) => {
             let region = if known.is_some() {
                 region
             } else {
                 closest_match(region, names.iter().copied()).unwrap_or(names[0])
             };
-            let (reason, last) = (format!("there is no coordinator `{name}`"), each.saturating_sub(1));
-            position.report_with_help(value, reason, format!("the last one of {region} is c-{region}-{last}"))
+            let (reason, last) =
+                (format!("there is no coordinator `{name}`"), each.saturating_sub(1));
+            position.report_with_help(
+                value,
+                reason,
+                format!("the last one of {region} is c-{region}-{last}"),
+            )
         }
     }
 }
@@ -491,7 +530,8 @@ mod tests {
             (&[(0, 9), (2, 3), (0, 9)], &[(0, 9)]),
         ] {
             let merged = merge_ranges(ranges.iter().map(|(first, end)| *first..*end).collect());
-            let merged: Vec<(u32, u32)> = merged.into_iter().map(|range| (range.start, range.end)).collect();
+            let merged: Vec<(u32, u32)> =
+                merged.into_iter().map(|range| (range.start, range.end)).collect();
             assert_eq!(merged, one);
         }
     }

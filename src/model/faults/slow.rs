@@ -1,4 +1,5 @@
-//! A node takes longer to process each message: a machine that swaps, another process that takes its CPU.
+//! A node takes longer to process each message: a machine that swaps, another process that takes
+//! its CPU.
 
 use std::sync::Arc;
 

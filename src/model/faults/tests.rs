@@ -53,7 +53,8 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'pause'\nnodes = 'm1'\nreceive_buffer = 0\non_resume = 'messages'",
             "Node(NodeId(11))",
-            "Pause(PauseEffect { scope: Process, receive_buffer: 0, on_resume: Some(MessagesFirst) })",
+            "Pause(PauseEffect { scope: Process, receive_buffer: 0, on_resume: Some(MessagesFirst) \
+             })",
         ),
         (
             "kind = 'pause'\nnodes = 'n3'\nscope = 'application'\nreceive_buffer = 9",
@@ -70,11 +71,16 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
             "Node(NodeId(10))",
             "SlowProcessing(LatencyDistribution { distribution: Exponential(",
         ),
-        ("kind = 'clock'\nnodes = 'n3'\ndrift = -150", "Node(NodeId(3))", "ClockDrift { ppm: -150.0 }"),
+        (
+            "kind = 'clock'\nnodes = 'n3'\ndrift = -150",
+            "Node(NodeId(3))",
+            "ClockDrift { ppm: -150.0 }",
+        ),
         (
             "kind = 'partition'\ngroups = ['region:eu', ['n4..n5', 'n7', 'm0']]",
             "Network",
-            "Partition(NetworkPartition { sides: [[0..4], [4..6, 7..8, 10..11]], direction: Both })",
+            "Partition(NetworkPartition { sides: [[0..4], [4..6, 7..8, 10..11]], direction: Both \
+             })",
         ),
         (
             "kind = 'partition'\ngroups = ['n0', 'n1', 'monitors']",
@@ -94,12 +100,14 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
-            "Degradation(Degradation { links: ToAndFrom([4..10]), loss: 0.2, latency_factor: 1.0, added_latency: Span(0) })",
+            "Degradation(Degradation { links: ToAndFrom([4..10]), loss: 0.2, latency_factor: 1.0, \
+             added_latency: Span(0) })",
         ),
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",
             "Network",
-            "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, latency_factor: 0.5, added_latency: Span(0) })",
+            "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, \
+             latency_factor: 0.5, added_latency: Span(0) })",
         ),
     ] {
         let plan = plan_of(&format!("{keys}\nat = '2m'\nfor = '30s'"));
@@ -119,15 +127,21 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
 #[test]
 fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
     for (keys, effect) in [
-        ("kind = 'partition'\nisolate", "Partition(NetworkPartition { sides: [], direction: Both })"),
+        (
+            "kind = 'partition'\nisolate",
+            "Partition(NetworkPartition { sides: [], direction: Both })",
+        ),
         (
             "kind = 'degrade'\nloss = 0.5\nnodes",
-            "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0, added_latency: Span(0) })",
+            "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0, \
+             added_latency: Span(0) })",
         ),
     ] {
-        let each = starts(&plan_of(&format!("{keys} = 'each'\nat = {{ between = ['1m', '50m'] }}")));
+        let each =
+            starts(&plan_of(&format!("{keys} = 'each'\nat = {{ between = ['1m', '50m'] }}")));
         assert_eq!(each.len(), 10);
-        let mut nodes: Vec<String> = each.iter().map(|(_, _, target, _)| format!("{target:?}")).collect();
+        let mut nodes: Vec<String> =
+            each.iter().map(|(_, _, target, _)| format!("{target:?}")).collect();
         nodes.sort_unstable();
         nodes.dedup();
         assert_eq!(nodes.len(), 10, "each once: {nodes:?}");
@@ -150,14 +164,21 @@ fn everybody_adds_the_monitors_and_keeps_the_times_of_the_members() {
     for timing in ["mtbf = '10m'\nfor = '5s'", "at = { between = ['1m', '9m'] }\nevery = '10m'"] {
         let of = |target: &str| {
             let plan = plan_of(&format!("kind = 'pause'\nnodes = '{target}'\n{timing}"));
-            let when = |(time, _, target, _): (Time, u64, FaultTarget, String)| (time, format!("{target:?}"));
+            let when = |(time, _, target, _): (Time, u64, FaultTarget, String)| {
+                (time, format!("{target:?}"))
+            };
             starts(&plan).into_iter().map(when).collect::<Vec<_>>()
         };
         let (mut all, each) = (of("everybody"), of("each"));
         for monitor in ["Node(NodeId(10))", "Node(NodeId(11))"] {
-            assert!(all.iter().filter(|(_, target)| target == monitor).count() > 2, "{monitor}: {all:?}");
+            assert!(
+                all.iter().filter(|(_, target)| target == monitor).count() > 2,
+                "{monitor}: {all:?}"
+            );
         }
-        all.retain(|(_, target)| !["Node(NodeId(10))", "Node(NodeId(11))"].contains(&target.as_str()));
+        all.retain(|(_, target)| {
+            !["Node(NodeId(10))", "Node(NodeId(11))"].contains(&target.as_str())
+        });
         assert_eq!(all, each);
     }
 }
@@ -165,12 +186,16 @@ fn everybody_adds_the_monitors_and_keeps_the_times_of_the_members() {
 #[test]
 fn nodes_that_share_a_switch_or_a_host_have_its_faults_at_the_same_times() {
     let one_host = "cluster.one_host = true";
-    for (nodes, cluster, together) in [("switch", "", 12), ("hosts", one_host, 12), ("hosts", "", 1)] {
+    for (nodes, cluster, together) in
+        [("switch", "", 12), ("hosts", one_host, 12), ("hosts", "", 1)]
+    {
         let fault = format!(
-            "kind = 'pause'\nnodes = '{nodes}'\nmtbf = '10m'\nfor = {{ kind = 'exponential', mean = '5s' }}"
+            "kind = 'pause'\nnodes = '{nodes}'\nmtbf = '10m'\n\
+             for = {{ kind = 'exponential', mean = '5s' }}"
         );
         let plan = plan(&scenario(&[REGIONS, cluster, MONITORED, TIMEOUT], &[&fault]), 0);
-        let sizes: Vec<usize> = plan.chunk_by(|one, other| one.0 == other.0).map(<[_]>::len).collect();
+        let sizes: Vec<usize> =
+            plan.chunk_by(|one, other| one.0 == other.0).map(<[_]>::len).collect();
         assert!(
             sizes.len() > 2 && sizes.iter().all(|size| *size == together),
             "{nodes} {cluster}: {sizes:?}"
@@ -181,14 +206,17 @@ fn nodes_that_share_a_switch_or_a_host_have_its_faults_at_the_same_times() {
 /// All faults that can affect members, with all kinds of timing.
 const MIXED: [&str; 10] = [
     "kind = 'pause'\nnodes = 'each'\nmtbf = '10m'\nfor = { kind = 'exponential', mean = '3s' }",
-    "kind = 'pause'\nnodes = 'random:3'\nat = { between = ['1m', '9m'] }\nevery = '10m'\nfor = '5s'",
+    "kind = 'pause'\nnodes = 'random:3'\nat = { between = ['1m', '9m'] }\nevery = '10m'\n\
+     for = '5s'",
     "kind = 'slow'\nnodes = 'n2..n5'\nadded_delay = '5ms'\nat = { between = ['1m', '50m'] }",
     "kind = 'clock'\nnodes = 'each'\ndrift = 300\nat = '0s'",
-    "kind = 'partition'\ngroups = ['n0..n4', 'n5..n9']\nmtbf = '7m'\nfor = { kind = 'gamma', mean = '1m', shape = 2 }",
+    "kind = 'partition'\ngroups = ['n0..n4', 'n5..n9']\nmtbf = '7m'\n\
+     for = { kind = 'gamma', mean = '1m', shape = 2 }",
     "kind = 'partition'\nisolate = 'n1..n3'\nevery = '4m'\nfor = '6m'",
     "kind = 'partition'\nisolate = 'each'\nmtbf = '20m'\nfor = '10s'\ndirection = 'in'",
     "kind = 'degrade'\nnodes = 'random:20%'\nevery = '9m'\nloss = 0.3\nfor = '1m'",
-    "kind = 'degrade'\nlinks = { from = 'n0', to = 'n1' }\nmtbf = '5m'\nlatency_factor = 8\nfor = '30s'",
+    "kind = 'degrade'\nlinks = { from = 'n0', to = 'n1' }\nmtbf = '5m'\nlatency_factor = 8\n\
+     for = '30s'",
     "kind = 'crash'\nnodes = 'each'\nmtbf = '30m'\nfor = '1m'",
 ];
 
@@ -227,7 +255,8 @@ fn later_faults_and_more_nodes_do_not_change_the_times_of_a_fault() {
     let each = &MIXED[..1];
     let ten_nodes = starts(&plan(&scenario(&head("cluster.nodes = 10"), each), 0));
     let mut twenty_nodes = starts(&plan(&scenario(&head("cluster.nodes = 20"), each), 0));
-    twenty_nodes.retain(|(_, _, target, _)| matches!(target, FaultTarget::Node(node) if node.0 < 10));
+    twenty_nodes
+        .retain(|(_, _, target, _)| matches!(target, FaultTarget::Node(node) if node.0 < 10));
     let start_times = |starts: &[(Time, u64, FaultTarget, String)]| -> Vec<(Time, FaultTarget)> {
         starts.iter().map(|(time, _, target, _)| (*time, *target)).collect()
     };
@@ -245,7 +274,9 @@ fn fault_ids_are_unique_and_each_end_has_a_start() {
                 assert!(numbers.insert(fault_id), "{fault_id} is new");
                 open.insert(fault_id);
             }
-            FaultEvent::End { fault_id } => assert!(open.remove(&fault_id), "{fault_id} has started"),
+            FaultEvent::End { fault_id } => {
+                assert!(open.remove(&fault_id), "{fault_id} has started")
+            }
         }
     }
 }
@@ -254,7 +285,9 @@ fn fault_ids_are_unique_and_each_end_has_a_start() {
 #[test]
 fn a_partition_may_start_again_before_it_ends() {
     let times = |lasts: &str| -> Vec<(f64, bool)> {
-        let fault = format!("kind = 'partition'\nisolate = 'n1'\nat = '10m'\nevery = '20m'\nfor = '{lasts}'");
+        let fault = format!(
+            "kind = 'partition'\nisolate = 'n1'\nat = '10m'\nevery = '20m'\nfor = '{lasts}'"
+        );
         let plan = plan_of(&fault);
         plan.iter()
             .map(|(time, event)| (time.seconds() / 60.0, matches!(event, FaultEvent::Begin { .. })))
@@ -274,10 +307,13 @@ fn a_partition_may_start_again_before_it_ends() {
 #[test]
 fn all_faults_read_back_from_their_resolved_form() {
     let more = [
-        "kind = 'pause'\nnodes = ['m0', 'n3']\nscope = 'application'\nreceive_buffer = 5\nat = '1m'",
+        "kind = 'pause'\nnodes = ['m0', 'n3']\nscope = 'application'\nreceive_buffer = 5\n\
+         at = '1m'",
         "kind = 'pause'\nnodes = 'm0'\non_resume = 'messages'\nat = '1m'",
-        "kind = 'slow'\nnodes = 'm0'\nadded_delay = { kind = 'uniform', min = '1ms', max = '2ms', floor = '1ms' }\nat = '1m'",
-        "kind = 'partition'\ngroups = ['n0', ['n1', 'monitors']]\ndirection = 'in'\nat = { between = ['1m', '2m'] }",
+        "kind = 'slow'\nnodes = 'm0'\n\
+         added_delay = { kind = 'uniform', min = '1ms', max = '2ms', floor = '1ms' }\nat = '1m'",
+        "kind = 'partition'\ngroups = ['n0', ['n1', 'monitors']]\ndirection = 'in'\n\
+         at = { between = ['1m', '2m'] }",
         "kind = 'degrade'\nlinks = { from = ['n0', 'n3..n5'], to = 'm0' }\nloss = 0.25\nat = '1m'",
         "kind = 'pause'\nnodes = 'everybody'\nmtbf = '5m'\nfor = '1s'",
     ];
@@ -285,7 +321,8 @@ fn all_faults_read_back_from_their_resolved_form() {
     let first = scenario(&head, &[&MIXED[..], &more[..]].concat());
     let resolved = first.to_resolved_toml().expect("it can be written");
     let document = Document::parse("faults", &resolved).expect("it is TOML");
-    let second = Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}\n{resolved}"));
+    let second = Scenario::read(&document, Path::new(""))
+        .unwrap_or_else(|page| panic!("{page}\n{resolved}"));
     assert_eq!(second.to_resolved_toml().expect("it can be written"), resolved);
     assert_eq!(format!("{:?}", plan(&second, 0)), format!("{:?}", plan(&first, 0)));
 }

@@ -104,12 +104,14 @@ impl FaultTiming {
             (None, None) => return,
         };
         if latest > context.duration {
-            let reason = format!("{latest} lies after the end of the run, which lasts {}", context.duration);
+            let reason =
+                format!("{latest} lies after the end of the run, which lasts {}", context.duration);
             table.report(key, reason, "choose an earlier time, or a longer duration");
         }
     }
 
-    /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups or links.
+    /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups
+    /// or links.
     pub(super) fn check_nodes(
         &mut self,
         nodes: Option<&Target>,
@@ -121,7 +123,11 @@ impl FaultTiming {
         match nodes.filter(|nodes| !nodes.is_all_at_once() && !nodes.is_leader()) {
             _ if self.mtbf.is_some() => {
                 let reason = "with `mtbf`, each node has random times of its own";
-                table.report("stagger", reason, "replace mtbf by `at` or `every`, or delete stagger");
+                table.report(
+                    "stagger",
+                    reason,
+                    "replace mtbf by `at` or `every`, or delete stagger",
+                );
             }
             Some(nodes) => self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1)),
             None => {
@@ -136,34 +142,48 @@ impl FaultTiming {
     }
 
     /// Reports an error if random nodes are chosen so often that it would take too long.
-    fn check_random_choice(&self, target: &Target, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+    fn check_random_choice(
+        &self,
+        target: &Target,
+        table: &TableReader<'_>,
+        context: &FaultReadContext<'_>,
+    ) {
         /// Drawing more random numbers would take longer than most runs.
         const MAX_RANDOM_NUMBERS: f64 = 1e10;
         let (Selection::Random(_), Some(every)) = (target.selection(), self.every) else { return };
-        let count = context.duration.seconds() / every.seconds() * f64::from(context.cluster.members);
+        let count =
+            context.duration.seconds() / every.seconds() * f64::from(context.cluster.members);
         if count > MAX_RANDOM_NUMBERS {
-            let reason = format!("choosing nodes this often takes about {count:.0e} random numbers");
+            let reason =
+                format!("choosing nodes this often takes about {count:.0e} random numbers");
             let help = "choose a longer interval, or use mtbf, which needs fewer random numbers";
             table.report("every", reason, help);
         }
     }
 
     /// All occurrences, for each affected node.
-    pub(crate) fn occurrences(&self, target: &Target, context: &FaultContext) -> Vec<FaultOccurrence> {
+    pub(crate) fn occurrences(
+        &self,
+        target: &Target,
+        context: &FaultContext,
+    ) -> Vec<FaultOccurrence> {
         if target.is_all_at_once() {
-            let (shared, nodes) = (self.network_occurrences(context), target.affected_by(0, context));
-            let of_nodes = shared.iter().flat_map(|shared| nodes.iter().map(move |node| (*node, shared)));
-            let numbered = |(number, (target, shared)): (usize, (FaultTarget, &FaultOccurrence))| {
-                FaultOccurrence { fault_id: context.fault_id(number), target, ..*shared }
-            };
+            let (shared, nodes) =
+                (self.network_occurrences(context), target.affected_by(0, context));
+            let of_nodes =
+                shared.iter().flat_map(|shared| nodes.iter().map(move |node| (*node, shared)));
+            let numbered =
+                |(number, (target, shared)): (usize, (FaultTarget, &FaultOccurrence))| {
+                    FaultOccurrence { fault_id: context.fault_id(number), target, ..*shared }
+                };
             return of_nodes.enumerate().map(numbered).collect();
         }
         let together = target.set().is_some() || self.is_staggered();
         self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
     }
 
-    /// All occurrences of a network fault around these nodes. A fixed set has common occurrences, and is
-    /// returned. Otherwise each occurrence names its node, and the returned set is empty.
+    /// All occurrences of a network fault around these nodes. A fixed set has common occurrences,
+    /// and is returned. Otherwise each occurrence names its node, and the returned set is empty.
     pub(crate) fn occurrences_around(
         &self,
         target: &Target,
@@ -180,8 +200,8 @@ impl FaultTiming {
         self.occurrences_at(true, |_| vec![FaultTarget::Network], context)
     }
 
-    /// All occurrences, where `affected` gives the targets of each. They start `together`, or each target has
-    /// its own time.
+    /// All occurrences, where `affected` gives the targets of each. They start `together`, or each
+    /// target has its own time.
     fn occurrences_at(
         &self,
         together: bool,
@@ -204,7 +224,8 @@ impl FaultTiming {
             }
             for (position, target) in (0..).zip(affected(occurrence)) {
                 let offset = offset + self.stagger.unwrap_or_default().times(position);
-                let entity = if together { context.shared_entity() } else { context.entity(target) };
+                let entity =
+                    if together { context.shared_entity() } else { context.entity(target) };
                 let start = Time::ZERO + context.start_time(first, entity, occurrence) + offset;
                 if start <= context.end {
                     let end = self.end_time(start, target, occurrence, context);
@@ -233,7 +254,8 @@ impl FaultTiming {
     ) {
         let mut last_end = Time::ZERO;
         for occurrence in 0.. {
-            let uptime = -libm::log1p(-context.time(context.entity(target), occurrence)) * mtbf.seconds();
+            let uptime =
+                -libm::log1p(-context.time(context.entity(target), occurrence)) * mtbf.seconds();
             let start = last_end + Span::from_seconds(uptime);
             if start > context.end {
                 return;
@@ -259,7 +281,8 @@ impl FaultTiming {
         occurrence: u64,
         context: &FaultContext,
     ) -> Option<Time> {
-        let random = || context.random(RandomPurpose::FaultDuration, context.entity(target), occurrence);
+        let random =
+            || context.random(RandomPurpose::FaultDuration, context.entity(target), occurrence);
         Some(start + self.r#for.as_ref()?.sample(random))
     }
 
@@ -300,7 +323,12 @@ impl FaultTiming {
 
     /// One start for each target, not later than [`FaultTiming::latest_start`].
     pub(super) fn only_first_start(&self) -> FaultTiming {
-        FaultTiming { at: self.at, stagger: self.stagger, spread: self.spread, ..FaultTiming::ALWAYS }
+        FaultTiming {
+            at: self.at,
+            stagger: self.stagger,
+            spread: self.spread,
+            ..FaultTiming::ALWAYS
+        }
     }
 
     /// The distribution of the duration; `None` if it lasts until the end of the run.
@@ -358,7 +386,9 @@ impl FaultContext {
     pub(super) fn entity(&self, target: FaultTarget) -> u64 {
         match target {
             FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
-            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => self.shared_entity(),
+            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
+                self.shared_entity()
+            }
         }
     }
 
@@ -367,7 +397,8 @@ impl FaultContext {
         self.fault_index << 32 | others as u64
     }
 
-    /// The random stream id for nodes that are affected together, for the leader, and for the network.
+    /// The random stream id for nodes that are affected together, for the leader, and for the
+    /// network.
     fn shared_entity(&self) -> u64 {
         self.fault_index << 32 | u64::from(u32::MAX)
     }
@@ -427,14 +458,17 @@ impl RandomTime {
 impl<C> FromValue<C> for StartTime {
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<StartTime> {
         match value.kind {
-            ValueKind::Table(_) => {
-                position.read(value, context).map(|RandomTime { between }| StartTime::Between { between })
-            }
+            ValueKind::Table(_) => position
+                .read(value, context)
+                .map(|RandomTime { between }| StartTime::Between { between }),
             _ => position.read(value, context).map(StartTime::At),
         }
     }
 
     fn value_type() -> ValueType {
-        ValueType::AnyOf(vec![<Span as FromValue>::value_type(), <RandomTime as FromValue>::value_type()])
+        ValueType::AnyOf(vec![
+            <Span as FromValue>::value_type(),
+            <RandomTime as FromValue>::value_type(),
+        ])
     }
 }

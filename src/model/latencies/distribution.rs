@@ -10,8 +10,8 @@ use crate::engine::network::Sampler;
 use crate::engine::protocol::Latency;
 use crate::engine::rng::Random;
 
-// `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is where something gives
-// up waiting, such as a transport that retries or a bounded queue.
+// `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is
+// where something gives up waiting, such as a transport that retries or a bounded queue.
 crate::table! {
     /// A distribution of durations, such as the latency of messages or the length of a fault.
     pub struct LatencyDistribution(loader: FileLoader) {

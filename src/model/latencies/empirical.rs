@@ -1,10 +1,11 @@
 //! Measured values from a file: latencies of a real network, or pauses of a real program.
 //!
-//! Each value in the file is equally likely. Values longer than the longest one never occur, so the file
-//! needs far more values than the rarity of the events of interest. The order of the values, such as bursts,
-//! is lost.
+//! Each value in the file is equally likely. Values longer than the longest one never occur, so the
+//! file needs far more values than the rarity of the events of interest. The order of the values,
+//! such as bursts, is lost.
 //!
-//! The format of the file is never guessed. If a line of a list or table is wrong, the file is refused.
+//! The format of the file is never guessed. If a line of a list or table is wrong, the file is
+//! refused.
 
 mod durations;
 mod rows;
@@ -19,8 +20,8 @@ use serde::{Deserialize, Serialize};
 
 use super::DurationDistribution;
 use crate::base::config::{
-    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default,
-    optional, required,
+    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType,
+    default, optional, required,
 };
 use crate::base::units::time::Span;
 use crate::engine::rng::Random;
@@ -97,8 +98,9 @@ impl Empirical {
             return;
         }
         let text = loader.load(&self.file).map_err(DurationFileError::from);
-        let read =
-            |text: Arc<str>| self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit);
+        let read = |text: Arc<str>| {
+            self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit)
+        };
         let mut values = match text.and_then(read) {
             Ok(durations) => durations,
             Err(DurationFileError { key, reason, help }) => return table.report(key, reason, help),
@@ -176,18 +178,28 @@ impl Format {
 
 impl<C> FromValue<C> for Column {
     fn value_type() -> ValueType {
-        ValueType::AnyOf(vec![ValueType::Text { noun: "name", pattern: Some(r"\S") }, COLUMN_NUMBER])
+        ValueType::AnyOf(vec![
+            ValueType::Text { noun: "name", pattern: Some(r"\S") },
+            COLUMN_NUMBER,
+        ])
     }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, _: &C) -> Option<Column> {
         match &value.kind {
-            ValueKind::Text(name) if !name.trim().is_empty() => Some(Column::Named(name.trim().to_owned())),
+            ValueKind::Text(name) if !name.trim().is_empty() => {
+                Some(Column::Named(name.trim().to_owned()))
+            }
             ValueKind::Integer(Some(number)) if (1..=MAX_COLUMN).contains(number) => {
                 Some(Column::Numbered(*number as u32))
             }
             other => {
-                let reason = format!("expected the name or number of a column, found {}", other.describe());
-                position.report_with_help(value, reason, "write column = \"pause_ms\", or column = 3")
+                let reason =
+                    format!("expected the name or number of a column, found {}", other.describe());
+                position.report_with_help(
+                    value,
+                    reason,
+                    "write column = \"pause_ms\", or column = 3",
+                )
             }
         }
     }
@@ -195,7 +207,8 @@ impl<C> FromValue<C> for Column {
 
 impl DurationDistribution for Empirical {
     fn draw(&self, stream: &mut Random) -> Span {
-        // The high half of the product: uniform over all values, except for one part in 2⁶⁴ / count.
+        // The high half of the product: uniform over all values, except for one part in 2⁶⁴ /
+        // count.
         let index = (u128::from(stream.bits()) * self.durations.len() as u128) >> 64;
         self.durations[index as usize]
     }

@@ -1,7 +1,8 @@
 //! Exponential latencies: the time that a message waits for one busy server.
 //!
-//! The standard deviation equals `mean`. With a `floor` for the travel time it is a simple model of queueing.
-//! Messages often overtake each other. Each `mean` added to a timeout makes false suspicions e times rarer.
+//! The standard deviation equals `mean`. With a `floor` for the travel time it is a simple model of
+//! queueing. Messages often overtake each other. Each `mean` added to a timeout makes false
+//! suspicions e times rarer.
 
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! Gamma latencies: several exponential waits in a row, such as a path of `shape` busy hops.
 //!
-//! The standard deviation is mean / √shape. 1 is the exponential distribution, and 100 is almost constant.
-//! Below 1, most messages are fast and a few very slow.
+//! The standard deviation is mean / √shape. 1 is the exponential distribution, and 100 is almost
+//! constant. Below 1, most messages are fast and a few very slow.
 
 use std::fmt;
 

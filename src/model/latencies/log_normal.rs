@@ -1,11 +1,12 @@
-//! Log-normal latencies: the usual distribution of one-way latencies in data centres and on the internet.
+//! Log-normal latencies: the usual distribution of one-way latencies in data centres and on the
+//! internet.
 //!
-//! Two keys set it: `median` and `p99`, `median` and `sigma`, or `mean` and `deviation`. `sigma` is the
-//! standard deviation of the logarithm: 0.1 in a quiet rack, 0.4 in a busy data centre, 1 on a bad radio
-//! link.
+//! Two keys set it: `median` and `p99`, `median` and `sigma`, or `mean` and `deviation`. `sigma` is
+//! the standard deviation of the logarithm: 0.1 in a quiet rack, 0.4 in a busy data centre, 1 on a
+//! bad radio link.
 //!
-//! A heavier tail needs a longer timeout for the same rate of false suspicions, but hardly changes the
-//! median.
+//! A heavier tail needs a longer timeout for the same rate of false suspicions, but hardly changes
+//! the median.
 
 use std::f64::consts::LOG2_E;
 use std::fmt;
@@ -20,7 +21,8 @@ use crate::engine::network::Sampler;
 use crate::engine::rng::{Random, RandomByTime};
 
 crate::table! {
-    /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean` and `deviation`.
+    /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean`
+    /// and `deviation`.
     pub struct LogNormal {
         /// The median.
         median: Option<Span> = optional().above(0).such_as("2ms"),
@@ -86,7 +88,8 @@ impl LogNormal {
         } else if !(MIN_SPREAD..=MAX_SPREAD).contains(&spread) {
             let key = if self.p99.is_some() { "p99" } else { "deviation" };
             let reason = format!(
-                "this {key} implies a sigma of {spread:e}; it must lie between {MIN_SPREAD} and {MAX_SPREAD}"
+                "this {key} implies a sigma of {spread:e}; it must lie between {MIN_SPREAD} and \
+                 {MAX_SPREAD}"
             );
             table.report(key, reason, help);
         }
@@ -146,8 +149,12 @@ impl Sampler for LogNormal {
 impl fmt::Display for LogNormal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("log-normal")?;
-        let durations =
-            [("median", self.median), ("p99", self.p99), ("mean", self.mean), ("deviation", self.deviation)];
+        let durations = [
+            ("median", self.median),
+            ("p99", self.p99),
+            ("mean", self.mean),
+            ("deviation", self.deviation),
+        ];
         for (key, duration) in durations {
             duration.map_or(Ok(()), |duration| write!(f, ", {key} {duration}"))?;
         }

@@ -1,7 +1,8 @@
 //! A mixture of distributions: a fast path and a detour, a cache hit and a miss.
 //!
-//! Each of the `parts` is a complete distribution with a `weight`. Only the ratio of the weights matters: 9
-//! and 1 mean 90 % and 10 %. A slow part with a low weight is the simplest model of a long tail.
+//! Each of the `parts` is a complete distribution with a `weight`. Only the ratio of the weights
+//! matters: 9 and 1 mean 90 % and 10 %. A slow part with a low weight is the simplest model of a
+//! long tail.
 
 use std::fmt;
 
@@ -35,7 +36,8 @@ crate::table! {
     }
 }
 
-const EXAMPLE: &str = "[{ weight = 9, kind = \"constant\", value = \"1ms\" }, { weight = 1, kind = \"exponential\", mean = \"1s\" }]";
+const EXAMPLE: &str = "[{ weight = 9, kind = \"constant\", value = \"1ms\" }, { weight = 1, kind = \
+    \"exponential\", mean = \"1s\" }]";
 
 fn with_shares(mut parts: Vec<Part>) -> Vec<Part> {
     let total: f64 = parts.iter().map(|part| part.weight).sum();
@@ -58,7 +60,8 @@ impl DurationDistribution for Mixture {
     fn draw(&self, stream: &mut Random) -> Span {
         let random = stream.fraction();
         // The last part also covers rounding errors above its cumulative share.
-        let part = self.parts.iter().find(|part| random < part.cumulative_share).or(self.parts.last());
+        let part =
+            self.parts.iter().find(|part| random < part.cumulative_share).or(self.parts.last());
         part.map_or(Span::ZERO, |part| part.distribution.sample(stream))
     }
 
@@ -72,8 +75,8 @@ impl DurationDistribution for Mixture {
 
     fn quantile(&self, level: f64) -> f64 {
         let quantiles = self.parts.iter().map(|part| part.distribution.quantile(level));
-        let (low, high) =
-            quantiles.fold((f64::INFINITY, 0.0f64), |(low, high), value| (low.min(value), high.max(value)));
+        let (low, high) = quantiles
+            .fold((f64::INFINITY, 0.0f64), |(low, high), value| (low.min(value), high.max(value)));
         // At the ends: the lowest and the highest of all parts.
         if level <= 0.0 {
             return low;
@@ -81,8 +84,8 @@ impl DurationDistribution for Mixture {
         if level >= 1.0 {
             return high;
         }
-        // Positive floats are ordered like their bits. So bisecting the bits finds the smallest float at
-        // which the level is reached.
+        // Positive floats are ordered like their bits. So bisecting the bits finds the smallest
+        // float at which the level is reached.
         let (mut low, mut high) = (low.to_bits(), high.to_bits());
         while low < high {
             let middle = low.midpoint(high);

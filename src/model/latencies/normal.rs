@@ -1,10 +1,10 @@
 //! Normal latencies: a quiet network with symmetric jitter.
 //!
-//! The tail is very thin: ten standard deviations never occur. So this distribution makes every timeout look
-//! good; the tail of real networks is at least that of the log-normal distribution.
+//! The tail is very thin: ten standard deviations never occur. So this distribution makes every
+//! timeout look good; the tail of real networks is at least that of the log-normal distribution.
 //!
-//! Negative values become zero: one in 741 if the mean is three standard deviations. `mean` and `deviation`
-//! are the values before that.
+//! Negative values become zero: one in 741 if the mean is three standard deviations. `mean` and
+//! `deviation` are the values before that.
 
 use std::f64::consts::PI;
 use std::fmt;

@@ -1,8 +1,8 @@
 //! Pareto latencies: a heavy tail. Most messages are fast, and a few are extremely slow.
 //!
-//! `scale` is the lowest latency, and the typical one. Twice the latency is exceeded 2^shape times less
-//! often. If `shape` is at most 2 the standard deviation is infinite, and at most 1 the mean, too. No timeout
-//! is long enough to be safe; add a `cap` for a realistic limit.
+//! `scale` is the lowest latency, and the typical one. Twice the latency is exceeded 2^shape times
+//! less often. If `shape` is at most 2 the standard deviation is infinite, and at most 1 the mean,
+//! too. No timeout is long enough to be safe; add a `cap` for a realistic limit.
 
 use std::f64::consts::LOG2_E;
 use std::fmt;
@@ -60,7 +60,8 @@ impl DurationDistribution for Pareto {
         }
         let logarithm = libm::log(limit / self.scale_seconds);
         let excess = self.shape - 1.0;
-        let tail = if excess == 0.0 { logarithm } else { -libm::expm1(-excess * logarithm) / excess };
+        let tail =
+            if excess == 0.0 { logarithm } else { -libm::expm1(-excess * logarithm) / excess };
         self.scale_seconds * (1.0 + tail)
     }
 }

@@ -33,19 +33,28 @@ fn distribution(keys: &str) -> LatencyDistribution {
     read_in(&folder(), keys).unwrap_or_else(|page| panic!("{keys}\n{page}"))
 }
 
-/// All distributions with typical keys, and some with unusual ones; the first three draws of a fixed random
-/// stream in nanoseconds.
+/// All distributions with typical keys, and some with unusual ones; the first three draws of a
+/// fixed random stream in nanoseconds.
 const DISTRIBUTIONS: &[(&str, [u64; 3])] = &[
     ("kind = \"constant\"\nvalue = \"10ms\"", [10_000_000, 10_000_000, 10_000_000]),
     ("kind = \"uniform\"\nmin = \"5ms\"\nmax = \"15ms\"", [7_579_467, 12_383_404, 14_665_989]),
-    ("kind = \"normal\"\nmean = \"50ms\"\ndeviation = \"10ms\"", [42_990_672, 55_605_707, 53_133_095]),
+    (
+        "kind = \"normal\"\nmean = \"50ms\"\ndeviation = \"10ms\"",
+        [42_990_672, 55_605_707, 53_133_095],
+    ),
     (
         "kind = \"normal\"\nmean = \"10ms\"\ndeviation = \"20ms\"\nfloor = \"1ms\"\ncap = \"40ms\"",
         [1_000_000, 22_211_414, 17_266_190],
     ),
-    ("kind = \"log-normal\"\nmedian = \"50ms\"\np99 = \"120ms\"", [38_407_114, 61_743_036, 56_256_973]),
+    (
+        "kind = \"log-normal\"\nmedian = \"50ms\"\np99 = \"120ms\"",
+        [38_407_114, 61_743_036, 56_256_973],
+    ),
     ("kind = \"log-normal\"\nmedian = \"50ms\"\nsigma = 0.4", [37_775_090, 62_567_832, 56_675_772]),
-    ("kind = \"log-normal\"\nmean = \"50ms\"\ndeviation = \"20ms\"", [35_437_707, 57_614_521, 52_379_563]),
+    (
+        "kind = \"log-normal\"\nmean = \"50ms\"\ndeviation = \"20ms\"",
+        [35_437_707, 57_614_521, 52_379_563],
+    ),
     (
         "kind = \"log-normal\"\nmedian = \"1ms\"\nsigma = 3.0\nfloor = \"100us\"\ncap = \"1s\"",
         [222_114, 5_474_750, 2_659_799],
@@ -57,7 +66,10 @@ const DISTRIBUTIONS: &[(&str, [u64; 3])] = &[
     ),
     ("kind = \"gamma\"\nmean = \"20ms\"\nshape = 2.5", [10_320_203, 24_807_866, 21_290_725]),
     ("kind = \"gamma\"\nmean = \"20ms\"\nshape = 1.0", [7_802_749, 15_762_995, 39_166_617]),
-    ("kind = \"gamma\"\nmean = \"20ms\"\nshape = 0.3\nfloor = \"1ms\"", [1_403_161, 12_526_563, 286_385_832]),
+    (
+        "kind = \"gamma\"\nmean = \"20ms\"\nshape = 0.3\nfloor = \"1ms\"",
+        [1_403_161, 12_526_563, 286_385_832],
+    ),
     ("kind = \"weibull\"\nscale = \"20ms\"\nshape = 0.7", [5_212_609, 14_234_040, 52_240_832]),
     (
         "kind = \"weibull\"\nscale = \"20ms\"\nshape = 3.6\ncap = \"30ms\"",
@@ -73,13 +85,15 @@ const DISTRIBUTIONS: &[(&str, [u64; 3])] = &[
         [1_500_000, 12_300_000, 250_000_000],
     ),
     (
-        "kind = \"empirical\"\nfile = \"numbers.txt\"\nformat = \"lines\"\nunit = \"ms\"\nfloor = \"1ms\"",
+        "kind = \"empirical\"\nfile = \"numbers.txt\"\nformat = \"lines\"\nunit = \"ms\"\n\
+         floor = \"1ms\"",
         [2_000_000, 13_300_000, 251_000_000],
     ),
     (
         "kind = \"mixture\"\nparts = [\n\
          { weight = 9.0, kind = \"uniform\", min = \"1ms\", max = \"2ms\", floor = \"1ms\" },\n\
-         { weight = 1.0, kind = \"log-normal\", median = \"1ms\", sigma = 1.0, cap = \"50ms\" }]\nfloor = \"1ms\"",
+         { weight = 1.0, kind = \"log-normal\", median = \"1ms\", sigma = 1.0, cap = \"50ms\" }]\n\
+         floor = \"1ms\"",
         [3_027_983, 3_195_077, 5_416_394],
     ),
     (

@@ -28,7 +28,11 @@ impl Uniform {
         let Uniform { min, max, .. } = self;
         if max <= min {
             let reason = format!("max {max} must exceed min {min}");
-            table.report("max", reason, "raise max; for a constant latency write kind = \"constant\"");
+            table.report(
+                "max",
+                reason,
+                "raise max; for a constant latency write kind = \"constant\"",
+            );
         }
     }
 }

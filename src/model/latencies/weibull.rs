@@ -1,8 +1,8 @@
 //! Weibull latencies: retries, bursts, congestion.
 //!
-//! 63 % of the messages do not exceed `scale`. With `shape` 1 it is the exponential distribution. Above 1,
-//! slow messages are rarer; 3.6 is almost symmetric. Below 1 the tail is longer, as measured on congested
-//! wide-area paths.
+//! 63 % of the messages do not exceed `scale`. With `shape` 1 it is the exponential distribution.
+//! Above 1, slow messages are rarer; 3.6 is almost symmetric. Below 1 the tail is longer, as
+//! measured on congested wide-area paths.
 
 use std::fmt;
 

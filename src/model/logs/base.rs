@@ -1,4 +1,5 @@
-//! The conditions that logs are added to. A log is too short to show rare faults, so those of the base remain.
+//! The conditions that logs are added to. A log is too short to show rare faults, so those of the
+//! base remain.
 
 use serde::Deserialize;
 use toml::{Table, Value};
@@ -29,7 +30,8 @@ impl BaseConditions {
         let base = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
-            let reason = format!("{name} is not a conditions file: line {line}: {}", error.message());
+            let reason =
+                format!("{name} is not a conditions file: line {line}: {}", error.message());
             Error::invalid(reason.replace(char::is_control, " "))
                 .with_help("hbsim show zone prints an example")
         })?;
@@ -42,11 +44,14 @@ impl BaseConditions {
 
     /// Its latency and its packet loss, as TOML.
     pub(super) fn network(&self) -> String {
-        let optional =
-            |key, value: &Option<Value>| value.as_ref().map_or(String::new(), |value| line(key, value));
+        let optional = |key, value: &Option<Value>| {
+            value.as_ref().map_or(String::new(), |value| line(key, value))
+        };
         let loss = match &self.loss {
             Some(loss) => line("loss", loss) + &optional("single_losses", &self.single_losses),
-            None => "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n".to_owned(),
+            None => {
+                "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n".to_owned()
+            }
         };
         optional("latency", &self.latency) + &loss
     }
@@ -56,7 +61,8 @@ impl BaseConditions {
         let mut text = String::new();
         for fault in &self.faults {
             text += "\n[[faults]]\n";
-            let (name, others): (Vec<_>, Vec<_>) = fault.iter().partition(|(key, _)| *key == "name");
+            let (name, others): (Vec<_>, Vec<_>) =
+                fault.iter().partition(|(key, _)| *key == "name");
             text.extend(name.into_iter().chain(others).map(|(key, value)| line(key, value)));
         }
         text

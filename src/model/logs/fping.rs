@@ -1,4 +1,5 @@
-//! The output of `fping`, which pings several hosts in turn: one line for each ping, or with `-C -q` for each host.
+//! The output of `fping`, which pings several hosts in turn: one line for each ping, or with
+//! `-C -q` for each host.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ pub(super) fn is_output(text: &str) -> bool {
         .any(|(_, result)| numbered(result).is_some() || list_of_times(result).is_some())
 }
 
-/// Reads all pings. Those to several hosts follow each other, as if one host had been measured for longer.
+/// Reads all pings. Those to several hosts follow each other, as if one host had been measured for
+/// longer.
 pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     let has_single_pings =
         text.lines().filter_map(host_and_result).any(|(_, result)| numbered(result).is_some());
@@ -41,23 +43,34 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn read_line(&mut self, line: &'a str, number: usize) -> Result<(), Refusal> {
         let Some((host, result)) = host_and_result(line) else { return Ok(()) };
-        let entry =
-            |round_trip| Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
-        let new_series =
-            || PingSeries { host: host.to_owned(), first_sequence: Some(0), ..PingSeries::default() };
+        let entry = |round_trip| Entry {
+            round_trip,
+            stamp: Stamp::of(line),
+            line: number,
+            is_damaged: false,
+        };
+        let new_series = || PingSeries {
+            host: host.to_owned(),
+            first_sequence: Some(0),
+            ..PingSeries::default()
+        };
         if let Some((sequence, rest)) = numbered(result) {
             let entry = entry(after(rest, " bytes, ").and_then(leading_duration));
-            if sequence == 0 && self.command.get(host).is_some_and(|series| !series.entries.is_empty()) {
+            if sequence == 0
+                && self.command.get(host).is_some_and(|series| !series.entries.is_empty())
+            {
                 self.finish_command(number)?;
             }
             // In an excerpt, a host starts where the others are.
             let others = self.command.values().next().and_then(|other| other.first_sequence);
             let first_sequence = others.or(Some(sequence));
-            let series = self.command.entry(host).or_insert(PingSeries { first_sequence, ..new_series() });
+            let series =
+                self.command.entry(host).or_insert(PingSeries { first_sequence, ..new_series() });
             let before = series.entries.len();
             series.add(sequence, entry)?;
             self.pings += series.entries.len() - before;
-        } else if let Some((sent, received)) = statistics(result).filter(|_| self.has_single_pings) {
+        } else if let Some((sent, received)) = statistics(result).filter(|_| self.has_single_pings)
+        {
             // Before version 5, this is the only line of a host that never replies.
             let series = self.command.entry(host).or_insert_with(new_series);
             let before = series.entries.len();
@@ -70,7 +83,8 @@ impl<'a> Reader<'a> {
         Refusal::check_size(self.pings, number)
     }
 
-    /// Versions before 5 have no line for a lost ping. So a host that ends long before the others is silent.
+    /// Versions before 5 have no line for a lost ping. So a host that ends long before the others
+    /// is silent.
     fn finish_command(&mut self, line: usize) -> Result<(), Refusal> {
         let rounds = self.command.values().map(|series| series.entries.len()).max().unwrap_or(0);
         for mut series in std::mem::take(&mut self.command).into_values() {
@@ -107,5 +121,9 @@ fn list_of_times(result: &str) -> Option<Vec<Option<f64>>> {
         Some((milliseconds, "")) => Some(Some(milliseconds / 1e3)),
         _ => (word == "-").then_some(None),
     };
-    result.split_whitespace().map(time).collect::<Option<Vec<_>>>().filter(|times| !times.is_empty())
+    result
+        .split_whitespace()
+        .map(time)
+        .collect::<Option<Vec<_>>>()
+        .filter(|times| !times.is_empty())
 }

@@ -1,4 +1,5 @@
-//! What a Go program prints with `GODEBUG=gctrace=1`: `gc 7 @12.345s 1%: 0.02+1.3+0.04 ms clock, …`.
+//! What a Go program prints with `GODEBUG=gctrace=1`:
+//! `gc 7 @12.345s 1%: 0.02+1.3+0.04 ms clock, …`.
 //!
 //! The first and the last phase of a collection stop the program. It runs during the others.
 
@@ -25,7 +26,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         let has_restarted = uptimes.last().is_some_and(|last| uptime < last);
         at += uptimes.last().map_or(0.0, |last| if has_restarted { uptime } else { uptime - last });
         uptimes.add(uptime, has_restarted, number);
-        let (total, first, last) = (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
+        let (total, first, last) =
+            (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
         // A container or syslog may have added the time at which the collection ended.
         let time = Timestamp::leading(line, 0.0).map(|(end, _)| end.plus(-total));
         let start = Position { at, time, line: Some(number), file: 0 };
@@ -40,12 +42,20 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         log.duration = log.duration.max(at + total);
     }
     uptimes.check(file)?;
-    let times =
-        log.entries.iter().map(|pause| pause.start.time).collect::<Option<Vec<_>>>().unwrap_or_default();
-    log.period =
-        times.first().zip(times.last()).map(|(from, until)| TimeRange { from: *from, until: *until });
+    let times = log
+        .entries
+        .iter()
+        .map(|pause| pause.start.time)
+        .collect::<Option<Vec<_>>>()
+        .unwrap_or_default();
+    log.period = times
+        .first()
+        .zip(times.last())
+        .map(|(from, until)| TimeRange { from: *from, until: *until });
     log.note_damaged(&damaged);
-    log.notes.push("It does not show for how long goroutines waited or helped the collector.".to_owned());
+    log.notes.push(
+        "It does not show for how long goroutines waited or helped the collector.".to_owned(),
+    );
     Ok(log)
 }
 

@@ -1,7 +1,7 @@
 //! Histograms of Prometheus, such as the durations of etcd's fsync. Each observation is a pause.
 //!
-//! A histogram has neither exact lengths nor times. So each pause has the upper limit of its bucket, and the pauses are
-//! spread evenly over the time that the histogram covers.
+//! A histogram has neither exact lengths nor times. So each pause has the upper limit of its
+//! bucket, and the pauses are spread evenly over the time that the histogram covers.
 
 use std::collections::BTreeMap;
 
@@ -48,10 +48,13 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
     for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
         let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
         let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
-        let limit = labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
+        let limit =
+            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
         let value = values.split_whitespace().next().and_then(|value| value.parse::<f64>().ok());
         match value.filter(|value| (0.0..1e18).contains(value)) {
-            Some(value) => histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value),
+            Some(value) => {
+                histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value)
+            }
             None if name.ends_with("_bucket") => {
                 return Err(file_error(
                     file,
@@ -66,11 +69,14 @@ pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError>
     let of_go = histograms
         .total("go_memstats_last_gc_time_seconds")
         .zip(histograms.total("process_start_time_seconds"));
-    let uptime = histograms.total("process_uptime_seconds").or(of_go.map(|(now, start)| now - start));
-    histograms.seconds = uptime.filter(|seconds| (1e-3..1e9).contains(seconds)).ok_or_else(|| {
-        let help = "save all of /metrics, or add a line with the uptime in seconds, such as: process_uptime_seconds 86400";
-        file_error(file, "does not say how much time its histogram covers", help)
-    })?;
+    let uptime =
+        histograms.total("process_uptime_seconds").or(of_go.map(|(now, start)| now - start));
+    histograms.seconds =
+        uptime.filter(|seconds| (1e-3..1e9).contains(seconds)).ok_or_else(|| {
+            let help = "save all of /metrics, or add a line with the uptime in seconds, such as: \
+            process_uptime_seconds 86400";
+            file_error(file, "does not say how much time its histogram covers", help)
+        })?;
     histograms.to_pauses(file)
 }
 
@@ -86,7 +92,8 @@ impl Histograms {
 
     /// The longest pauses of a known histogram, or of the only one.
     pub(super) fn to_pauses(&self, file: &str) -> Result<PauseLog, FileError> {
-        let name = self.choose().map_err(|help| file_error(file, "has no histogram of pauses", &help))?;
+        let name =
+            self.choose().map_err(|help| file_error(file, "has no histogram of pauses", &help))?;
         let buckets = self.buckets(name);
         if buckets.iter().any(|bucket| bucket.count < 0.0) {
             let reason = format!("has buckets of {} that do not add up", printable(name));
@@ -98,12 +105,19 @@ impl Histograms {
             "These are the longest of {} in a histogram. Each has the upper limit of its bucket.",
             counted(total, "observation")
         ));
-        for (position, bucket) in buckets.iter().enumerate().rev().filter(|(_, bucket)| bucket.count > 0.0) {
-            let length =
-                if bucket.up_to.is_finite() { bucket.up_to } else { self.beyond_last(name, &buckets) };
+        for (position, bucket) in
+            buckets.iter().enumerate().rev().filter(|(_, bucket)| bucket.count > 0.0)
+        {
+            let length = if bucket.up_to.is_finite() {
+                bucket.up_to
+            } else {
+                self.beyond_last(name, &buckets)
+            };
             if bucket.up_to.is_infinite() {
                 let [above, length] = [bucket.above, length].map(short_duration);
-                log.notes.push(format!("It has no limit for those above {above}: they count as {length}."));
+                log.notes.push(format!(
+                    "It has no limit for those above {above}: they count as {length}."
+                ));
             }
             // One more than is replayed shows that some are left out.
             let count = (bucket.count.ceil() as usize).min(MAX_EVENTS + 1 - log.entries.len());
@@ -135,25 +149,35 @@ impl Histograms {
 
     /// In ascending order.
     fn buckets(&self, name: &str) -> Vec<Bucket> {
-        let series = self.totals.iter().filter(|((other, _), _)| other.strip_suffix("_bucket") == Some(name));
+        let series = self
+            .totals
+            .iter()
+            .filter(|((other, _), _)| other.strip_suffix("_bucket") == Some(name));
         let mut limits: Vec<(f64, f64)> =
             series.filter_map(|((_, limit), count)| Some((limit.parse().ok()?, *count))).collect();
         limits.retain(|(limit, _)| *limit > 0.0);
-        limits.iter_mut().filter(|(limit, _)| *limit > 1e6).for_each(|(limit, _)| *limit = f64::INFINITY);
+        limits
+            .iter_mut()
+            .filter(|(limit, _)| *limit > 1e6)
+            .for_each(|(limit, _)| *limit = f64::INFINITY);
         // Without the last bucket, the count still shows what is in it.
         limits.extend(self.total(&format!("{name}_count")).map(|count| (f64::INFINITY, count)));
         limits.push((0.0, 0.0));
         sort_by_number(&mut limits, |(limit, _)| *limit);
         limits.dedup_by_key(|(limit, _)| *limit);
-        let bucket =
-            |pair: &[(f64, f64)]| Bucket { above: pair[0].0, up_to: pair[1].0, count: pair[1].1 - pair[0].1 };
+        let bucket = |pair: &[(f64, f64)]| Bucket {
+            above: pair[0].0,
+            up_to: pair[1].0,
+            count: pair[1].1 - pair[0].1,
+        };
         limits.windows(2).map(bucket).collect()
     }
 
     /// The longest observation that the sum of all observations allows.
     fn beyond_last(&self, name: &str, buckets: &[Bucket]) -> f64 {
         let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
-        let excess = self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));
+        let excess =
+            self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));
         let last = &buckets[buckets.len() - 1];
         (last.above + excess).min(LONGEST_SECONDS).max(last.above)
     }

@@ -1,10 +1,14 @@
-//! The logs of a Java virtual machine: unified logs (Java 9 or later) with any decorations, and those of Java 8.
+//! The logs of a Java virtual machine: unified logs (Java 9 or later) with any decorations, and
+//! those of Java 8.
 //!
-//! A pause is a garbage collection that stops the program, a safepoint, or a stall of one thread. Its line has the time
-//! at which it ended. Only the collections of Java 8 have the time at which they started.
+//! A pause is a garbage collection that stops the program, a safepoint, or a stall of one thread.
+//! Its line has the time at which it ended. Only the collections of Java 8 have the time at which
+//! they started.
 
 use super::uptimes::Uptimes;
-use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
+use super::{
+    LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted,
+};
 use crate::base::config::FileError;
 use crate::base::error::printable;
 use crate::base::units::numbers::sort_by_number;
@@ -54,8 +58,8 @@ struct Reader {
 }
 
 impl Reader {
-    /// Reads `[2024-05-17T10:00:00.126+0000][12.345s][info][gc] ` or `2024-05-17T10:00:00.126+0000: 12.345: `, and
-    /// returns the rest of the line.
+    /// Reads `[2024-05-17T10:00:00.126+0000][12.345s][info][gc] ` or
+    /// `2024-05-17T10:00:00.126+0000: 12.345: `, and returns the rest of the line.
     fn read_times<'a>(&mut self, line: &'a str) -> &'a str {
         let (mut rest, mut time, mut uptime) = (line.trim(), None, None);
         while let Some((stamp, message)) = Timestamp::leading(rest, 0.0) {
@@ -102,10 +106,15 @@ impl Reader {
         if length.is_none() {
             self.damaged.extend(self.now.line);
         }
-        length.map(|length| LoggedPause { start: self.now.plus(-length), length, cause: printable(cause) })
+        length.map(|length| LoggedPause {
+            start: self.now.plus(-length),
+            length,
+            cause: printable(cause),
+        })
     }
 
-    /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or `… threads were stopped: 0.0004546 seconds`.
+    /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or
+    /// `… threads were stopped: 0.0004546 seconds`.
     fn read_safepoint(&mut self, message: &str) {
         let pause = if let Some(rest) = after(message, "Safepoint \"") {
             let length = after(rest, "Total: ").and_then(leading_duration);
@@ -122,10 +131,14 @@ impl Reader {
         }
     }
 
-    /// Reads `GC(7) Pause Young (Normal) 24M->4M(256M) 3.456ms`. ZGC writes a generation before `Pause`.
+    /// Reads `GC(7) Pause Young (Normal) 24M->4M(256M) 3.456ms`. ZGC writes a generation before
+    /// `Pause`.
     fn read_collection(&mut self, message: &str) -> Option<()> {
         let rest = after(after(message, "GC(")?, ") ")?;
-        let rest = ["Y: ", "y: ", "O: "].iter().find_map(|prefix| rest.strip_prefix(prefix)).unwrap_or(rest);
+        let rest = ["Y: ", "y: ", "O: "]
+            .iter()
+            .find_map(|prefix| rest.strip_prefix(prefix))
+            .unwrap_or(rest);
         // The line that announces a pause does not end in a number.
         let mut words = rest.strip_prefix("Pause ")?.rsplit(' ');
         let last = words.next().filter(|word| leading_number(word).is_some())?;
@@ -134,7 +147,8 @@ impl Reader {
         Some(())
     }
 
-    /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only this thread, but the next may be that of the heartbeats.
+    /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only this thread, but the next may
+    /// be that of the heartbeats.
     fn read_stall(&mut self, message: &str) -> Option<()> {
         let stall = |cause| Some((cause, after(message, cause)?.strip_prefix(" (")?));
         let (cause, rest) = stall("Allocation Stall").or_else(|| stall("Relocation Stall"))?;
@@ -145,11 +159,11 @@ impl Reader {
 
     /// Reads `[Full GC (Ergonomics) [PSYoungGen: …], 1.25 secs]`, which can take several lines.
     fn read_java_8_collection(&mut self, message: &str) {
-        // A collection can begin with another one. If that starts much later, the first one is incomplete.
-        let is_nested = self
-            .open_collection
-            .as_ref()
-            .is_some_and(|(open, _)| self.uptimes.last().is_some() && self.now.at - open.start.at < 0.1);
+        // A collection can begin with another one. If that starts much later, the first one is
+        // incomplete.
+        let is_nested = self.open_collection.as_ref().is_some_and(|(open, _)| {
+            self.uptimes.last().is_some() && self.now.at - open.start.at < 0.1
+        });
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
             if bracket == "["
@@ -157,7 +171,8 @@ impl Reader {
                 && starts_collection(inside)
             {
                 self.discard_open_collection();
-                let pause = LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
+                let pause =
+                    LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
                 self.open_collection = Some((pause, 0));
             }
             let Some((pause, depth)) = &mut self.open_collection else { continue };
@@ -168,7 +183,8 @@ impl Reader {
             }
             if *depth == 0 {
                 let length = message[..at].rsplit(", ").next().and_then(leading_duration);
-                self.collections.extend(length.map(|length| LoggedPause { length, ..pause.clone() }));
+                self.collections
+                    .extend(length.map(|length| LoggedPause { length, ..pause.clone() }));
                 self.open_collection = None;
             }
         }
@@ -183,12 +199,16 @@ impl Reader {
         log.note_damaged(&self.damaged);
         if self.safepoints.is_empty() {
             log.notes.push(
-                "It has no safepoints, so other pauses than garbage collections are missing.".to_owned(),
+                "It has no safepoints, so other pauses than garbage collections are missing."
+                    .to_owned(),
             );
         }
         if !self.has_times() {
-            log.notes.push(format!("It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."));
-            log.entries = if self.safepoints.is_empty() { self.collections } else { self.safepoints };
+            log.notes.push(format!(
+                "It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."
+            ));
+            log.entries =
+                if self.safepoints.is_empty() { self.collections } else { self.safepoints };
             log.entries.extend(self.stalls);
             for pause in &mut log.entries {
                 pause.start.at = log.duration;
@@ -196,7 +216,8 @@ impl Reader {
             }
             return log;
         }
-        let (mut pauses, mut end) = ([self.collections, self.safepoints, self.stalls].concat(), self.now.at);
+        let (mut pauses, mut end) =
+            ([self.collections, self.safepoints, self.stalls].concat(), self.now.at);
         // The wall clock is preferred, because rotated logs may have been joined in any order.
         log.period = self.period.filter(|_| pauses.iter().all(|pause| pause.start.time.is_some()));
         if let Some(TimeRange { from: first, until: last }) = log.period {
@@ -205,7 +226,8 @@ impl Reader {
                 pause.start.at = pause.start.time.unwrap_or(first).unix - first.unix;
             }
         }
-        let limits = pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
+        let limits =
+            pauses.iter().flat_map(|pause| [pause.start.at, pause.start.at + pause.length]);
         let limits = sorted(limits.chain([0.0, end]));
         let (start, end) = (limits[0], limits[limits.len() - 1]);
         pauses.iter_mut().for_each(|pause| pause.start.at -= start);
@@ -229,7 +251,8 @@ fn java_8_uptime(text: &str) -> Option<(f64, &str)> {
 /// Whether this text after a bracket starts a collection of Java 8 that stops the program.
 fn starts_collection(text: &str) -> bool {
     let starts_with = |prefixes: &[&str]| prefixes.iter().any(|prefix| text.starts_with(prefix));
-    starts_with(&["GC", "Full GC", "Pause "]) && !starts_with(&["GC concurrent", "GC Worker", "GC ref-proc"])
+    starts_with(&["GC", "Full GC", "Pause "])
+        && !starts_with(&["GC concurrent", "GC Worker", "GC ref-proc"])
 }
 
 /// The words at the start of a text.
@@ -253,7 +276,8 @@ fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
         }
         true
     });
-    // A thread may not get to send a heartbeat between two long pauses that follow each other at once.
+    // A thread may not get to send a heartbeat between two long pauses that follow each other at
+    // once.
     pauses.dedup_by(|next, kept| {
         let gap = next.start.at - kept.start.at - kept.length;
         let joins = gap < MIN_GAP_SECONDS && kept.length.min(next.length) > LONG_PAUSE_SECONDS;

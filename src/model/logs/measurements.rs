@@ -5,7 +5,8 @@ use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, Timestamp};
 use crate::base::units::numbers::{precise_number, short_duration, sort_by_number};
 use crate::base::units::time::Span;
 
-/// How many outages, and how many events of each other kind, fit into a conditions file. The longest ones are kept.
+/// How many outages, and how many events of each other kind, fit into a conditions file. The
+/// longest ones are kept.
 const MAX_OUTAGES: usize = 5000;
 pub(super) const MAX_EVENTS: usize = 2000;
 /// How many events say where they are in their log. So many pauses are kept even if they are short.
@@ -66,22 +67,31 @@ impl Measurements {
             }
             Some(_) => {}
         }
-        missing.push(if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned());
+        missing.push(
+            if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned(),
+        );
         let mut notes = self.summaries();
-        let longest_omitted =
-            self.pauses.as_ref().and_then(|log| log.longest(MAX_EVENTS + 1).into_iter().nth(MAX_EVENTS));
+        let longest_omitted = self
+            .pauses
+            .as_ref()
+            .and_then(|log| log.longest(MAX_EVENTS + 1).into_iter().nth(MAX_EVENTS));
         if let Some(pause) = longest_omitted.filter(|pause| pause.length > SHORT_PAUSE_SECONDS) {
             notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.length)));
         }
-        let mut limits = format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
+        let mut limits =
+            format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
         if base.has_faults() {
-            limits += &format!(" So the faults of {} are added; the conditions quiet have none.", base.name);
+            limits += &format!(
+                " So the faults of {} are added; the conditions quiet have none.",
+                base.name
+            );
         }
         notes.push(limits);
         notes
     }
 
-    /// The text of the conditions file. The logs replace what they can measure, and the rest of `base` remains.
+    /// The text of the conditions file. The logs replace what they can measure, and the rest of
+    /// `base` remains.
     pub(crate) fn to_conditions(&self, base: &BaseConditions) -> String {
         let about = quoted(&self.about(base));
         let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
@@ -109,15 +119,22 @@ impl Measurements {
         }
         text += &base.faults();
         if let Some(log) = &self.pauses {
-            let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
+            let long =
+                log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
             let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));
             replays.push((log.name(), log.duration, with_few_sources(pauses)));
         }
         if let Some((start, duration)) = self.common_period() {
             let events = replays.into_iter().flat_map(|(_, _, events)| events);
-            replays = vec![(self.files(), duration, events.filter_map(|event| event.since(start)).collect())];
+            replays = vec![(
+                self.files(),
+                duration,
+                events.filter_map(|event| event.since(start)).collect(),
+            )];
         }
-        text.extend(replays.into_iter().map(|(name, period, events)| replay(&name, "each", period, events)));
+        text.extend(
+            replays.into_iter().map(|(name, period, events)| replay(&name, "each", period, events)),
+        );
         text
     }
 
@@ -154,11 +171,14 @@ pub(super) fn replay(name: &str, nodes: &str, period: f64, mut events: Vec<LogEv
         let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];
         keys.extend(event.latency.map(|latency| format!("latency = {}", duration(latency))));
         keys.extend(event.loss.map(|loss| format!("loss = {loss:.6}")));
-        keys.extend((!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))));
+        keys.extend(
+            (!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))),
+        );
         format!("{{ {} }}", keys.join(", "))
     };
     format!(
-        "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"{nodes}\"\nperiod = {}\nevents = {}\n",
+        "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"{nodes}\"\nperiod = {}\n\
+         events = {}\n",
         quoted(name),
         duration(period.max(1.0)),
         list(events.iter().map(row))
@@ -175,7 +195,9 @@ fn distribution(latencies: &[f64]) -> String {
             (precise_number(levels[1] - levels[0]), quantile(levels[0]), quantile(levels[1]));
         match min == max {
             true => format!("{{ weight = {weight}, kind = \"constant\", value = {min} }}"),
-            false => format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}"),
+            false => {
+                format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}")
+            }
         }
     };
     format!("{{ kind = \"mixture\", parts = {} }}", list(LEVELS.windows(2).map(part)))

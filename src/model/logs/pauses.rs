@@ -46,8 +46,9 @@ impl PauseLog {
             jvm::read(file, text)?
         };
         if log.entries.is_empty() {
-            let help = "start HotSpot with -Xlog:gc*,safepoint:file=gc.log:time (Java 8: -Xloggc:gc.log), or a Go program \
-                        with GODEBUG=gctrace=1; or save a histogram from /metrics";
+            let help = "start HotSpot with -Xlog:gc*,safepoint:file=gc.log:time (Java 8: \
+                -Xloggc:gc.log), or a Go program with GODEBUG=gctrace=1; or save a histogram from \
+                /metrics";
             return Err(file_error(file, "holds no pauses", help));
         }
         Ok(log)
@@ -57,8 +58,9 @@ impl PauseLog {
     pub(super) fn longest(&self, limit: usize) -> Vec<LogEvent> {
         let mut pauses: Vec<&LoggedPause> = self.entries.iter().collect();
         sort_by_number(&mut pauses, |pause| -pause.length);
-        let event =
-            |pause: &LoggedPause| self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause);
+        let event = |pause: &LoggedPause| {
+            self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause)
+        };
         pauses.into_iter().take(limit).map(event).collect()
     }
 

@@ -1,7 +1,7 @@
 //! The output of `ping` on Linux, macOS, BSD, BusyBox and Windows.
 //!
-//! A ping is lost if its sequence number has no reply, whatever other lines say about it. Windows has no sequence
-//! numbers and writes one line for each ping.
+//! A ping is lost if its sequence number has no reply, whatever other lines say about it. Windows
+//! has no sequence numbers and writes one line for each ping.
 
 use std::net::IpAddr;
 
@@ -43,8 +43,10 @@ impl Reader {
         if line.contains("PING ") && line.contains("bytes") || line.contains("PING6(") {
             self.finish_command();
             // Only Linux counts from 1. It has no colon after the address.
-            self.command.first_sequence = Some(i64::from(!line.contains("): ") && !line.contains("PING6(")));
-            self.command.host = after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
+            self.command.first_sequence =
+                Some(i64::from(!line.contains("): ") && !line.contains("PING6(")));
+            self.command.host =
+                after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
         } else if line.contains(" packets transmitted") {
             self.read_statistics(line, number);
         } else if line.contains("ping: send") {
@@ -57,8 +59,12 @@ impl Reader {
             // The command has failed, for example without a route or without a name server.
             self.finish_command();
             let host = self.finished.last().map(|last| last.host.clone()).unwrap_or_default();
-            self.command =
-                PingSeries { host, entries: vec![entry], first_sequence: Some(1), ..PingSeries::default() };
+            self.command = PingSeries {
+                host,
+                entries: vec![entry],
+                first_sequence: Some(1),
+                ..PingSeries::default()
+            };
             self.finish_command();
         } else if round_trip.is_none() && is_reply(line) {
             self.damaged.push(number);
@@ -82,10 +88,13 @@ impl Reader {
     /// The replies of one host would hide the outages of another one.
     fn check_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
         let mut words = line.split_whitespace().rev().filter(|_| entry.round_trip.is_some());
-        let address =
-            words.find_map(|word| word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok());
+        let address = words.find_map(|word| {
+            word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok()
+        });
         match address {
-            Some(address) if *self.address.get_or_insert(address) != address => Err(Refusal::SecondHost),
+            Some(address) if *self.address.get_or_insert(address) != address => {
+                Err(Refusal::SecondHost)
+            }
             _ => Ok(()),
         }
     }
@@ -94,7 +103,9 @@ impl Reader {
     fn read_statistics(&mut self, line: &str, number: usize) -> Option<()> {
         let (before, rest) = line.split_once(" packets transmitted, ")?;
         let sent: usize = before.rsplit(' ').next()?.parse().ok()?;
-        let total = after(rest, "time ").and_then(leading_duration).filter(|total| *total > 0.0 && sent > 1);
+        let total = after(rest, "time ")
+            .and_then(leading_duration)
+            .filter(|total| *total > 0.0 && sent > 1);
         self.command.interval = total.map(|total| total / (sent - 1) as f64);
         self.command.add_statistics(sent, leading_number(rest)?.0 as usize, number);
         self.finish_command();
@@ -133,7 +144,10 @@ fn is_reply(line: &str) -> bool {
         || after(line, " bytes from ").is_some_and(|rest| !after(rest, ": ").is_some_and(is_error))
 }
 
-/// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop, or are indented.
+/// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop,
+/// or are indented.
 fn is_windows_error(line: &str) -> bool {
-    line.trim_end().ends_with(['.', '。']) && !line.starts_with([' ', '(']) && !line.contains("PING ")
+    line.trim_end().ends_with(['.', '。'])
+        && !line.starts_with([' ', '('])
+        && !line.contains("PING ")
 }

@@ -1,4 +1,5 @@
-//! The pings to one host: which of them were lost, and when each was sent. `ping` and `fping` share this.
+//! The pings to one host: which of them were lost, and when each was sent. `ping` and `fping` share
+//! this.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,8 @@ use crate::base::units::range::TimeRange;
 const SEQUENCE_NUMBERS: i64 = 65_536;
 /// A reply is at most this many pings late.
 const MAX_LATE: i64 = 1000;
-/// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of pings in this way.
+/// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of
+/// pings in this way.
 const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
 const MAX_PINGS: usize = 10_000_000;
 /// Windows waits 4 s for a reply, and another second before the next ping.
@@ -81,7 +83,9 @@ impl Refusal {
                 "write the pings of each host to a file of its own, and give all files to --ping",
             ),
             Refusal::OutOfOrder => (
-                format!("has a sequence number in line {line} that does not fit the lines before it"),
+                format!(
+                    "has a sequence number in line {line} that does not fit the lines before it"
+                ),
                 "if ping was started again there, split the file, and give all parts to --ping",
             ),
             Refusal::TooManyLosses => (
@@ -117,8 +121,10 @@ impl Stamp {
             return Some(Stamp::Date(time));
         }
         // A clock with 12 hours would jump.
-        let mut words =
-            line.split_whitespace().take(4).filter(|_| !line.contains(" AM") && !line.contains(" PM"));
+        let mut words = line
+            .split_whitespace()
+            .take(4)
+            .filter(|_| !line.contains(" AM") && !line.contains(" PM"));
         words.find_map(|word| {
             let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
             Some(Stamp::TimeOfDay(Timestamp::leading(&text, 0.0)?.0.unix))
@@ -141,7 +147,8 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
         log.notes.push(format!("The pings to {hosts} hosts are joined."));
     } else {
         let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
-        log.period = times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
+        log.period =
+            times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
     }
     log
 }
@@ -180,20 +187,28 @@ impl PingSeries {
     }
 
     fn is_answered(&self, index: i64) -> bool {
-        usize::try_from(index).ok().and_then(|index| self.entries.get(index)).is_some_and(Entry::has_reply)
+        usize::try_from(index)
+            .ok()
+            .and_then(|index| self.entries.get(index))
+            .is_some_and(Entry::has_reply)
     }
 
     /// Whether a line shows that the command was started again.
     pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
         sequence <= 1
-            && self.index_of(sequence).is_none_or(|index| entry.has_reply() && self.is_answered(index))
+            && self
+                .index_of(sequence)
+                .is_none_or(|index| entry.has_reply() && self.is_answered(index))
     }
 
     /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
     pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), Refusal> {
-        let first = self.first_sequence.filter(|first| *first <= sequence || !self.entries.is_empty());
+        let first =
+            self.first_sequence.filter(|first| *first <= sequence || !self.entries.is_empty());
         self.first_sequence = first.or(Some(sequence));
-        let index = self.index_of(sequence).filter(|index| !(entry.has_reply() && self.is_answered(*index)));
+        let index = self
+            .index_of(sequence)
+            .filter(|index| !(entry.has_reply() && self.is_answered(*index)));
         // An excerpt can begin with late replies.
         let Ok(index) = usize::try_from(index.ok_or(Refusal::OutOfOrder)?) else { return Ok(()) };
         self.add_losses_until(index + 1, entry.line);
@@ -206,18 +221,20 @@ impl PingSeries {
 
     /// Adds the lost pings that only the statistics at the end show.
     ///
-    /// An excerpt has fewer replies than the statistics. The pings after its last line are then lost, unless the
-    /// statistics have too few losses for that.
+    /// An excerpt has fewer replies than the statistics. The pings after its last line are then
+    /// lost, unless the statistics have too few losses for that.
     pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
         let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
         if replies == received {
             return self.add_losses_until(sent, line);
         }
         let Some(first) = self.first_sequence else { return };
-        // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too many is left.
+        // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too
+        // many is left.
         let last = first + self.entries.len() as i64 - 1;
         let after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
-        let unseen_losses = sent.saturating_sub(received).saturating_sub(self.entries.len() - replies);
+        let unseen_losses =
+            sent.saturating_sub(received).saturating_sub(self.entries.len() - replies);
         if after_last <= unseen_losses + 1 {
             self.add_losses_until(self.entries.len() + after_last.min(unseen_losses), line);
         }
@@ -238,14 +255,17 @@ impl PingSeries {
         }
     }
 
-    /// The indices of the replies that have a time stamp, each with the time at which its ping was sent.
+    /// The indices of the replies that have a time stamp, each with the time at which its ping was
+    /// sent.
     fn known_times(&self) -> Vec<(usize, f64)> {
         let mut known: Vec<(usize, f64)> = Vec::new();
         for (index, entry) in self.entries.iter().enumerate() {
             let (Some(stamp), Some(round_trip)) = (entry.stamp, entry.round_trip) else { continue };
             let received = match (stamp, known.last()) {
                 (Stamp::Date(time), _) => time.unix,
-                (Stamp::TimeOfDay(time), Some((_, last))) => time + libm::round((last - time) / DAY) * DAY,
+                (Stamp::TimeOfDay(time), Some((_, last))) => {
+                    time + libm::round((last - time) / DAY) * DAY
+                }
                 (Stamp::TimeOfDay(time), None) => time,
             };
             known.push((index, received - round_trip));
@@ -255,7 +275,8 @@ impl PingSeries {
 
     /// For each ping, the time until the next one. `None` if the log does not show it.
     fn intervals(&self, known: &[(usize, f64)]) -> Option<Vec<f64>> {
-        let between = |from: &(usize, f64), to: &(usize, f64)| (to.1 - from.1) / (to.0 - from.0) as f64;
+        let between =
+            |from: &(usize, f64), to: &(usize, f64)| (to.1 - from.1) / (to.0 - from.0) as f64;
         let mean = known.first().zip(known.last()).map(|(first, last)| between(first, last));
         let mean = mean.filter(|mean| *mean > 0.0).or(self.interval)?;
         // The median is zero if the time stamps are coarser than the interval.
@@ -270,7 +291,8 @@ impl PingSeries {
             let elapsed = (pair[1].1 - pair[0].1).max(0.0);
             // The time that lost pings do not explain is a gap after the reply.
             let explained = lost.len() as f64 * (1.1 * usual + wait);
-            intervals[reply] = (elapsed - explained).max(usual.min(elapsed / (lost.len() + 1) as f64));
+            intervals[reply] =
+                (elapsed - explained).max(usual.min(elapsed / (lost.len() + 1) as f64));
             let each = (elapsed - intervals[reply]) / lost.len() as f64;
             intervals[lost].fill(each);
         }

@@ -1,6 +1,8 @@
-//! The JSON result of a Prometheus range query: probes of the blackbox exporter, pauses from Micrometer, or histograms.
+//! The JSON result of a Prometheus range query: probes of the blackbox exporter, pauses from
+//! Micrometer, or histograms.
 //!
-//! The series of several machines are joined, one after the other, as if one machine had been measured for longer.
+//! The series of several machines are joined, one after the other, as if one machine had been
+//! measured for longer.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +11,8 @@ use serde_json::Value;
 
 use super::histogram::Histograms;
 use super::{
-    Begins, Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted,
+    Begins, Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median,
+    sorted,
 };
 use crate::base::config::FileError;
 use crate::base::error::printable;
@@ -87,7 +90,8 @@ fn select<'a, T>(
     log: &mut Log<T>,
 ) -> Result<Vec<Vec<&'a Series>>, FileError> {
     let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
-    let Some(name) = names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
+    let Some(name) =
+        names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
     else {
         return Err(file_error(
             &log.name(),
@@ -112,7 +116,8 @@ fn select<'a, T>(
 
 fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
     let times = sorted(machine.iter().flat_map(|series| series.counts()).map(|(time, _)| time));
-    let [from, until] = [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
+    let [from, until] =
+        [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
     Some(TimeRange { from, until })
 }
 
@@ -122,31 +127,45 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let mut has_guessed = false;
     let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
     let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
-    for series in select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
+    for series in
+        select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
     {
         let success = successes.get(&series.machine()).copied();
-        let failures = success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
+        let failures =
+            success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
         let failures = sorted(failures.map(|(time, _)| time));
-        let timeout = probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
+        let timeout =
+            probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
         has_guessed |= timeout.is_some();
         let interval = series.step();
         let mut begins = Begins::Host;
         for (time, value) in series.samples() {
             let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
-            let is_lost = has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
-            let sent = Position { at: log.duration, time: Timestamp::from_unix(time), ..Position::default() };
-            log.entries.push(Ping { sent, interval, round_trip: (!is_lost).then_some(value), begins });
+            let is_lost =
+                has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
+            let sent = Position {
+                at: log.duration,
+                time: Timestamp::from_unix(time),
+                ..Position::default()
+            };
+            log.entries.push(Ping {
+                sent,
+                interval,
+                round_trip: (!is_lost).then_some(value),
+                begins,
+            });
             begins = Begins::Nothing;
             log.duration += interval;
         }
         if let Some(TimeRange { from: first, until: last }) = period_of(&[series]) {
-            missing +=
-                libm::round((last.unix - first.unix) / interval) + 1.0 - series.samples().count() as f64;
+            missing += libm::round((last.unix - first.unix) / interval) + 1.0
+                - series.samples().count() as f64;
         }
     }
     if has_guessed {
         log.notes.push(
-            "The longest probes seem to have timed out and count as lost; add probe_success to be sure."
+            "The longest probes seem to have timed out and count as lost; add probe_success to be \
+             sure."
                 .into(),
         );
     }
@@ -161,21 +180,25 @@ fn probe_timeout(series: &Series) -> Option<f64> {
     const TOLERANCE_SECONDS: f64 = 0.02;
     let longest = series.samples().map(|(_, value)| value).fold(0.0, f64::max);
     let timeout = libm::round(2.0 * longest) / 2.0;
-    (timeout >= 1.0 && (longest - timeout).abs() < TOLERANCE_SECONDS).then_some(timeout - TOLERANCE_SECONDS)
+    (timeout >= 1.0 && (longest - timeout).abs() < TOLERANCE_SECONDS)
+        .then_some(timeout - TOLERANCE_SECONDS)
 }
 
 /// By how much the counters of histograms have grown.
 fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
-    let (mut histograms, mut machines) = (Histograms::default(), BTreeMap::<_, Vec<&Series>>::new());
+    let (mut histograms, mut machines) =
+        (Histograms::default(), BTreeMap::<_, Vec<&Series>>::new());
     for series in all {
         if series.name().is_empty() {
-            let help = "query the counters without rate() or sum(), such as etcd_disk_wal_fsync_duration_seconds_bucket";
+            let help = "query the counters without rate() or sum(), such as \
+                etcd_disk_wal_fsync_duration_seconds_bucket";
             return Err(file_error(file, "has buckets without a name", help));
         }
         let values: Vec<f64> = series.counts().map(|(_, value)| value).collect();
         // A counter starts at zero after a restart.
-        let increases =
-            values.windows(2).map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
+        let increases = values
+            .windows(2)
+            .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
         histograms.add(series.name(), series.label("le"), increases.sum());
         machines.entry(series.machine()).or_default().push(series);
     }
@@ -191,21 +214,28 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     if all.iter().any(|series| !series.label("le").is_empty()) {
         return histograms(file, &all)?.to_pauses(file);
     }
-    let machines = select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
+    let machines =
+        select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
     let (is_sum, step) = (machines[0][0].name() == SUM, machines[0][0].step());
     for machine in machines {
         let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
         for series in machine {
             let cause = Some(series.label("action")).filter(|action| !action.is_empty());
-            let cause = printable(cause.map_or("GC", |action| action.trim_start_matches("end of ")));
+            let cause =
+                printable(cause.map_or("GC", |action| action.trim_start_matches("end of ")));
             let mut previous = 0.0;
             for (time, value) in series.samples() {
                 // A sum starts at zero after a restart, and a series appears with its first pause.
                 let length = if is_sum && value >= previous { value - previous } else { value };
                 if value != previous && length > 0.0 && !(is_sum && time == first.unix) {
                     let at = log.duration + step + time - first.unix;
-                    let end = Position { at, time: Timestamp::from_unix(time), ..Position::default() };
-                    log.entries.push(LoggedPause { start: end.plus(-length), length, cause: cause.clone() });
+                    let end =
+                        Position { at, time: Timestamp::from_unix(time), ..Position::default() };
+                    log.entries.push(LoggedPause {
+                        start: end.plus(-length),
+                        length,
+                        cause: cause.clone(),
+                    });
                 }
                 previous = value;
             }

@@ -1,6 +1,8 @@
 //! What pings say about a network: latency, single losses, outages and slow replies.
 
-use super::{Log, LogEntry, LogEvent, Position, file_error, fping, median, ping, prometheus, sorted};
+use super::{
+    Log, LogEntry, LogEvent, Position, file_error, fping, median, ping, prometheus, sorted,
+};
 use crate::base::config::FileError;
 use crate::base::units::numbers::{counted, short_duration, sort_by_number};
 use crate::model::logs::ReplayKind;
@@ -8,7 +10,8 @@ use crate::model::logs::ReplayKind;
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;
 
-/// Losses are a lossy period if chance would bring them so close together in fewer than this share of all logs.
+/// Losses are a lossy period if chance would bring them so close together in fewer than this share
+/// of all logs.
 const MAX_CHANCE: f64 = 0.001;
 /// So are at least this many separate losses, at most this far apart.
 const LOSSES_OF_A_PERIOD: usize = 6;
@@ -65,15 +68,17 @@ impl PingLog {
             ping::read(file, text)?
         };
         if log.round_trips().next().is_none() {
-            let help = "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
+            let help =
+                "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));
         }
         log.add_time_between(|_, next| next.begins == Begins::Command);
         Ok(log)
     }
 
-    /// Adds the time between two parts of a dated log to the last ping before it, as far as it is unusual. The machine
-    /// may have been frozen. After a longer time, somebody has probably started `ping` again.
+    /// Adds the time between two parts of a dated log to the last ping before it, as far as it is
+    /// unusual. The machine may have been frozen. After a longer time, somebody has probably
+    /// started `ping` again.
     pub(crate) fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
         const MAX_SECONDS: f64 = 600.0;
         let (mut gaps, mut last_dated) = (Vec::new(), None::<Position>);
@@ -90,7 +95,8 @@ impl PingLog {
             );
         }
         // A loop may wait between its commands.
-        let usual = median(gaps.iter().map(|(_, gap)| *gap)).filter(|_| gaps.len() > 2).unwrap_or_default();
+        let usual =
+            median(gaps.iter().map(|(_, gap)| *gap)).filter(|_| gaps.len() > 2).unwrap_or_default();
         let (mut gaps, mut added, mut skipped) = (gaps.into_iter().peekable(), 0.0, 0.0);
         for (index, ping) in self.entries.iter_mut().enumerate() {
             ping.sent.at += added;
@@ -103,7 +109,10 @@ impl PingLog {
         }
         self.duration += added;
         if skipped > 0.0 {
-            self.notes.push(format!("Skipped {} in which ping was not running.", short_duration(skipped)));
+            self.notes.push(format!(
+                "Skipped {} in which ping was not running.",
+                short_duration(skipped)
+            ));
         }
     }
 
@@ -120,32 +129,41 @@ impl PingLog {
     /// The usual time between two pings.
     pub(crate) fn interval(&self) -> f64 {
         // The median is zero if the time stamps are coarser than the interval.
-        let median = median(self.entries.iter().map(|ping| ping.interval)).filter(|median| *median > 0.005);
+        let median =
+            median(self.entries.iter().map(|ping| ping.interval)).filter(|median| *median > 0.005);
         median.unwrap_or(self.duration / self.entries.len() as f64)
     }
 
     /// The groups of pings that were lost in a row.
     pub(super) fn losses(&self) -> impl Iterator<Item = &[Ping]> {
-        let groups = self
-            .entries
-            .chunk_by(|a, b| a.round_trip.is_none() == b.round_trip.is_none() && b.begins != Begins::Host);
+        let groups = self.entries.chunk_by(|a, b| {
+            a.round_trip.is_none() == b.round_trip.is_none() && b.begins != Begins::Host
+        });
         groups.filter(|group| group[0].round_trip.is_none())
     }
 
-    /// Pings that were lost in a row, as an outage from the first of them until the next ping with a reply.
+    /// Pings that were lost in a row, as an outage from the first of them until the next ping with
+    /// a reply.
     pub(super) fn outage(&self, lost: &[Ping]) -> LogEvent {
         let length = lost.iter().map(|ping| ping.interval).sum();
-        self.event(ReplayKind::Outage, lost[0].sent, length, &counted(lost.len() as f64, "lost ping"))
+        self.event(
+            ReplayKind::Outage,
+            lost[0].sent,
+            length,
+            &counted(lost.len() as f64, "lost ping"),
+        )
     }
 
     /// The `limit` longest outages, and the number of all other lost pings.
     pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
         let mut losses: Vec<&[Ping]> = self.losses().collect();
         losses.sort_by_key(|lost| std::cmp::Reverse(lost.len()));
-        let (outages, others) = losses.split_at(losses.partition_point(|lost| lost.len() > 1).min(limit));
+        let (outages, others) =
+            losses.split_at(losses.partition_point(|lost| lost.len() > 1).min(limit));
         let interval = self.interval();
         let event = |lost: &&[Ping]| {
-            // An outage may have begun right after the last reply. Several of about the same length show how long they are.
+            // An outage may have begun right after the last reply. Several of about the same length
+            // show how long they are.
             let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
             let margin = if similar.take(2).count() > 1 { 0.0 } else { interval };
             let outage = self.outage(lost);
@@ -154,8 +172,8 @@ impl PingLog {
         (outages.iter().map(event).collect(), others.iter().map(|lost| lost.len()).sum())
     }
 
-    /// The periods in which losses are much more frequent than on average, each with the number of its single losses.
-    /// The average would hide that these often coincide.
+    /// The periods in which losses are much more frequent than on average, each with the number of
+    /// its single losses. The average would hide that these often coincide.
     pub(super) fn lossy_periods(&self) -> Vec<(LogEvent, usize)> {
         let (losses, interval) = (self.losses().collect::<Vec<_>>(), self.interval());
         let mean_distance = self.duration / losses.len() as f64;
@@ -164,8 +182,10 @@ impl PingLog {
             let start = period[0][0].sent;
             let length = period[period.len() - 1][0].sent.at - start.at + interval;
             // Each group of losses counts once, because the rest of it is an outage.
-            let replies = ((length / interval) as usize).saturating_sub(period.len()).max(period.len());
-            let event = self.event(ReplayKind::Loss, start, length, &format!("{} losses", period.len()));
+            let replies =
+                ((length / interval) as usize).saturating_sub(period.len()).max(period.len());
+            let event =
+                self.event(ReplayKind::Loss, start, length, &format!("{} losses", period.len()));
             let single_losses = period.iter().filter(|lost| lost.len() == 1).count();
             (LogEvent { loss: Some(one_way_loss(period.len(), replies)), ..event }, single_losses)
         };
@@ -174,11 +194,13 @@ impl PingLog {
         for group in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
             let dense = group.chunk_by(|a, b| distance(a, b) < max_distance);
             let dense: Vec<_> = dense.filter(|period| period.len() >= LOSSES_OF_A_PERIOD).collect();
-            // An upper bound of the Poisson probability that this many losses follow any loss so soon.
+            // An upper bound of the Poisson probability that this many losses follow any loss so
+            // soon.
             let expected = distance(group[0], group[group.len() - 1]) / mean_distance;
-            let chance =
-                (1..group.len()).fold(losses.len() as f64, |chance, count| chance * expected / count as f64);
-            let are_most_dense = 2 * dense.iter().map(|period| period.len()).sum::<usize>() >= group.len();
+            let chance = (1..group.len())
+                .fold(losses.len() as f64, |chance, count| chance * expected / count as f64);
+            let are_most_dense =
+                2 * dense.iter().map(|period| period.len()).sum::<usize>() >= group.len();
             let single_losses = group.iter().filter(|lost| lost.len() == 1).count();
             if single_losses >= 3 && chance < MAX_CHANCE && !are_most_dense {
                 periods.push(event(group));
@@ -209,7 +231,8 @@ impl PingLog {
         (self.entries.iter().filter_map(event).collect(), times.into_iter().map(latency).collect())
     }
 
-    /// The times in which no ping was sent, as pauses: the machine may have been frozen. The longest one comes first.
+    /// The times in which no ping was sent, as pauses: the machine may have been frozen. The
+    /// longest one comes first.
     pub(super) fn gaps(&self) -> Vec<LogEvent> {
         /// A busy machine starts a ping later by up to about this time, without being frozen.
         const SCHEDULING_DELAY: f64 = 0.1;
@@ -217,13 +240,18 @@ impl PingLog {
         const COARSE_STAMPS: f64 = 1.0;
         let interval = self.interval();
         let is_gap = |ping: &Ping, tolerance: f64| {
-            ping.round_trip.is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
+            ping.round_trip
+                .is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
         };
-        let short =
-            self.entries.iter().filter(|ping| is_gap(ping, SCHEDULING_DELAY) && !is_gap(ping, COARSE_STAMPS));
+        let short = self
+            .entries
+            .iter()
+            .filter(|ping| is_gap(ping, SCHEDULING_DELAY) && !is_gap(ping, COARSE_STAMPS));
         let has_coarse_stamps = short.map(|ping| ping.interval).sum::<f64>() > self.duration / 2.0;
         let tolerance = if has_coarse_stamps { COARSE_STAMPS } else { SCHEDULING_DELAY };
-        let gap = |ping: &Ping| self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent");
+        let gap = |ping: &Ping| {
+            self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent")
+        };
         let mut gaps: Vec<LogEvent> =
             self.entries.iter().filter(|ping| is_gap(ping, tolerance)).map(gap).collect();
         sort_by_number(&mut gaps, |gap| -gap.length);
@@ -263,11 +291,16 @@ impl PingLog {
     fn warnings(&self) -> String {
         let (interval, mut text) = (self.interval(), String::new());
         if let Some(gap) = self.gaps().first() {
-            text += &format!(" A gap of {} {} counts as a pause.", short_duration(gap.length), gap.source);
+            text += &format!(
+                " A gap of {} {} counts as a pause.",
+                short_duration(gap.length),
+                gap.source
+            );
         }
         if interval >= COARSE_SECONDS && self.losses().any(|lost| lost.len() == 1) {
             text += &format!(
-                " Warning: a failed probe counts as one lost packet, but may be an outage of up to {}.",
+                " Warning: a failed probe counts as one lost packet, but may be an outage of up to \
+                 {}.",
                 short_duration(2.0 * interval)
             );
         }

@@ -16,7 +16,13 @@ fn pauses(text: &str) -> String {
     let shown = |pause: &LoggedPause| {
         format!("{}+{} {}", rounded(pause.start.at), rounded(pause.length), pause.cause)
     };
-    PauseLog::read("log", text).expect(text).entries.iter().map(shown).collect::<Vec<_>>().join(", ")
+    PauseLog::read("log", text)
+        .expect(text)
+        .entries
+        .iter()
+        .map(shown)
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn rounded(number: f64) -> String {
@@ -67,11 +73,13 @@ fn all_versions_of_ping_are_read() {
              Request timed out.\r\n\
              Reply from 198.51.100.1: Destination host unreachable.\r\n\
              Reply from 192.0.2.1: bytes=32 time<1ms TTL=57\r\n\
-             Approximate round trip times in milli-seconds:\r\n    Minimum = 0ms, Maximum = 12ms\r\n",
+             Approximate round trip times in milli-seconds:\r\n    Minimum = 0ms, Maximum = \
+             12ms\r\n",
             "0:12 1:lost 6:lost 11:0.5",
         ),
         (
-            "Antwort von 192.0.2.1: Bytes=32 Zeit=12ms TTL=57\nZeitüberschreitung der Anforderung.\n",
+            "Antwort von 192.0.2.1: Bytes=32 Zeit=12ms TTL=57\n\
+             Zeitüberschreitung der Anforderung.\n",
             "0:12 1:lost",
         ),
         (&(reply(40_000, 1) + &reply(1, 2)), "0:1 1:2"),
@@ -106,14 +114,18 @@ fn all_versions_of_fping_are_read() {
 
 #[test]
 fn a_log_of_several_processes_is_refused_but_one_with_restarts_is_not() {
-    let go: fn(u32) -> String = |uptime| format!("gc 1 @{uptime}.000s 1%: 0.02+1.3+0.04 ms clock\n");
+    let go: fn(u32) -> String =
+        |uptime| format!("gc 1 @{uptime}.000s 1%: 0.02+1.3+0.04 ms clock\n");
     let java: fn(u32) -> String =
         |uptime| format!("[{uptime}.000s][info][gc] GC(1) Pause Young 9M->8M(9M) 3.000ms\n");
     let in_turn = |starts: &[u32]| {
-        (0..60).flat_map(|step| starts.iter().map(move |start| start + 10 * step)).collect::<Vec<_>>()
+        (0..60)
+            .flat_map(|step| starts.iter().map(move |start| start + 10 * step))
+            .collect::<Vec<_>>()
     };
-    let restarting =
-        (0..40).flat_map(|life| (0..5 + life % 7).map(move |step| 1 + life % 3 + 30 * step)).collect();
+    let restarting = (0..40)
+        .flat_map(|life| (0..5 + life % 7).map(move |step| 1 + life % 3 + 30 * step))
+        .collect();
     for (uptimes, is_refused) in [
         (in_turn(&[86_400, 500]), true),
         (in_turn(&[90_000, 40_000, 5_000]), true),
@@ -140,10 +152,13 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
     };
     let stamped = |time: fn(f64) -> f64| -> String {
         (1..3000)
-            .map(|number| format!("[{:.3}] {}", 1.7e9 + time(number as f64 / 10.0), reply(number, 2)))
+            .map(|number| {
+                format!("[{:.3}] {}", 1.7e9 + time(number as f64 / 10.0), reply(number, 2))
+            })
             .collect()
     };
-    let silent_host = "a : [0], 84 bytes, 1 ms\na : xmt/rcv/%loss = 1/1/0%\nb : xmt/rcv/%loss = 30/0/100%\n";
+    let silent_host =
+        "a : [0], 84 bytes, 1 ms\na : xmt/rcv/%loss = 1/1/0%\nb : xmt/rcv/%loss = 30/0/100%\n";
     for (case, text, expected) in [
         ("an excerpt that ends in an outage", excerpt(540), 60.0..62.0),
         ("an excerpt that ends before later replies", excerpt(595), 0.0..0.1),
@@ -169,21 +184,27 @@ fn longest_silence(text: &str) -> f64 {
 #[test]
 fn no_silence_is_overlooked() {
     let heading = |host: usize| format!("PING h{host} (192.0.2.1) 56(84) bytes of data.\n");
-    let stamped =
-        |second: usize, sequence| format!("[{}.001] {}", 1_715_930_000 + second, reply(sequence, 1));
+    let stamped = |second: usize, sequence| {
+        format!("[{}.001] {}", 1_715_930_000 + second, reply(sequence, 1))
+    };
     let statistics =
         |sent: usize, received: usize| format!("{sent} packets transmitted, {received} received\n");
     let single = |host, reply: Option<String>| {
-        heading(host) + reply.as_deref().unwrap_or_default() + &statistics(1, reply.is_some().into())
+        heading(host)
+            + reply.as_deref().unwrap_or_default()
+            + &statistics(1, reply.is_some().into())
     };
     let lines = |line: &dyn Fn(usize) -> String| (1..=100).map(line).collect::<String>();
     let is_up = |number: usize| !(41..=46).contains(&number);
     let burst = |number: usize| match is_up(number) {
-        true => heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2),
+        true => {
+            heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2)
+        }
         false => heading(0) + &statistics(2, 0),
     };
     let error = |call: &str| format!("ping: {call}: Network is unreachable\n");
-    let slow_burst = |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
+    let slow_burst =
+        |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
     for (case, text, seconds) in [
         ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
         ("the same with times", lines(&|n| single(0, is_up(n).then(|| stamped(2 * n, 1)))), 14.0),
@@ -192,7 +213,11 @@ fn no_silence_is_overlooked() {
             lines(&|n| single(n % 2, (n % 2 == 0 || is_up(n)).then(|| reply(1, 1)))),
             34.0,
         ),
-        ("only the replies of a loop", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)), 61.0),
+        (
+            "only the replies of a loop",
+            lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)),
+            61.0,
+        ),
         ("ping -c 2 in a loop", lines(&burst), 73.0),
         ("the same with long waits", lines(&slow_burst), 690.0),
         (
@@ -207,7 +232,11 @@ fn no_silence_is_overlooked() {
             lines(&|n| if is_up(n) { single(0, Some(reply(1, 1))) } else { error("connect") }),
             67.0,
         ),
-        ("no route at the end", lines(&|n| if n > 40 { error("sendmsg") } else { reply(n, 1) }), 61.0),
+        (
+            "no route at the end",
+            lines(&|n| if n > 40 { error("sendmsg") } else { reply(n, 1) }),
+            61.0,
+        ),
         (
             "a machine that freezes between two commands",
             burst(1) + &burst(2) + &burst(3) + &burst(4) + &burst(11),
@@ -215,7 +244,9 @@ fn no_silence_is_overlooked() {
         ),
         (
             "fping -c 1 in a loop",
-            lines(&|n| format!("a : [0], {}\n", if is_up(n) { "64 bytes, 1 ms" } else { "timed out" })),
+            lines(&|n| {
+                format!("a : [0], {}\n", if is_up(n) { "64 bytes, 1 ms" } else { "timed out" })
+            }),
             67.0,
         ),
         (
@@ -238,11 +269,23 @@ fn no_silence_is_overlooked() {
 #[test]
 fn a_line_that_could_hide_a_silence_is_refused_with_its_number() {
     for (second_line, reason) in [
-        (reply(5001, 1).replace("192.0.2.1", "192.0.2.2"), "log has a reply of a second host in line 2"),
-        (reply(5000, 1), "log has a sequence number in line 2 that does not fit the lines before it"),
-        (reply(3000, 1), "log has a sequence number in line 2 that does not fit the lines before it"),
+        (
+            reply(5001, 1).replace("192.0.2.1", "192.0.2.2"),
+            "log has a reply of a second host in line 2",
+        ),
+        (
+            reply(5000, 1),
+            "log has a sequence number in line 2 that does not fit the lines before it",
+        ),
+        (
+            reply(3000, 1),
+            "log has a sequence number in line 2 that does not fit the lines before it",
+        ),
     ] {
-        assert_eq!(PingLog::read("log", &(reply(5000, 1) + &second_line)).expect_err(reason).reason, reason);
+        assert_eq!(
+            PingLog::read("log", &(reply(5000, 1) + &second_line)).expect_err(reason).reason,
+            reason
+        );
     }
 }
 
@@ -256,8 +299,9 @@ fn unified_logs_are_read_with_any_decorations() {
         ["[500ms][500000000ns]", "[10500ms][10500000000ns]"],
         ["2024-05-17T10:00:00Z stdout F [info]", "2024-05-17T10:00:10Z stdout F [info]"],
     ] {
-        let text =
-            format!("{start} Using G1\n{end} GC(7) Pause Full (System.gc()) 24M->4M(256M) 2000.000ms\n");
+        let text = format!(
+            "{start} Using G1\n{end} GC(7) Pause Full (System.gc()) 24M->4M(256M) 2000.000ms\n"
+        );
         assert_eq!(pauses(&text), "8+2 Pause Full", "{text}");
     }
 }
@@ -268,15 +312,19 @@ fn each_pause_is_read_once() {
         (
             "[1.000s][gc,start] GC(7) Pause Young (Normal) (G1 Evacuation Pause)\n\
              [1.500s][gc,phases] GC(7)   Evacuate Collection Set: 2.1ms\n\
-             [1.500s][gc] GC(7) Pause Young (Normal) (G1 Evacuation Pause) 24M->4M(256M) 500.000ms\n\
-             [1.501s][safepoint] Safepoint \"G1CollectForAllocation\", Time since last: 9 ns, Total: 501000000 ns\n\
+             [1.500s][gc] GC(7) Pause Young (Normal) (G1 Evacuation Pause) 24M->4M(256M) \
+             500.000ms\n\
+             [1.501s][safepoint] Safepoint \"G1CollectForAllocation\", Time since last: 9 ns, \
+             Total: 501000000 ns\n\
              [9.000s][gc] GC(8) Concurrent Mark Cycle 5151.033ms\n\
-             [21.00s][safepoint] Safepoint \"ThreadDump\", Total: 12000000000 ns, Threads: 0 runnable, 12 total\n",
+             [21.00s][safepoint] Safepoint \"ThreadDump\", Total: 12000000000 ns, Threads: 0 \
+             runnable, 12 total\n",
             "0+0.501 G1CollectForAllocation, 8+12 ThreadDump",
         ),
         (
             "[1.0s] Entering safepoint region: RevokeBias\n\
-             [3.0s] Total time for which application threads were stopped: 2.0 seconds, Stopping threads took: 0.1 seconds",
+             [3.0s] Total time for which application threads were stopped: 2.0 seconds, Stopping \
+             threads took: 0.1 seconds",
             "0+2 RevokeBias",
         ),
         (
@@ -284,22 +332,31 @@ fn each_pause_is_read_once() {
             "0+0.001 Pause Mark End, 6+0.001 Pause Full",
         ),
         (
-            "[1.0s] GC(1) Pause Mark Start 1.0ms\n[20.0s] Allocation Stall (worker (1)) 12000.000ms\n\
-             [20.0s] Allocation Stall (main) 11000.000ms\n[21.0s] GC(1) Y: Allocation Stalls:  0  2  0  0",
+            "[1.0s] GC(1) Pause Mark Start 1.0ms\n\
+             [20.0s] Allocation Stall (worker (1)) 12000.000ms\n\
+             [20.0s] Allocation Stall (main) 11000.000ms\n\
+             [21.0s] GC(1) Y: Allocation Stalls:  0  2  0  0",
             "0+0.001 Pause Mark Start, 7.001+12 Allocation Stall",
         ),
         (
-            "starting\ngc 1 @2.000s 0%: 3+500+7 ms clock, 6+0/0.11/0.23+14 ms cpu, 4->4->4 MB, 4 MB goal, 2 P\n\
-             gc 1 @1.000s 9%: 2000+10+1 ms clock, 4000+0/1/1+2 ms cpu, 4->4->4 MB, 4 MB goal, 2 P (forced)",
-            "0+0.003 sweep termination, 0.503+0.007 mark termination, 1+2 sweep termination, 3.01+0.001 mark termination",
+            "starting\ngc 1 @2.000s 0%: 3+500+7 ms clock, 6+0/0.11/0.23+14 ms cpu, 4->4->4 MB, 4 \
+             MB goal, 2 P\n\
+             gc 1 @1.000s 9%: 2000+10+1 ms clock, 4000+0/1/1+2 ms cpu, 4->4->4 MB, 4 MB goal, 2 P \
+             (forced)",
+            "0+0.003 sweep termination, 0.503+0.007 mark termination, 1+2 sweep termination, \
+             3.01+0.001 mark termination",
         ),
-        ("GC(0) Pause Young 5,000ms\r\nGC(1) Pause Full 1.5s", "0+0.005 Pause Young, 10.005+1.5 Pause Full"),
+        (
+            "GC(0) Pause Young 5,000ms\r\nGC(1) Pause Full 1.5s",
+            "0+0.005 Pause Young, 10.005+1.5 Pause Full",
+        ),
         (
             "1.000: [GC pause (G1 Evacuation Pause) (young)\n- age 1: 8 bytes\n, 0.25 secs]\n\
              [GC Worker Total (ms): Min: 1.0, Max: 2.0]\n\
              2.000: [GC concurrent-mark-end, 0.7 secs]\n\
-             5.000: [Full GC 5.000: [CMS6.0: [CMS-concurrent-mark: 9.6/9.7 secs] [Times: real=9.65 secs]\n \
-             (concurrent mode failure): 9K->8K(9K), 2.9 secs] 9K->8K(9K), 3.0 secs] [Times: real=3.0 secs]\n\
+             5.000: [Full GC 5.000: [CMS6.0: [CMS-concurrent-mark: 9.6/9.7 secs] [Times: real=9.65 \
+             secs]\n (concurrent mode failure): 9K->8K(9K), 2.9 secs] 9K->8K(9K), 3.0 secs] \
+             [Times: real=3.0 secs]\n\
              8.001: Total time for which application threads were stopped: 3.001 seconds\n",
             "0+0.25 GC pause, 4+3.001 Full GC",
         ),
@@ -311,7 +368,8 @@ fn each_pause_is_read_once() {
 /// The response to a range query with a step of 15 s. Each series has a name, a phase and values.
 fn response(series: &[(&str, &str, &str)]) -> String {
     let series = series.iter().map(|(name, phase, values)| {
-        let values: Vec<(u32, &str)> = (1_715_930_000..).step_by(15).zip(values.split(' ')).collect();
+        let values: Vec<(u32, &str)> =
+            (1_715_930_000..).step_by(15).zip(values.split(' ')).collect();
         serde_json::json!({ "metric": { "__name__": name, "phase": phase }, "values": values })
     });
     serde_json::json!({ "data": { "resultType": "matrix", "result": series.collect::<Vec<_>>() } })
@@ -338,10 +396,11 @@ fn range_queries_are_read() {
 
 #[test]
 fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
-    let buckets =
-        "# TYPE a_seconds histogram\na_seconds_bucket{le=\"1\"} 2\na_seconds_bucket{b=\"c\",le=\"4\"} 3e0\n";
+    let buckets = "# TYPE a_seconds histogram\na_seconds_bucket{le=\"1\"} 2\n\
+        a_seconds_bucket{b=\"c\",le=\"4\"} 3e0\n";
     let uptime = "process_uptime_seconds 600\n";
-    let of_go = "process_start_time_seconds 1.7159e+09\ngo_memstats_last_gc_time_seconds 1.7159006e+09\n";
+    let of_go =
+        "process_start_time_seconds 1.7159e+09\ngo_memstats_last_gc_time_seconds 1.7159006e+09\n";
     let series = |limit, values: [u32; 3]| {
         let values: Vec<(u32, u32)> = (1_715_930_000..).step_by(300).zip(values).collect();
         serde_json::json!({ "metric": { "__name__": "a_seconds_bucket", "le": limit }, "values": values })
@@ -349,7 +408,10 @@ fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
     for (text, expected) in [
         (format!("{buckets}{uptime}"), "0+1 300+1 300+4"),
         (format!("{buckets}{of_go}"), "0+1 300+1 300+4"),
-        (serde_json::json!([series("1", [7, 8, 1]), series("4", [9, 11, 1])]).to_string(), "0+1 300+1 300+4"),
+        (
+            serde_json::json!([series("1", [7, 8, 1]), series("4", [9, 11, 1])]).to_string(),
+            "0+1 300+1 300+4",
+        ),
         (
             format!("{buckets}{uptime}a_seconds_bucket{{le=\"+Inf\"}} 4\na_seconds_sum 31"),
             "0+1 200+4 300+1 400+30",
@@ -367,7 +429,10 @@ fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
             "log has pauses of Java, and of Go in line 2",
         ),
         (buckets.to_owned(), "log does not say how much time its histogram covers"),
-        (format!("{buckets}{uptime}b_seconds_bucket{{le=\"1\"}} 2"), "log has no histogram of pauses"),
+        (
+            format!("{buckets}{uptime}b_seconds_bucket{{le=\"1\"}} 2"),
+            "log has no histogram of pauses",
+        ),
         (
             format!("{buckets}{uptime}a_seconds_bucket{{le=\"8\"}} 1"),
             "log has buckets of a_seconds that do not add up",
@@ -381,18 +446,20 @@ fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
 #[test]
 fn rotated_logs_follow_each_other_and_keep_their_line_numbers() {
     let part = |file, start: u64, pause: u32| {
-        let text = format!("[{start}000ms] Using G1\n[{}000ms] GC(0) Pause Full {pause}s", start + 100);
+        let text =
+            format!("[{start}000ms] Using G1\n[{}000ms] GC(0) Pause Full {pause}s", start + 100);
         PauseLog::read(file, &text).expect("it has a pause")
     };
-    let log =
-        Log::join(vec![part("gc.log", 1_715_930_100, 9), part("gc.log.1", 1_715_930_000, 2)]).expect("a log");
+    let log = Log::join(vec![part("gc.log", 1_715_930_100, 9), part("gc.log.1", 1_715_930_000, 2)])
+        .expect("a log");
     assert_eq!(log.name(), "gc.log.1 (and 1 more file)");
     assert_eq!(
         log.summary(),
         "2 pauses in 3.33 min. Longest pause: 9 s at 07:16:31 UTC (Pause Full, gc.log line 2)."
     );
     assert!(log.period.is_some() && log.notes.len() == 1);
-    let machines = Log::join(vec![part("a", 1_715_930_000, 9), part("b", 1_715_930_000, 2)]).expect("a log");
+    let machines =
+        Log::join(vec![part("a", 1_715_930_000, 9), part("b", 1_715_930_000, 2)]).expect("a log");
     assert_eq!((machines.duration, machines.period.is_some()), (200.0, false));
 }
 
@@ -429,12 +496,15 @@ fn losses_and_slow_replies_become_conditions() {
 
 #[test]
 fn only_logs_of_the_same_period_are_replayed_together() {
-    let pings: String =
-        (0..100).map(|number| format!("[{}] {}", 1_715_930_000 + number, reply(number, 1))).collect();
+    let pings: String = (0..100)
+        .map(|number| format!("[{}] {}", 1_715_930_000 + number, reply(number, 1)))
+        .collect();
     for (start, faults) in [(1_715_930_000, 1), (1_715_940_000, 2), (5, 2)] {
         let gc = format!("[{start}000ms] Using G1\n[{}000ms] GC(0) Pause Full 9ms", start + 99);
-        let logs =
-            Measurements { pings: PingLog::read("a", &pings).ok(), pauses: PauseLog::read("b", &gc).ok() };
+        let logs = Measurements {
+            pings: PingLog::read("a", &pings).ok(),
+            pauses: PauseLog::read("b", &gc).ok(),
+        };
         assert_eq!(
             logs.to_conditions(&BaseConditions::default()).matches("[[faults]]").count(),
             faults,
@@ -462,7 +532,8 @@ fn logs_of_powershell_are_decoded() {
 
 #[test]
 fn a_few_lines_cannot_stand_for_millions_of_pings() {
-    let statistics = format!("PING h (h) 56 bytes\n{}9999999 packets transmitted, 1 received", reply(1, 1));
+    let statistics =
+        format!("PING h (h) 56 bytes\n{}9999999 packets transmitted, 1 received", reply(1, 1));
     let jumps = (0..300).map(|number| reply(2 + number * 30_000, 1)).collect();
     for (text, line) in [(statistics, 3), (jumps, 10)] {
         let error = PingLog::read("log", &text).expect_err("it is damaged");

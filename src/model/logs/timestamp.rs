@@ -26,8 +26,8 @@ impl Timestamp {
         (1e9..1e10).contains(&unix).then_some(Timestamp { unix, offset: 0.0 })
     }
 
-    /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`, `2024-05-17 03:02`, or a Unix time.
-    /// `offset` applies if the text has no time zone.
+    /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`,
+    /// `2024-05-17 03:02`, or a Unix time. `offset` applies if the text has no time zone.
     pub(crate) fn leading(text: &str, offset: f64) -> Option<(Timestamp, &str)> {
         let (year, rest) = leading_number(text)?;
         if let Some(time) = Timestamp::from_unix(year) {
@@ -40,9 +40,11 @@ impl Timestamp {
         let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
         let (offset, rest) = leading_zone(rest).unwrap_or((offset, rest));
         let local =
-            DateTime::new(year as i16, month as i8, day as i8, hour as i8, minute as i8, 0, 0).ok()?;
+            DateTime::new(year as i16, month as i8, day as i8, hour as i8, minute as i8, 0, 0)
+                .ok()?;
         let unix = Offset::UTC.to_timestamp(local).ok()?.as_second() as f64 + second - offset;
-        ((1970..2286).contains(&local.year()) && second < 61.0).then_some((Timestamp { unix, offset }, rest))
+        ((1970..2286).contains(&local.year()) && second < 61.0)
+            .then_some((Timestamp { unix, offset }, rest))
     }
 
     /// Reads a time from the command line.

@@ -1,13 +1,15 @@
 //! Tells a process that restarts from several processes that write to one log.
 //!
-//! In both, the uptime jumps back. But only with several processes does it continue where it was before a jump.
+//! In both, the uptime jumps back. But only with several processes does it continue where it was
+//! before a jump.
 
 use std::collections::VecDeque;
 
 use super::file_error;
 use crate::base::config::FileError;
 
-/// A line continues an earlier uptime if it is this many times nearer to it than to the line before.
+/// A line continues an earlier uptime if it is this many times nearer to it than to the line
+/// before.
 const NEARER_BY: f64 = 10.0;
 /// A process that has restarted can pass an earlier uptime by chance, but hardly this often.
 const MIN_CONTINUATIONS: usize = 3;
@@ -37,9 +39,11 @@ impl Uptimes {
     pub(super) fn add(&mut self, uptime: f64, has_restarted: bool, line: usize) {
         let Some(last) = self.last.replace(uptime) else { return };
         let distance = (uptime - last).abs();
-        // A process that collects garbage at fixed times passes the uptimes of its former life in ordinary steps.
+        // A process that collects garbage at fixed times passes the uptimes of its former life in
+        // ordinary steps.
         let may_be_jump = has_restarted || distance > NEARER_BY * self.step;
-        let is_continued = |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));
+        let is_continued =
+            |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));
         let continued = self.interrupted.iter().position(is_continued).filter(|_| may_be_jump);
         if let Some(position) = continued {
             self.interrupted.remove(position);
@@ -54,7 +58,8 @@ impl Uptimes {
         }
     }
 
-    /// Refuses a log of several processes. Their pauses could be told apart, but not which of them sends heartbeats.
+    /// Refuses a log of several processes. Their pauses could be told apart, but not which of them
+    /// sends heartbeats.
     pub(super) fn check(&self, file: &str) -> Result<(), FileError> {
         if self.continuations.len() < MIN_CONTINUATIONS.max(self.restarts / 2) {
             return Ok(());

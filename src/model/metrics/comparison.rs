@@ -106,7 +106,9 @@ impl RunContributions {
             |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
         let of = |metric: &Metric| match metric.formula() {
             _ if metric.sampled(records).is_some() => Vec::new(),
-            MetricFormula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
+            MetricFormula::Undetected => {
+                DETECTION.samples(records).iter().map(undetected).collect()
+            }
             formula => records.iter().map_while(|run| contribution(formula, run)).collect(),
         };
         RunContributions { runs: records.len(), by_metric: Metric::ALL.iter().map(of).collect() }
@@ -117,7 +119,9 @@ impl RunContributions {
 fn contribution(formula: MetricFormula, run: &RunRecord) -> Option<(f64, f64)> {
     let swapped = |(events, exposure): (u64, f64)| (exposure, events as f64);
     match formula {
-        MetricFormula::Total(count) | MetricFormula::RareCount(count) => Some((count(run) as f64, 1.0)),
+        MetricFormula::Total(count) | MetricFormula::RareCount(count) => {
+            Some((count(run) as f64, 1.0))
+        }
         MetricFormula::Rate(events) => {
             let (count, exposure) = events(run);
             Some((count as f64, exposure))
@@ -140,8 +144,8 @@ fn contribution(formula: MetricFormula, run: &RunRecord) -> Option<(f64, f64)> {
     }
 }
 
-/// How much each metric differs from that of the reference, in the order of [`Metric::ALL`]. `are_paired` means
-/// that runs with the same number used the same random numbers.
+/// How much each metric differs from that of the reference, in the order of [`Metric::ALL`].
+/// `are_paired` means that runs with the same number used the same random numbers.
 pub(crate) fn metric_differences(
     reference: ScenarioMetrics<'_>,
     other: ScenarioMetrics<'_>,
@@ -150,7 +154,8 @@ pub(crate) fn metric_differences(
     let of = |metric: Metric| MetricPair {
         metric,
         estimates: [reference, other].map(|metrics| metrics.estimates.get(metric)),
-        parts: [reference, other].map(|metrics| metrics.contributions.by_metric[metric as usize].as_slice()),
+        parts: [reference, other]
+            .map(|metrics| metrics.contributions.by_metric[metric as usize].as_slice()),
         runs: [reference, other].map(|metrics| metrics.contributions.runs),
         are_paired,
     };
@@ -171,7 +176,8 @@ type IntervalResult = (Option<ComparisonEstimate>, Option<ComparisonEstimate>, I
 
 impl MetricPair<'_> {
     fn difference(&self) -> MetricDifference {
-        let [reference, value] = self.estimates.map(|estimate| estimate.map(|estimate| estimate.value));
+        let [reference, value] =
+            self.estimates.map(|estimate| estimate.map(|estimate| estimate.value));
         let unknown = |reason| MetricDifference {
             metric: self.metric,
             value,
@@ -197,13 +203,17 @@ impl MetricPair<'_> {
         };
         let has_no_events = method != IntervalMethod::Counts && self.has_no_events();
         let without_interval = |gap: ComparisonEstimate| match has_no_events {
-            true => ComparisonEstimate { estimate: Estimate { interval: None, ..gap.estimate }, ..gap },
+            true => {
+                ComparisonEstimate { estimate: Estimate { interval: None, ..gap.estimate }, ..gap }
+            }
             false => gap,
         };
         let (difference, ratio) = (difference.map(without_interval), ratio.map(without_interval));
-        let has_interval =
-            |gap: Option<ComparisonEstimate>| gap.is_some_and(|gap| gap.estimate.interval.is_some());
-        let reason = (!has_interval(difference)).then(|| self.no_interval_reason(method, has_no_events));
+        let has_interval = |gap: Option<ComparisonEstimate>| {
+            gap.is_some_and(|gap| gap.estimate.interval.is_some())
+        };
+        let reason =
+            (!has_interval(difference)).then(|| self.no_interval_reason(method, has_no_events));
         let method = Some(method).filter(|_| has_interval(difference) || has_interval(ratio));
         MetricDifference {
             difference,
@@ -268,7 +278,8 @@ impl MetricPair<'_> {
             }
             _ => {
                 let comparison = self.by_runs()?;
-                let method = if self.are_paired { IntervalMethod::Paired } else { IntervalMethod::Unpaired };
+                let method =
+                    if self.are_paired { IntervalMethod::Paired } else { IntervalMethod::Unpaired };
                 Some((Some(comparison.difference), comparison.ratio, method))
             }
         }
@@ -298,7 +309,10 @@ impl MetricPair<'_> {
         }
     }
 
-    fn rates(&self, events: fn((f64, f64)) -> (f64, f64)) -> Option<(SampleComparison, IntervalMethod)> {
+    fn rates(
+        &self,
+        events: fn((f64, f64)) -> (f64, f64),
+    ) -> Option<(SampleComparison, IntervalMethod)> {
         let [reference, other] = self.parts.map(|parts| {
             let event = |part: &(f64, f64)| {
                 let (count, exposure) = events(*part);
@@ -306,7 +320,8 @@ impl MetricPair<'_> {
             };
             parts.iter().map(event).collect::<Vec<_>>()
         });
-        let (comparison, evidence) = statistics::compare_rates(&reference, &other, self.are_paired)?;
+        let (comparison, evidence) =
+            statistics::compare_rates(&reference, &other, self.are_paired)?;
         let method = match evidence {
             IntervalSource::Totals => IntervalMethod::Counts,
             IntervalSource::Runs if self.are_paired => IntervalMethod::Paired,
@@ -326,6 +341,9 @@ impl ComparisonEstimate {
     fn inverse(self) -> ComparisonEstimate {
         let interval = self.estimate.interval;
         let interval = interval.map(|ends| Interval { low: 1.0 / ends.high, high: 1.0 / ends.low });
-        ComparisonEstimate { estimate: Estimate { value: 1.0 / self.estimate.value, interval }, ..self }
+        ComparisonEstimate {
+            estimate: Estimate { value: 1.0 / self.estimate.value, interval },
+            ..self
+        }
     }
 }

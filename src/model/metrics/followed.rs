@@ -4,7 +4,11 @@ use super::{Metric, MetricFormula, RunRecord};
 use crate::base::statistics::{self, Bounds, Estimate, Interval};
 
 /// Widens the interval of a count or a rate by what another sample could have shown.
-pub(super) fn with_unfollowed_members(estimate: Estimate, metric: Metric, runs: &[RunRecord]) -> Estimate {
+pub(super) fn with_unfollowed_members(
+    estimate: Estimate,
+    metric: Metric,
+    runs: &[RunRecord],
+) -> Estimate {
     let samples = || runs.iter().filter_map(|run| run.outcome.sample);
     let (Some(weight), Some(interval)) =
         (samples().map(|sample| sample.largest_weight).max(), estimate.interval)
@@ -18,7 +22,9 @@ pub(super) fn with_unfollowed_members(estimate: Estimate, metric: Metric, runs: 
     };
     let Bounds { low, value, high } = Some(statistics::count(&counts)).into();
     let deviation = match metric {
-        Metric::FalsePositives | Metric::FalsePositivesPerNodeDay | Metric::FalsePositivesPerRun => {
+        Metric::FalsePositives
+        | Metric::FalsePositivesPerNodeDay
+        | Metric::FalsePositivesPerRun => {
             samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()
         }
         // Suspicions, flaps and each cause vary at most about as much as all wrong opinions.
@@ -29,5 +35,8 @@ pub(super) fn with_unfollowed_members(estimate: Estimate, metric: Metric, runs: 
     let wider_low = (value - libm::hypot(value - low, 2.0 * deviation)).max(0.0);
     let wider_high = value + libm::hypot(high - value, 2.0 * deviation) + unseen;
     let low = if low > 0.0 { interval.low * wider_low / low } else { 0.0 };
-    Estimate { interval: Some(Interval { low, high: interval.high * wider_high / high }), ..estimate }
+    Estimate {
+        interval: Some(Interval { low, high: interval.high * wider_high / high }),
+        ..estimate
+    }
 }

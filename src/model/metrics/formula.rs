@@ -109,10 +109,14 @@ impl CrashDuration {
 
     /// The durations in seconds of each run, with infinity for crashes that were not detected.
     ///
-    /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration of all runs.
+    /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration
+    /// of all runs.
     pub(crate) fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
-        let longest =
-            runs.iter().flat_map(|run| &run.outcome.crashes).filter_map(|crash| self.of(crash)).max();
+        let longest = runs
+            .iter()
+            .flat_map(|run| &run.outcome.crashes)
+            .filter_map(|crash| self.of(crash))
+            .max();
         let sample = |crash: &CrashRecord, end: Time| {
             if let Some(duration) = self.of(crash) {
                 return Some(duration.seconds());
@@ -124,7 +128,11 @@ impl CrashDuration {
         };
         runs.iter()
             .map(|run| {
-                run.outcome.crashes.iter().filter_map(|crash| sample(crash, run.outcome.end)).collect()
+                run.outcome
+                    .crashes
+                    .iter()
+                    .filter_map(|crash| sample(crash, run.outcome.end))
+                    .collect()
             })
             .collect()
     }
@@ -185,14 +193,16 @@ impl MetricFormula {
             }
             MetricFormula::Recurrence(events) => {
                 let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
-                let interval = Interval { low: 1.0 / rate.interval.high, high: 1.0 / rate.interval.low };
+                let interval =
+                    Interval { low: 1.0 / rate.interval.high, high: 1.0 / rate.interval.low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
             MetricFormula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
             MetricFormula::Share(parts) => share(&runs.iter().map(parts).collect::<Vec<_>>()),
             MetricFormula::Accuracy(parts) => accuracy(&runs.iter().map(parts).collect::<Vec<_>>()),
             MetricFormula::Mean(value) => {
-                statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>()).map(not_negative)
+                statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>())
+                    .map(not_negative)
             }
             MetricFormula::Sum(value) => {
                 let mean = statistics::mean(&runs.iter().map(value).collect::<Vec<_>>())?;
@@ -204,7 +214,9 @@ impl MetricFormula {
                 let interval = Some(Interval { low: longest, high: f64::INFINITY });
                 Some(without_interval_at_zero(Estimate { value: longest, interval }))
             }
-            MetricFormula::Undetected => exact(samples.pooled[DETECTION.index()].count_infinite() as f64),
+            MetricFormula::Undetected => {
+                exact(samples.pooled[DETECTION.index()].count_infinite() as f64)
+            }
             MetricFormula::CrashDuration(duration, Statistic::Mean)
                 if samples.pooled[duration.index()].count_infinite() > 0 =>
             {
@@ -234,7 +246,8 @@ fn ratio(parts: &[(f64, f64)]) -> Option<Estimate> {
 
 /// Limits the interval to positive values.
 fn not_negative(estimate: Estimate) -> Estimate {
-    let interval = estimate.interval.map(|interval| Interval { low: interval.low.max(0.0), ..interval });
+    let interval =
+        estimate.interval.map(|interval| Interval { low: interval.low.max(0.0), ..interval });
     Estimate { interval, ..estimate }
 }
 
@@ -247,8 +260,8 @@ fn share(parts: &[(f64, f64)]) -> Option<Estimate> {
     statistics::ratio(parts).map(not_negative).map(without_interval_at_zero)
 }
 
-/// Removes an interval of zero width at zero. It would claim certainty, although nothing is known about the
-/// size of the events.
+/// Removes an interval of zero width at zero. It would claim certainty, although nothing is known
+/// about the size of the events.
 fn without_interval_at_zero(estimate: Estimate) -> Estimate {
     Estimate { interval: estimate.interval.filter(|_| estimate.value > 0.0), ..estimate }
 }
@@ -266,8 +279,10 @@ fn accuracy(parts: &[(f64, f64)]) -> Option<Estimate> {
 impl Estimate {
     /// The estimate multiplied by `factor`.
     pub(crate) fn scaled(self, factor: f64) -> Estimate {
-        let scale =
-            |interval: Interval| Interval { low: interval.low * factor, high: interval.high * factor };
+        let scale = |interval: Interval| Interval {
+            low: interval.low * factor,
+            high: interval.high * factor,
+        };
         Estimate { value: self.value * factor, interval: self.interval.map(scale) }
     }
 }

@@ -29,9 +29,11 @@ pub enum RateSource {
     Sampled {
         /// How many faults were simulated.
         faults: u64,
-        /// Whether the runs of the scenario have no fault that the rate leaves out. Then they can show that it is too low.
+        /// Whether the runs of the scenario have no fault that the rate leaves out. Then they can
+        /// show that it is too low.
         covers_runs: bool,
-        /// Whether they can have every fault of the rate, with its whole effect. Then they can show that it is too high.
+        /// Whether they can have every fault of the rate, with its whole effect. Then they can show
+        /// that it is too high.
         is_covered_by_runs: bool,
     },
     /// The runs have counted false positives that contradict fault sampling.
@@ -59,7 +61,8 @@ pub(crate) enum Disturbance {
 }
 
 impl Disturbance {
-    pub(crate) const ALL: [Disturbance; 3] = [Disturbance::Stall, Disturbance::Pause, Disturbance::Outage];
+    pub(crate) const ALL: [Disturbance; 3] =
+        [Disturbance::Stall, Disturbance::Pause, Disturbance::Outage];
 
     /// What a sentence calls it.
     pub(crate) fn with_article(self) -> &'static str {
@@ -71,7 +74,8 @@ impl Disturbance {
     }
 }
 
-/// The longest faults of one node that cause no false positive, in seconds. They are infinite if no length does.
+/// The longest faults of one node that cause no false positive, in seconds. They are infinite if no
+/// length does.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Survival {
     pub stall: f64,
@@ -92,11 +96,14 @@ impl Survival {
 }
 
 impl LongTermRate {
-    /// The rate that the first run carries, unless the runs have refuted it. A plain run overrules every shortcut.
+    /// The rate that the first run carries, unless the runs have refuted it. A plain run overrules
+    /// every shortcut.
     pub(crate) fn of_runs(records: &[RunRecord]) -> Option<LongTermRate> {
-        /// A cluster that is out of service for more of the time has fewer false positives for that reason.
+        /// A cluster that is out of service for more of the time has fewer false positives for that
+        /// reason.
         const NEGLIGIBLE_SHARE_LOST: f64 = 0.1;
-        /// One false positive in a short run says little. So a count must be this unlikely to refute a rate.
+        /// One false positive in a short run says little. So a count must be this unlikely to
+        /// refute a rate.
         const BEYOND_DOUBT: f64 = 0.001;
         let sampled = records.first()?.long_term.as_deref()?;
         let (RateSource::Sampled { covers_runs, is_covered_by_runs, .. }, Some(counted)) =
@@ -104,8 +111,9 @@ impl LongTermRate {
         else {
             return Some(sampled.clone());
         };
-        let is_in_service =
-            records.iter().all(|run| run.share_out_of_service(sampled.members) < NEGLIGIBLE_SHARE_LOST);
+        let is_in_service = records
+            .iter()
+            .all(|run| run.share_out_of_service(sampled.members) < NEGLIGIBLE_SHARE_LOST);
         let is_too_low = covers_runs && counted.low > sampled.per_s.high;
         let is_too_high = is_covered_by_runs && is_in_service && counted.high < sampled.per_s.low;
         let source = RateSource::Counted;
@@ -121,16 +129,18 @@ impl LongTermRate {
         })
     }
 
-    /// The false positives per second in these runs, with an interval that leaves out `tail` on each side. Those that one
-    /// fault causes at once say no more than one.
+    /// The false positives per second in these runs, with an interval that leaves out `tail` on
+    /// each side. Those that one fault causes at once say no more than one.
     fn counted_in(&self, records: &[RunRecord], tail: f64) -> Option<Bounds> {
         let at_once = self.at_once.max(1.0);
-        let bursts =
-            |run: &RunRecord| ((run.outcome.false_positives as f64 / at_once).ceil() as u64, run.counted_s);
+        let bursts = |run: &RunRecord| {
+            ((run.outcome.false_positives as f64 / at_once).ceil() as u64, run.counted_s)
+        };
         let bursts: Vec<(u64, f64)> = records.iter().map(bursts).collect();
         let Interval { low, high } = statistics::expected_total_interval(&bursts, tail)?;
-        let (count, time) =
-            bursts.iter().fold((0.0, 0.0), |(count, time), run| (count + run.0 as f64, time + run.1));
+        let (count, time) = bursts
+            .iter()
+            .fold((0.0, 0.0), |(count, time), run| (count + run.0 as f64, time + run.1));
         let false_positives: u64 = records.iter().map(|run| run.outcome.false_positives).sum();
         let per_burst = if count == 0.0 { at_once } else { false_positives as f64 / count };
         Some(Bounds { low, value: count, high }.times(per_burst / time))

@@ -11,10 +11,12 @@ use crate::base::statistics::Estimate;
 use crate::engine::outcome::run_outcome::Cause;
 use crate::model::clients::FailureCause;
 
-/// Declares [`Metric`]. Each line has an identifier, the name of its column, and its [`Definition`].
+/// Declares [`Metric`]. Each line has an identifier, the name of its column, and its
+/// [`Definition`].
 macro_rules! metrics {
     ($($identifier:ident $name:literal => $definition:expr,)+) => {
-        /// A number that a simulation reports. `docs/reference/metrics.md` explains each by the name of its column.
+        /// A number that a simulation reports. `docs/reference/metrics.md` explains each by the
+        /// name of its column.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
         #[non_exhaustive]
         pub enum Metric {
@@ -57,7 +59,8 @@ metrics! {
     DetectedMean "detected_s_mean" =>
         always(Ratio(|run| (DETECTION.seconds(run).iter().sum(), run.detected() as f64))),
     DetectedMax "detected_s_max" =>
-        always(Maximum(|run| DETECTION.seconds(run).into_iter().fold(0.0, f64::max))).only_if(|run| run.detected() > 0),
+        always(Maximum(|run| DETECTION.seconds(run).into_iter().fold(0.0, f64::max)))
+            .only_if(|run| run.detected() > 0),
     DetectionFirstMean "detection_first_s_mean" => detection(First, Statistic::Mean),
     DetectionFirstP50 "detection_first_s_p50" => detection(First, Quantile(0.5)),
     DetectionFirstP90 "detection_first_s_p90" => detection(First, Quantile(0.9)),
@@ -79,7 +82,9 @@ metrics! {
     DisseminationMax "dissemination_s_max" => dissemination(Quantile(1.0)),
     FalsePositives "false_positives" => always(RareCount(|run| run.outcome.false_positives)),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
-        if_recurring(Rate(|run| (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY))),
+        if_recurring(Rate(|run| {
+            (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY)
+        })),
     FalsePositivesPerMonth "false_positives_per_month" =>
         always(Rate(|run| (run.outcome.false_positives, run.months())))
             .only_if(|run| run.long_term.is_some()),
@@ -87,7 +92,9 @@ metrics! {
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
     WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
-        if_recurring(Rate(|run| (run.outcome.wrong_opinions_total(), run.pair_s() / SECONDS_PER_DAY))),
+        if_recurring(Rate(|run| {
+            (run.outcome.wrong_opinions_total(), run.pair_s() / SECONDS_PER_DAY)
+        })),
     WrongOpinionsRelay "wrong_opinions_relay" => wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
     WrongOpinionsPartition "wrong_opinions_partition" => wrong_opinions::<{ Cause::Partition as usize }>(),
     WrongOpinionsPause "wrong_opinions_pause" => wrong_opinions::<{ Cause::Pause as usize }>(),
@@ -98,8 +105,8 @@ metrics! {
     WrongOpinionsStartUp "wrong_opinions_start_up" => wrong_opinions::<{ Cause::StartUp as usize }>(),
     WrongOpinionsLatency "wrong_opinions_latency" => wrong_opinions::<{ Cause::Latency as usize }>(),
     WrongOpinionsCensored "wrong_opinions_censored" => always(Total(|run| run.wrong_opinions_censored())),
-    // Total time divided by number of events. The mean of the complete periods would be too short, because the run
-    // ends during the long ones.
+    // Total time divided by number of events. The mean of the complete periods would be too short,
+    // because the run ends during the long ones.
     WrongOpinionMean "wrong_opinion_s_mean" =>
         always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
     WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
@@ -143,7 +150,9 @@ metrics! {
         with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
     Leaves "leaves" => with_leaves(Total(|run| run.leaves_and_joins().leaves)),
     UnnoticedLeaves "unnoticed_leaves" =>
-        with_leaves(Total(|run| run.leaves_and_joins().leaves - run.leaves_and_joins().known.count)),
+        with_leaves(Total(|run| {
+            run.leaves_and_joins().leaves - run.leaves_and_joins().known.count
+        })),
     LeaveMean "leave_s_mean" => with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
     LeaveAllMean "leave_all_s_mean" =>
         with_leaves(Ratio(|run| run.leaves_and_joins().known_to_all.seconds_and_count())),
@@ -154,7 +163,8 @@ metrics! {
     FailoverMean "failover_s_mean" =>
         with_clients(Ratio(|run| (run.clients().failover_s, run.clients().failovers as f64))),
     FailoverMax "failover_s_max" =>
-        always(Maximum(|run| run.clients().longest_failover_s)).only_if(|run| run.clients().failovers > 0),
+        always(Maximum(|run| run.clients().longest_failover_s))
+            .only_if(|run| run.clients().failovers > 0),
     Availability "availability" =>
         with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests))),
     FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total())),
@@ -171,19 +181,31 @@ metrics! {
     FailedRequestsPerMonth "failed_requests_per_month" =>
         in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
     FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
-        in_long_term(Share(|run| (run.clients().failed[FailureCause::Crash as usize], run.months()))),
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Crash as usize], run.months())
+        })),
     FailedRequestsPerMonthPause "failed_requests_per_month_pause" =>
-        in_long_term(Share(|run| (run.clients().failed[FailureCause::Pause as usize], run.months()))),
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Pause as usize], run.months())
+        })),
     FailedRequestsPerMonthFalsePositive "failed_requests_per_month_false_positive" =>
-        in_long_term(Share(|run| (run.clients().failed[FailureCause::FalsePositive as usize], run.months()))),
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::FalsePositive as usize], run.months())
+        })),
     FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
-        in_long_term(Share(|run| (run.clients().failed[FailureCause::Overload as usize], run.months()))),
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Overload as usize], run.months())
+        })),
     FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
-        in_long_term(Share(|run| (run.clients().failed[FailureCause::Deployment as usize], run.months()))),
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Deployment as usize], run.months())
+        })),
     CollapsedRuns "collapsed_runs" => with_backlog(Total(|run| run.collapse().began.is_some().into())),
     UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
     CollapseStartMean "collapse_start_s_mean" =>
-        with_backlog(Ratio(|run| run.collapse().began.map_or((0.0, 0.0), |time| (time.seconds(), 1.0)))),
+        with_backlog(Ratio(|run| {
+            run.collapse().began.map_or((0.0, 0.0), |time| (time.seconds(), 1.0))
+        })),
     Collapsed "collapsed_s" => with_backlog(Sum(|run| run.collapse().seconds)),
     RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
     ConflictingWrites "conflicting_writes" => with_clients(Sum(|run| run.clients().conflicting_writes)),
@@ -207,9 +229,12 @@ metrics! {
         always(Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s))),
     LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
     FollowedNodes "followed_nodes" =>
-        always(Mean(|run| Some(run.outcome.sample?.followed.into()))).only_if(|run| run.outcome.sample.is_some()),
+        always(Mean(|run| Some(run.outcome.sample?.followed.into())))
+            .only_if(|run| run.outcome.sample.is_some()),
     QueueWaitMean "queue_wait_s_mean" =>
-        with_queues(Share(|run| (run.waiting().total_nanos as f64 / NANOS_PER_S, run.waiting().handled as f64))),
+        with_queues(Share(|run| {
+            (run.waiting().total_nanos as f64 / NANOS_PER_S, run.waiting().handled as f64)
+        })),
     QueueWaitMax "queue_wait_s_max" => with_queues(Maximum(|run| run.waiting().longest.seconds())),
     QueuedShare "queued_share" =>
         with_queues(Share(|run| (run.waiting().waited as f64, run.waiting().handled as f64))),
@@ -231,7 +256,8 @@ impl Metric {
         self.definition().formula
     }
 
-    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted, unless they refute it.
+    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted,
+    /// unless they refute it.
     pub(crate) fn sampled(self, records: &[RunRecord]) -> Option<Estimate> {
         let rate = || LongTermRate::of_runs(records);
         match self {

@@ -32,8 +32,8 @@ pub struct RunRecord {
     pub clients: Option<Box<ClientOutcome>>,
     /// A hash of all results of the simulation.
     pub digest: Digest,
-    /// The false positives according to fault sampling. The first run of a scenario with rare faults carries them, so
-    /// that they are stored and resumed with it.
+    /// The false positives according to fault sampling. The first run of a scenario with rare
+    /// faults carries them, so that they are stored and resumed with it.
     pub long_term: Option<Box<LongTermRate>>,
 }
 
@@ -48,7 +48,8 @@ pub struct PossibleEvents {
     pub partitions: bool,
     /// Nodes can be paused.
     pub pauses: bool,
-    /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of the run.
+    /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of
+    /// the run.
     pub one_off_fault: bool,
     /// The faults that clients experience in the runs are typical of a month.
     pub stands_for_long_term: bool,
@@ -111,7 +112,8 @@ impl RunRecord {
     }
 
     fn count_crashes(&self, outcome: CrashOutcome) -> u64 {
-        self.outcome.crashes.iter().filter(|crash| crash.outcome(crash.declared) == outcome).count() as u64
+        self.outcome.crashes.iter().filter(|crash| crash.outcome(crash.declared) == outcome).count()
+            as u64
     }
 
     /// Wrong opinions that had not ended when the run ended.
@@ -134,7 +136,9 @@ impl RunRecord {
                 Cause::ReportedByOther => self.possible.relayed_opinions,
                 Cause::Partition => self.possible.partitions,
                 Cause::Pause | Cause::ObserverPause => self.possible.pauses,
-                Cause::Overload => self.traffic.wait_times.is_some() || self.clients().collapse.is_some(),
+                Cause::Overload => {
+                    self.traffic.wait_times.is_some() || self.clients().collapse.is_some()
+                }
                 Cause::Loss | Cause::StartUp | Cause::Latency => true,
             }
     }
@@ -205,11 +209,13 @@ impl RunRecord {
         self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
     }
 
-    /// The share of the time in which living nodes are marked down, killed or unwatched, or in which there is no leader.
+    /// The share of the time in which living nodes are marked down, killed or unwatched, or in
+    /// which there is no leader.
     pub(crate) fn share_out_of_service(&self, watched_nodes: u32) -> f64 {
         let leaderless = self.leadership().leaderless_nanos as f64 / 1e9 / self.counted_s;
         let unwatched = if self.outcome.leadership.is_none() { self.unmonitored_s() } else { 0.0 };
-        let down = (self.outcome.false_downtime_nanos + self.restarts().downtime_nanos) as f64 / 1e9;
+        let down =
+            (self.outcome.false_downtime_nanos + self.restarts().downtime_nanos) as f64 / 1e9;
         leaderless.max((down + unwatched) / (f64::from(watched_nodes) * self.counted_s)).min(1.0)
     }
 

@@ -100,7 +100,9 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         let none = of(&runs, name).expect("it is possible");
         assert!(none.interval.is_some_and(|interval| interval.high > 2.9), "{name}: {none:?}");
     }
-    for name in ["unmonitored_s", "split_brain_s", "queue_wait_s_mean", "queue_wait_s_max", "queued_share"] {
+    for name in
+        ["unmonitored_s", "split_brain_s", "queue_wait_s_mean", "queue_wait_s_max", "queued_share"]
+    {
         assert_eq!(of(&runs, name), Some(Estimate { value: 0.0, interval: None }), "{name}");
     }
     for name in ["messages_blocked", "messages_dropped"] {
@@ -143,7 +145,8 @@ fn counts_by_cause_add_up_to_the_total() {
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
     run.outcome.false_suspicions_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];
     for (what, of_relay) in [("wrong_opinions", 1.0), ("false_suspicions", 128.0)] {
-        let value = |name: &str| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
+        let value =
+            |name: &str| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
         let parts = Cause::ALL.map(|cause| format!("{what}_{}", cause.name().replace('-', "_")));
         assert_eq!(value(&parts[0]), Some(of_relay));
         assert_eq!(parts.iter().filter_map(|part| value(part)).sum::<f64>(), 255.0, "{what}");
@@ -151,8 +154,8 @@ fn counts_by_cause_add_up_to_the_total() {
     }
 }
 
-/// Two runs of one pair. In the first, three wrong opinions began, which lasted 12 s together, and two of them ended. In
-/// the second, a wrong opinion from the warm-up lasted another 8 s and ended.
+/// Two runs of one pair. In the first, three wrong opinions began, which lasted 12 s together, and
+/// two of them ended. In the second, a wrong opinion from the warm-up lasted another 8 s and ended.
 #[test]
 fn wrong_opinions_that_are_cut_off_count_with_their_time() {
     let run = |wrong_opinions, ended, wrong_ended, wrong| {
@@ -175,7 +178,10 @@ fn wrong_opinions_that_are_cut_off_count_with_their_time() {
     assert_eq!(of(&without_end, "wrong_opinion_s_mean"), None, "none of them ended");
     let never = of(&[run(0, 0, 0, 0)], "good_period_s_mean").expect("the pair was watched");
     let bound = never.interval.map(|interval| interval.low);
-    assert!(never.value.is_infinite() && bound.is_some_and(|low| (low - 33.38).abs() < 0.01), "{never:?}");
+    assert!(
+        never.value.is_infinite() && bound.is_some_and(|low| (low - 33.38).abs() < 0.01),
+        "{never:?}"
+    );
 }
 
 #[test]
@@ -203,8 +209,12 @@ fn dissemination_lasts_from_the_first_to_the_last_detection() {
     };
     let mut run = quiet_run();
     run.possible.dissemination = true;
-    run.outcome.crashes =
-        vec![crash(Some(14), Some(16)), crash(Some(20), None), crash(None, None), crash(Some(15), Some(19))];
+    run.outcome.crashes = vec![
+        crash(Some(14), Some(16)),
+        crash(Some(20), None),
+        crash(None, None),
+        crash(Some(15), Some(19)),
+    ];
     let mean = |name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
     assert_eq!((mean("dissemination_s_mean"), mean("dissemination_s_max")), (Some(3.0), Some(4.0)));
     assert_eq!(mean("detection_all_s_mean"), Some(7.5));
@@ -215,8 +225,12 @@ fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
     let run = |begun, waited, longest| {
         let mut run = quiet_run();
         let nanos = u128::from(waited) * SECOND;
-        run.traffic.wait_times =
-            Some(WaitTimes { handled: begun, waited, total_nanos: nanos, longest: Span::from_secs(longest) });
+        run.traffic.wait_times = Some(WaitTimes {
+            handled: begun,
+            waited,
+            total_nanos: nanos,
+            longest: Span::from_secs(longest),
+        });
         run.traffic.dropped = vec![2];
         run
     };
@@ -268,7 +282,8 @@ fn a_count_replaces_a_sampled_rate_only_if_the_runs_can_refute_it() {
             members: 4,
         };
         let mut run = RunRecord { long_term: Some(sampled.clone().into()), ..quiet_run() };
-        (run.outcome.false_positives, run.outcome.false_downtime_nanos) = (per_run, seconds_down * SECOND);
+        (run.outcome.false_positives, run.outcome.false_downtime_nanos) =
+            (per_run, seconds_down * SECOND);
         let rate = LongTermRate::of_runs(&vec![run; 10]).expect("it has one");
         let expected = if is_replaced { per_run as f64 / 100.0 } else { sampled.per_s.value };
         assert!((rate.per_s.value / expected - 1.0).abs() < 1e-9, "{case}: {rate:?}");

@@ -1,4 +1,5 @@
-//! Built-in scenarios, sweeps and conditions. They are part of the program, so they can be run from any folder.
+//! Built-in scenarios, sweeps and conditions. They are part of the program, so they can be run from
+//! any folder.
 
 use crate::base::config::{InputFile, InputFiles};
 
@@ -20,19 +21,22 @@ struct Subject {
     scenarios: &'static [BuiltIn],
 }
 
-/// A list of files in `scenarios/`. After `with` follow the files that a scenario names, as it writes them.
+/// A list of files in `scenarios/`. After `with` follow the files that a scenario names, as it
+/// writes them.
 macro_rules! built_in {
     ($($path:literal $(with $($file:literal)+)?,)+) => {
         &[$(BuiltIn {
             path: $path,
             text: include_str!(concat!("../../../scenarios/", $path, ".toml")),
-            // All folders of scenarios are beside `measured`, so each name leads to the same file from there.
+            // All folders of scenarios are beside `measured`, so each name leads to the same file
+            // from there.
             files: &[$($(($file, include_str!(concat!("../../../scenarios/measured/", $file))),)+)?],
         },)+]
     };
 }
 
-/// The scenarios with which `hbsim list` begins. They show detection time, and the three usual causes of false positives.
+/// The scenarios with which `hbsim list` begins. They show detection time, and the three usual
+/// causes of false positives.
 const FOR_NEWCOMERS: [&str; 5] = ["first", "game", "lossy-network", "gc-pauses", "split-brain"];
 const START_HEADING: &str = "Start here";
 
@@ -206,10 +210,16 @@ pub(crate) const SWEEPS: &[BuiltIn] = built_in![
 ];
 
 /// Conditions, from the best to the worst.
-pub(crate) const CONDITIONS: &[BuiltIn] =
-    built_in!["conditions/quiet", "conditions/rack", "conditions/zone", "conditions/busy", "conditions/wan",];
+pub(crate) const CONDITIONS: &[BuiltIn] = built_in![
+    "conditions/quiet",
+    "conditions/rack",
+    "conditions/zone",
+    "conditions/busy",
+    "conditions/wan",
+];
 
-/// Products whose presets do not start with their name, each with the start of the names that they have instead.
+/// Products whose presets do not start with their name, each with the start of the names that they
+/// have instead.
 const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
     ("alb", "aws-target"),
     ("amqp", "rabbitmq"),
@@ -244,17 +254,20 @@ const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
 const WITHOUT_PRESET: &[(&[&str], &str)] = &[
     (
         &["corosync", "pacemaker", "proxmox"],
-        "below the token ring of Corosync, knet has a failure detector of its own, which hbsim cannot simulate. A model of the \
-         token alone survives pauses of 7 s, but real nodes were removed in all pauses of 6 s",
+        "below the token ring of Corosync, knet has a failure detector of its own, which hbsim \
+         cannot simulate. A model of the token alone survives pauses of 7 s, but real nodes were \
+         removed in all pauses of 6 s",
     ),
     (
         &["spark"],
-        "its executors send heartbeats to a driver that scans them, so the preset yarn is the nearest",
+        "its executors send heartbeats to a driver that scans them, so the preset yarn is the \
+         nearest",
     ),
 ];
 
 impl BuiltIn {
-    /// What users call it: its path without the subject, such as `gc-pauses` or `same-heartbeats/chen`.
+    /// What users call it: its path without the subject, such as `gc-pauses` or
+    /// `same-heartbeats/chen`.
     pub fn name(&self) -> &'static str {
         self.path.split_once('/').map_or(self.path, |(_, name)| name)
     }
@@ -290,7 +303,9 @@ fn examples() -> impl Iterator<Item = &'static BuiltIn> {
 pub(crate) fn examples_by_heading() -> Vec<(&'static str, Vec<&'static BuiltIn>)> {
     let for_newcomers = FOR_NEWCOMERS.map(|name| find(name).expect("it is built in"));
     let mut groups = vec![(START_HEADING, for_newcomers.to_vec())];
-    for Subject { heading, scenarios } in SUBJECTS.iter().filter(|subject| subject.heading != START_HEADING) {
+    for Subject { heading, scenarios } in
+        SUBJECTS.iter().filter(|subject| subject.heading != START_HEADING)
+    {
         let others = scenarios.iter().filter(|scenario| !FOR_NEWCOMERS.contains(&scenario.name()));
         groups.push((heading, others.collect()));
     }
@@ -302,8 +317,8 @@ pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
     examples().chain(SYSTEMS)
 }
 
-/// The scenarios of a group that is meant to be compared: `systems` or `same-heartbeats`. A subject is no such
-/// group, because its scenarios differ in everything.
+/// The scenarios of a group that is meant to be compared: `systems` or `same-heartbeats`. A subject
+/// is no such group, because its scenarios differ in everything.
 pub(crate) fn scenarios_in(group: &str) -> impl Iterator<Item = &'static BuiltIn> {
     let is_in = move |name: &str| name.split_once('/').is_some_and(|(folder, _)| folder == group);
     let systems = SYSTEMS.iter().filter(move |system| is_in(system.path));
@@ -312,7 +327,9 @@ pub(crate) fn scenarios_in(group: &str) -> impl Iterator<Item = &'static BuiltIn
 
 /// The presets of a product such as `kafka`.
 pub(crate) fn presets_of(product: &str) -> impl Iterator<Item = &'static BuiltIn> {
-    SYSTEMS.iter().filter(move |system| system.products().any(|name| name.eq_ignore_ascii_case(product)))
+    SYSTEMS
+        .iter()
+        .filter(move |system| system.products().any(|name| name.eq_ignore_ascii_case(product)))
 }
 
 /// What to know about a product without a preset.
@@ -352,7 +369,10 @@ mod tests {
     fn every_name_is_unique() {
         let mut names: Vec<&str> = all_names().collect();
         names.extend(
-            all_scenarios().chain(SWEEPS).map(|built_in| built_in.path).filter(|path| *path != "first"),
+            all_scenarios()
+                .chain(SWEEPS)
+                .map(|built_in| built_in.path)
+                .filter(|path| *path != "first"),
         );
         names.extend(CONDITIONS.iter().map(|conditions| conditions.path));
         names.sort_unstable();

@@ -11,37 +11,43 @@ const MAX_NODES: i64 = u32::MAX as i64;
 /// The path of the number of nodes.
 pub(crate) const NODES_KEY: &str = "cluster.nodes";
 
-/// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible, and each has at least one
-/// node. `origin` is what asks for it.
+/// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible,
+/// and each has at least one node. `origin` is what asks for it.
 pub(crate) fn set_cluster_size(
     document: &mut Document,
     nodes: Value,
     origin: &SourceLocation,
 ) -> Result<(), String> {
     let [cluster, regions] = ["cluster", "regions"].map(str::to_owned);
-    let counts = match document.root().get(&[cluster.clone(), regions.clone()]).map(|value| &value.kind) {
-        Some(ValueKind::Table(regions)) => region_sizes(regions),
-        _ => None,
+    let counts =
+        match document.root().get(&[cluster.clone(), regions.clone()]).map(|value| &value.kind) {
+            Some(ValueKind::Table(regions)) => region_sizes(regions),
+            _ => None,
+        };
+    let Some(counts) = counts else {
+        return document.insert(&parse_path(NODES_KEY)?, nodes, origin);
     };
-    let Some(counts) = counts else { return document.insert(&parse_path(NODES_KEY)?, nodes, origin) };
     let count = counts.len();
     let total = match nodes.kind {
         ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,
         _ => {
             return Err(format!(
-                "each of the {count} regions needs at least one node; use a whole number from {count}"
+                "each of the {count} regions needs at least one node; use a whole number from \
+                 {count}"
             ));
         }
     };
     let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
     for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
-        let size = Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
+        let size =
+            Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
         document.insert(&[cluster.clone(), regions.clone(), name], size, origin)?;
     }
     Ok(())
 }
 
-/// The number of nodes of each region; `None` if the table is invalid, which is reported when the scenario is read.
+/// The number of nodes of each region; `None` if the table is invalid, which is reported when the
+/// scenario is read.
 fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u64)>> {
     let count = |(name, entry): (&String, &TableEntry)| match entry.value.kind {
         ValueKind::Integer(Some(count @ 1..=MAX_NODES)) if super::regions::is_name(name) => {
@@ -52,16 +58,17 @@ fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u
     regions.iter().map(count).collect::<Option<Vec<_>>>().filter(|counts| !counts.is_empty())
 }
 
-/// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then shares with the largest
-/// rounding error are corrected by 1 until the sum is right.
+/// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then
+/// shares with the largest rounding error are corrected by 1 until the sum is right.
 fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
     let sum: u128 = sizes.iter().map(|size| u128::from(*size)).sum();
     let exact_times_sum = |size: u64| u128::from(total) * u128::from(size);
     let mut shares: Vec<u64> =
         sizes.iter().map(|size| ((exact_times_sum(*size) / sum) as u64).max(1)).collect();
     // How much is missing from a share, multiplied by `sum` so that it is a whole number.
-    let missing =
-        |index: usize, share: u64| exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128;
+    let missing = |index: usize, share: u64| {
+        exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128
+    };
     loop {
         let distributed: u64 = shares.iter().sum();
         let indices = 0..shares.len();
@@ -73,7 +80,9 @@ fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
             }
             std::cmp::Ordering::Greater => {
                 let reducible = indices.filter(|index| shares[*index] > 1);
-                reducible.min_by_key(|index| missing(*index, shares[*index])).map(|index| (index, -1))
+                reducible
+                    .min_by_key(|index| missing(*index, shares[*index]))
+                    .map(|index| (index, -1))
             }
         };
         let Some((index, step)) = next else { return shares };
@@ -109,15 +118,20 @@ mod tests {
             ("", "100", Ok("cluster.nodes = 100")),
             (regions, "100", Ok("cluster.regions = { eu = 75, us = 25 }")),
             (regions, "2", Ok("cluster.regions = { eu = 1, us = 1 }")),
-            (regions, "1", Err("each of the 2 regions needs at least one node; use a whole number from 2")),
+            (
+                regions,
+                "1",
+                Err("each of the 2 regions needs at least one node; use a whole number from 2"),
+            ),
         ] {
             let (parse, origin) =
                 (|text| Document::parse("a.toml", text).expect("TOML"), SourceLocation::Document);
             let (mut document, nodes) =
                 (parse(text), Value::from_argument(nodes, &origin).expect("a number"));
-            let changed =
-                set_cluster_size(&mut document, nodes, &origin).map(|()| document.root().kind.to_string());
-            let expected = expected.map(|text| parse(text).root().kind.to_string()).map_err(str::to_owned);
+            let changed = set_cluster_size(&mut document, nodes, &origin)
+                .map(|()| document.root().kind.to_string());
+            let expected =
+                expected.map(|text| parse(text).root().kind.to_string()).map_err(str::to_owned);
             assert_eq!(changed, expected, "{text}");
         }
     }

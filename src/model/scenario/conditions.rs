@@ -3,7 +3,8 @@
 use super::built_in::{self, BuiltIn, CONDITIONS};
 use super::{DeliveryConfig, Description, Scenario};
 use crate::base::config::{
-    Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
+    Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
+    required,
 };
 use crate::base::error::{Error, SourceLocation};
 use crate::base::units::time::Span;
@@ -21,7 +22,8 @@ crate::table! {
             => about.map_or_else(|| format!("in {name}"), |about| about.0),
         /// What was measured, and what the measurements cannot show.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub notes: Vec<String> = default(Vec::<Description>::new()) => notes.into_iter().map(|note| note.0).collect(),
+        pub notes: Vec<String> = default(Vec::<Description>::new())
+            => notes.into_iter().map(|note| note.0).collect(),
         /// The default of `latency` in `[network]`.
         pub latency: Option<LatencyDistribution> = optional().or("1 ms"),
         /// The default of `loss` in `[network]`.
@@ -65,19 +67,23 @@ impl Conditions {
             ValueKind::Text(name) => built_in::find_conditions(name),
             _ => None,
         };
-        let Some(built_in) = built_in else { return position.mismatch(value, Conditions::name_or_table()) };
-        let document = Document::parse(built_in.path, built_in.text).expect("built-in conditions are TOML");
+        let Some(built_in) = built_in else {
+            return position.mismatch(value, Conditions::name_or_table());
+        };
+        let document =
+            Document::parse(built_in.path, built_in.text).expect("built-in conditions are TOML");
         position.read(document.root(), context)
     }
 
-    /// What remains for messages that never leave their machine. A measured network stays, because the user has measured
-    /// the way of these messages.
+    /// What remains for messages that never leave their machine. A measured network stays, because
+    /// the user has measured the way of these messages.
     pub(super) fn within_host(mut self) -> Conditions {
         /// As in the conditions `quiet`.
         const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
         self.faults.retain(|named| !named.fault.is_between_hosts());
         if self.single_losses.is_none() {
-            (self.latency, self.loss) = (Some(LatencyDistribution::constant(LOOPBACK_LATENCY)), 0.0);
+            (self.latency, self.loss) =
+                (Some(LatencyDistribution::constant(LOOPBACK_LATENCY)), 0.0);
         }
         self
     }
@@ -91,13 +97,18 @@ impl Conditions {
     }
 }
 
-/// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency and packet loss.
+/// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency
+/// and packet loss.
 fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
     replace_conditions(document, name, ValueKind::Text(name.to_owned()))
 }
 
 /// The same with the text of a conditions file.
-pub(crate) fn use_conditions_file(document: &mut Document, name: &str, text: &str) -> Result<(), Error> {
+pub(crate) fn use_conditions_file(
+    document: &mut Document,
+    name: &str,
+    text: &str,
+) -> Result<(), Error> {
     replace_conditions(document, name, Document::parse(name, text)?.root().kind.clone())
 }
 
@@ -119,13 +130,15 @@ impl Scenario {
 
     /// The faults that do not come from the conditions.
     pub(crate) fn own_faults(&self) -> &[FaultConfig] {
-        let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
+        let of_conditions =
+            self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
         &self.faults[..self.faults.len().saturating_sub(of_conditions)]
     }
 
     /// What sentences call the fault at this position.
     pub(crate) fn fault_name(&self, position: usize) -> String {
-        let of_conditions = position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
+        let of_conditions =
+            position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
         match of_conditions {
             Some((position, conditions)) => conditions.faults[position].name.clone(),
             None => format!("the {} in faults.{position}", self.faults[position].kind()),
@@ -137,28 +150,32 @@ impl Scenario {
         self.conditions.as_ref().is_some_and(|conditions| conditions.estimated)
     }
 
-    /// Whether runs are too short for some faults: those of the conditions, and its own that a node has at most daily.
+    /// Whether runs are too short for some faults: those of the conditions, and its own that a node
+    /// has at most daily.
     pub(crate) fn has_rare_faults(&self) -> bool {
-        let mut periods = self.own_faults().iter().filter_map(|fault| fault.disturbance_timing()?.period());
+        let mut periods =
+            self.own_faults().iter().filter_map(|fault| fault.disturbance_timing()?.period());
         self.own_faults().len() < self.faults.len()
             || periods.any(|period| period >= self.duration.max(Span::from_secs(86_400)))
     }
 
-    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at least ten times.
-    /// No node may stay away for good.
+    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at
+    /// least ten times. No node may stay away for good.
     pub(crate) fn shows_long_term(&self) -> bool {
         let simulated = self.duration.seconds() * f64::from(self.replications);
         let is_common = |fault: &FaultConfig| {
             fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
         };
-        let is_permanent = |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
+        let is_permanent =
+            |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
         self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
             && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
     }
 
     /// Whether its latency or its packet loss differ from those of its conditions.
     pub(crate) fn has_own_network(&self) -> bool {
-        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
+        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
+        /// faster than this.
         const QUIET_SECONDS: f64 = 0.05;
         let expected = self.conditions.as_ref().map(Conditions::delivery);
         let is_own = |delivery: &DeliveryConfig| match &expected {
@@ -174,8 +191,10 @@ impl Scenario {
 
     /// The words with which results name the conditions: `on a quiet network`.
     pub(crate) fn conditions_text(&self) -> String {
-        let has_faults =
-            self.own_faults().iter().any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
+        let has_faults = self
+            .own_faults()
+            .iter()
+            .any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
         let own = match (self.has_own_network(), has_faults) {
             (true, true) => "network and faults",
             (true, false) => "network",

@@ -3,14 +3,16 @@
 use serde::Serialize;
 
 use crate::base::config::{
-    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional, required,
+    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional,
+    required,
 };
 use crate::base::error::printable;
 use crate::base::units::time::Span;
 use crate::model::metrics::Metric;
 
 crate::table! {
-    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval counts.
+    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval
+    /// counts.
     #[derive(PartialEq)]
     pub(crate) struct Expectation {
         /// The name of a column of summary.csv.
@@ -50,7 +52,9 @@ impl Expectation {
             && below <= self.above.map_or(0.0, ExpectationLimit::as_number)
         {
             let reason = match self.above {
-                Some(above) => format!("no number is above {} and below {below}", above.as_number()),
+                Some(above) => {
+                    format!("no number is above {} and below {below}", above.as_number())
+                }
                 None => format!("no metric can be below {below}"),
             };
             table.report("below", reason, "increase below");
@@ -90,7 +94,11 @@ impl<C> FromValue<C> for ExpectationLimit {
         ValueType::AnyOf(vec![<f64 as FromValue>::value_type(), <Span as FromValue>::value_type()])
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ExpectationLimit> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<ExpectationLimit> {
         match value.kind {
             ValueKind::Text(_) => position.read(value, context).map(ExpectationLimit::Duration),
             _ => position.read(value, context).map(ExpectationLimit::Number),

@@ -1,7 +1,8 @@
-//! The tables of keys in `docs/reference/scenario.md` and `docs/reference/scenario/` follow from the declarations.
+//! The tables of keys in `docs/reference/scenario.md` and `docs/reference/scenario/` follow from
+//! the declarations.
 //!
-//! A comment such as `<!-- keys: Chen -->` names the declared types whose keys the table below it lists. To update all
-//! tables, run `SNAPSHOTS=overwrite cargo test --lib manual`.
+//! A comment such as `<!-- keys: Chen -->` names the declared types whose keys the table below it
+//! lists. To update all tables, run `SNAPSHOTS=overwrite cargo test --lib manual`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -20,7 +21,9 @@ fn rows(table: &TableDeclaration, anchors: &Anchors<'_>) -> String {
         let default = match &key.default {
             DefaultValue::Required => "required".to_owned(),
             DefaultValue::None => "none".to_owned(),
-            DefaultValue::Value(value) if value == "" || value == &serde_json::json!([]) => "none".to_owned(),
+            DefaultValue::Value(value) if value == "" || value == &serde_json::json!([]) => {
+                "none".to_owned()
+            }
             DefaultValue::Value(value) => format!("`{value}`"),
             DefaultValue::Computed(text) => (*text).to_owned(),
         };
@@ -42,8 +45,9 @@ fn type_cell(value_type: &ValueType, anchors: &Anchors<'_>) -> String {
         other => {
             let text = other.to_string().replace(" to 100000000", "");
             let text = text.strip_prefix("a ").unwrap_or(&text);
-            let names =
-                other.table().map(|table| [table.name, table.parts.first().map_or("", |part| part.name)]);
+            let names = other
+                .table()
+                .map(|table| [table.name, table.parts.first().map_or("", |part| part.name)]);
             match names.into_iter().flatten().find_map(|name| anchors.get(name)) {
                 Some(anchor) => format!("[{text}]({anchor})"),
                 None => text.to_owned(),
@@ -55,7 +59,11 @@ fn type_cell(value_type: &ValueType, anchors: &Anchors<'_>) -> String {
 /// Adds this table and all tables below it, by the names of their types.
 fn collect(table: &TableDeclaration, found: &mut BTreeMap<&str, TableDeclaration>) {
     if found.insert(table.name, table.clone()).is_none() {
-        table.keys.iter().filter_map(|key| key.value_type.table()).for_each(|nested| collect(&nested, found));
+        table
+            .keys
+            .iter()
+            .filter_map(|key| key.value_type.table())
+            .for_each(|nested| collect(&nested, found));
         table.parts.iter().for_each(|part| collect(part, found));
         table.kinds.iter().for_each(|(_, kind)| collect(kind, found));
     }
@@ -79,9 +87,11 @@ fn reference_folder() -> PathBuf {
 
 /// The overview, and one page for each table.
 fn pages() -> Vec<Page> {
-    let entries = fs::read_dir(reference_folder().join("scenario")).expect("the folder can be read");
-    let mut paths: Vec<PathBuf> =
-        entries.map(|entry| Path::new("scenario").join(entry.expect("an entry").file_name())).collect();
+    let entries =
+        fs::read_dir(reference_folder().join("scenario")).expect("the folder can be read");
+    let mut paths: Vec<PathBuf> = entries
+        .map(|entry| Path::new("scenario").join(entry.expect("an entry").file_name()))
+        .collect();
     paths.sort_unstable();
     paths.insert(0, "scenario.md".into());
     let read = |path: PathBuf| Page {
@@ -108,10 +118,15 @@ impl Page {
         let (mut anchors, mut anchor) = (Anchors::new(), String::new());
         for page in [self].into_iter().chain(pages) {
             for line in page.text.lines() {
-                if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#')) {
+                if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#'))
+                {
                     let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
-                    anchor =
-                        heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-");
+                    anchor = heading
+                        .to_lowercase()
+                        .chars()
+                        .filter(is_kept)
+                        .collect::<String>()
+                        .replace(' ', "-");
                 }
                 for name in names_in(line).into_iter().flatten() {
                     anchors.entry(name).or_insert(format!("{}#{anchor}", self.link_to(page)));
@@ -131,7 +146,8 @@ impl Page {
             while lines.next_if(|line| line.starts_with('|') || line.is_empty()).is_some() {}
             updated.push_str("\n| key | type | default | meaning |\n|---|---|---|---|\n");
             for name in names {
-                let table = tables.get(name).unwrap_or_else(|| panic!("no table is declared as {name}"));
+                let table =
+                    tables.get(name).unwrap_or_else(|| panic!("no table is declared as {name}"));
                 updated.push_str(&rows(table, anchors));
             }
             updated.push('\n');
@@ -147,8 +163,12 @@ fn the_tables_of_the_manual_are_complete_and_up_to_date() {
     tables.retain(|_, table| !table.keys.is_empty());
     for page in &pages {
         let anchors = page.anchors(&pages);
-        let missing: Vec<&str> = tables.keys().copied().filter(|name| !anchors.contains_key(name)).collect();
-        assert_eq!(missing, [""; 0], "docs/reference/scenario/ needs <!-- keys: … --> for these tables");
+        let missing: Vec<&str> =
+            tables.keys().copied().filter(|name| !anchors.contains_key(name)).collect();
+        assert_eq!(
+            missing, [""; 0],
+            "docs/reference/scenario/ needs <!-- keys: … --> for these tables"
+        );
         let stored = snapbox::Data::read_from(&reference_folder().join(&page.path), None).raw();
         snapbox::assert_data_eq!(page.updated(&tables, &anchors), stored);
     }
@@ -174,7 +194,9 @@ mod a_new_key_needs_only_its_declaration {
     fn read(text: &str) -> Result<Example, String> {
         let document = Document::parse("a.toml", text)?;
         let diagnostics = Diagnostics::default();
-        let read = read_table(document.root(), "detector", &diagnostics, |table| Example::read(table, &()));
+        let read = read_table(document.root(), "detector", &diagnostics, |table| {
+            Example::read(table, &())
+        });
         read.filter(|_| diagnostics.count() == 0).ok_or_else(|| document.error(diagnostics).into())
     }
 
@@ -193,9 +215,18 @@ mod a_new_key_needs_only_its_declaration {
         }
         let declaration = <Example as Table>::declaration();
         let property = &schema::allowed_keys(&declaration)["properties"]["patience"];
-        assert_eq!([&property["minimum"], &property["maximum"], &property["default"]], [&1, &10, &5]);
-        assert_eq!(property["description"], "A new key.\n\nA whole number from 1 to 10. Default: `5`.");
+        assert_eq!(
+            [&property["minimum"], &property["maximum"], &property["default"]],
+            [&1, &10, &5]
+        );
+        assert_eq!(
+            property["description"],
+            "A new key.\n\nA whole number from 1 to 10. Default: `5`."
+        );
         let rows = rows(&declaration, &Anchors::new());
-        assert!(rows.ends_with("| `patience` | whole number from 1 to 10 | `5` | A new key. |\n"), "{rows}");
+        assert!(
+            rows.ends_with("| `patience` | whole number from 1 to 10 | `5` | A new key. |\n"),
+            "{rows}"
+        );
     }
 }

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::regions::{NAME_PATTERN, is_name};
 use crate::base::config::{
-    self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
-    optional, required,
+    self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition,
+    ValueType, optional, required,
 };
 use crate::base::error::printable;
 use crate::base::units::range::MinMax;
@@ -24,7 +24,8 @@ crate::table! {
         /// The properties of all links and channels that have no others.
         #[serde(flatten)]
         pub default: DeliveryConfig => context.default.clone(),
-        /// Whether heartbeats and probes share a connection, or each opens its own. Only with `"tcp"`.
+        /// Whether heartbeats and probes share a connection, or each opens its own. Only with
+        /// `"tcp"`.
         connection: Option<ConnectionUse> = optional().or("`\"lasting\"`"),
         /// A lasting connection is replaced if a message is stuck on it for this long.
         reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
@@ -60,7 +61,8 @@ impl Keyword for ConnectionUse {}
 impl Keyword for DisconnectPolicy {}
 
 crate::table! {
-    /// Other properties for some links, in one direction. Missing keys have the value from `[network]`.
+    /// Other properties for some links, in one direction. Missing keys have the value from
+    /// `[network]`.
     pub struct LinkConfig(context: NetworkReadContext<'_>) {
         /// The senders.
         from: NodeSet = required("n3"),
@@ -109,7 +111,8 @@ impl NetworkConfig {
     ) -> Option<NetworkConfig> {
         let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
         let delivery = DeliveryConfig::read(table, &context);
-        let (default, default_is_valid) = (delivery.as_ref().unwrap_or(default), delivery.is_some());
+        let (default, default_is_valid) =
+            (delivery.as_ref().unwrap_or(default), delivery.is_some());
         NetworkConfig::read(table, &NetworkReadContext { default, default_is_valid, ..context })
     }
 
@@ -127,11 +130,14 @@ impl NetworkConfig {
                 table.report(
                     key,
                     format!("`{key}` has no effect with {setting}"),
-                    format!("write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"),
+                    format!(
+                        "write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"
+                    ),
                 );
             }
         };
-        let for_reconnecting = ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
+        let for_reconnecting =
+            ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
         if !self.has_tcp() && context.default_is_valid {
             for key in for_reconnecting.chain(["connection"]) {
                 reject(key, "transport = \"udp\"", "transport = \"tcp\"");
@@ -141,8 +147,9 @@ impl NetworkConfig {
                 reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
             }
         }
-        let has_fixed_peers =
-            |topology: &Properties| !topology.relays_heartbeats && !topology.detects_failures_itself();
+        let has_fixed_peers = |topology: &Properties| {
+            !topology.relays_heartbeats && !topology.detects_failures_itself()
+        };
         if self.connections().is_per_request
             && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
         {
@@ -156,7 +163,9 @@ impl NetworkConfig {
             let reason = "with such a short connect_timeout, nodes would do nothing but connect";
             table.report("connect_timeout", reason, "write at least \"10ms\"");
         }
-        if let Some(MinMax { min, max }) = self.reconnect_delay.filter(|delay| delay.min > delay.max) {
+        if let Some(MinMax { min, max }) =
+            self.reconnect_delay.filter(|delay| delay.min > delay.max)
+        {
             let reason = format!("the minimum wait {min} is longer than the maximum {max}");
             table.report("reconnect_delay", reason, "write the shorter one first");
         }
@@ -167,20 +176,32 @@ impl NetworkConfig {
         let has_connections = self.default.transport() != Transport::Udp && !has_channels;
         let help = "delete on_disconnect";
         if has_channels {
-            table.report("on_disconnect", "`on_disconnect` has no effect with [[network.channels]]", help);
+            table.report(
+                "on_disconnect",
+                "`on_disconnect` has no effect with [[network.channels]]",
+                help,
+            );
         } else if !has_connections {
-            let reason = "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
-            table.report("on_disconnect", reason, "write transport = \"tcp\", or delete on_disconnect");
-        } else if let Some((kind, _)) = context.topology.filter(|(_, topology)| topology.relays_heartbeats) {
+            let reason =
+                "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
+            table.report(
+                "on_disconnect",
+                reason,
+                "write transport = \"tcp\", or delete on_disconnect",
+            );
+        } else if let Some((kind, _)) =
+            context.topology.filter(|(_, topology)| topology.relays_heartbeats)
+        {
             let reason = format!(
-                "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to watched nodes"
+                "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to \
+                 watched nodes"
             );
             table.report("on_disconnect", reason, help);
         } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
             && context.topology.is_some_and(|(_, topology)| !topology.probes_on_demand)
         {
-            let reason =
-                "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \"fixed-rate\"";
+            let reason = "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \
+                \"fixed-rate\"";
             table.report("on_disconnect", reason, "write \"suspect\", or delete on_disconnect");
         }
     }
@@ -192,11 +213,16 @@ impl NetworkConfig {
         }
         let required = *self.required_channels.get_or_insert(1);
         if required as usize > count {
-            let reason = format!("required_channels is {required}, but there are only {count} channels");
+            let reason =
+                format!("required_channels is {required}, but there are only {count} channels");
             table.report("required_channels", reason, format!("write a number from 1 to {count}"));
         }
         if !self.links.is_empty() {
-            table.report("channels", "`channels` and `links` cannot be used together", "keep one of them");
+            table.report(
+                "channels",
+                "`channels` and `links` cannot be used together",
+                "keep one of them",
+            );
         }
         for (number, ChannelConfig { name, .. }) in self.channels.iter().enumerate() {
             if self.channels[..number].iter().any(|other| other.name == *name) {
@@ -204,12 +230,15 @@ impl NetworkConfig {
                 table.report(&format!("channels.{number}.name"), reason, "choose a different name");
             }
         }
-        if let Some((kind, _)) = context.topology.filter(|(_, topology)| !topology.supports_channels) {
+        if let Some((kind, _)) =
+            context.topology.filter(|(_, topology)| !topology.supports_channels)
+        {
             let reason = format!(
-                "this topology (\"{kind}\") does not support channels, which can only carry heartbeats without a reply"
+                "this topology (\"{kind}\") does not support channels, which can only carry \
+                 heartbeats without a reply"
             );
-            let help = "use kind = \"centralized\" without acknowledge and standby monitors, or \"peers\" with \
-                        direction = \"push\"; or delete [[network.channels]]";
+            let help = "use kind = \"centralized\" without acknowledge and standby monitors, or \
+                \"peers\" with direction = \"push\"; or delete [[network.channels]]";
             table.report("channels", reason, help);
         }
     }
@@ -247,7 +276,10 @@ impl NetworkConfig {
     pub(crate) fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
         let default = self.channels.is_empty().then_some(&self.default);
         let links = self.links.iter().map(|link| &link.delivery);
-        default.into_iter().chain(links).chain(self.channels.iter().map(|channel| &channel.delivery))
+        default
+            .into_iter()
+            .chain(links)
+            .chain(self.channels.iter().map(|channel| &channel.delivery))
     }
 
     /// Whether any link or channel sends lost messages again.
@@ -268,11 +300,14 @@ impl NetworkConfig {
     /// The latency in words.
     pub(crate) fn describe_latency(&self) -> String {
         if self.channels.is_empty() {
-            let exceptions = if self.links.is_empty() { "" } else { "; some links have their own latency" };
+            let exceptions =
+                if self.links.is_empty() { "" } else { "; some links have their own latency" };
             return format!("{}{exceptions}", self.default.latency);
         }
-        let channels =
-            self.channels.iter().map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
+        let channels = self
+            .channels
+            .iter()
+            .map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
         channels.collect::<Vec<_>>().join("; ")
     }
 }

@@ -8,8 +8,13 @@ use crate::base::error::{Diagnostics, Error};
 use crate::model::faults::{FaultReadContext, NodeSet};
 
 impl Scenario {
-    /// The nodes that match selectors such as `n3,n0..n9,monitors`. `option` is the option that they were passed to.
-    pub(crate) fn select_nodes(&self, option: &str, selectors: &str) -> Result<Vec<Range<u32>>, Error> {
+    /// The nodes that match selectors such as `n3,n0..n9,monitors`. `option` is the option that
+    /// they were passed to.
+    pub(crate) fn select_nodes(
+        &self,
+        option: &str,
+        selectors: &str,
+    ) -> Result<Vec<Range<u32>>, Error> {
         let loader = FileLoader::from(std::path::Path::new(""));
         let regions = Some(&self.members.regions[..]);
         let (cluster, has_leader, duration) =
@@ -29,10 +34,11 @@ impl Scenario {
             let mut document = Document::parse(option, "")?;
             document.set_value(&argument, "nodes", &format!("{:?}", selector.trim()))?;
             let diagnostics = Diagnostics::default();
-            let nodes: Option<NodeSet> = read_table(document.root(), option, &diagnostics, |table| {
-                let entry = table.entry("nodes")?;
-                table.position(option).read(&entry.value, &context)
-            });
+            let nodes: Option<NodeSet> =
+                read_table(document.root(), option, &diagnostics, |table| {
+                    let entry = table.entry("nodes")?;
+                    table.position(option).read(&entry.value, &context)
+                });
             match nodes {
                 Some(nodes) => ranges.extend(nodes.ranges()),
                 None => {

@@ -1,7 +1,7 @@
 //! The settings of a real system, by the names in its documentation.
 //!
-//! The keys of the scenario decide what is simulated. The value of a parameter is calculated from them. Setting a
-//! parameter sets the keys that depend on it.
+//! The keys of the scenario decide what is simulated. The value of a parameter is calculated from
+//! them. Setting a parameter sets the keys that depend on it.
 
 mod not_simulated;
 #[cfg(test)]
@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use super::{Description, Scenario};
 use crate::base::config::formula::{Formula, FormulaValue, PathLookup};
 use crate::base::config::{
-    self, Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional, parse_path,
-    read_document, required,
+    self, Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional,
+    parse_path, read_document, required,
 };
 use crate::base::error::{Diagnostics, Error, SourceLocation, printable};
 use crate::base::units::numbers::precise_number;
@@ -39,7 +39,8 @@ crate::table! {
         pub unit: Option<Span> = optional().above(0),
         /// Its default in the system. With 0, it is off while the scenario lacks its keys.
         pub default: f64 = required("45000"),
-        /// `hbsim tune` tries multiples of this. Only these are valid, unless its `line` has a unit.
+        /// `hbsim tune` tries multiples of this. Only these are valid, unless its `line` has a
+        /// unit.
         pub step: f64 = config::default(1.0).above(0),
         /// Its lowest value.
         pub min: Option<f64> = optional().or("`step`"),
@@ -82,7 +83,8 @@ crate::table! {
     struct DependentKey {
         /// Its path in the scenario.
         key: String = required("detector.check.every"),
-        /// A formula of parameters. One that uses `nodes`, the size of the cluster, always replaces its key.
+        /// A formula of parameters. One that uses `nodes`, the size of the cluster, always replaces
+        /// its key.
         to: Formula = required("session.timeout.ms / 8"),
         /// A condition for parameters.
         when: Option<Formula> = optional().or("always"),
@@ -187,7 +189,8 @@ impl Parameter {
         self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
     }
 
-    /// Its value, unless keys of the scenario have made that a fraction of something that is counted.
+    /// Its value, unless keys of the scenario have made that a fraction of something that is
+    /// counted.
     fn usable_value(&self) -> Option<f64> {
         self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
@@ -221,7 +224,8 @@ impl Parameter {
             .and_then(|value| self.without_unit(&value))
             .filter(|number| number.is_finite());
         // A system that reads units also reads `500ms` and `1.5s`.
-        let step = if self.written_unit().is_empty() { self.step } else { self.step.min(FINEST_STEP) };
+        let step =
+            if self.written_unit().is_empty() { self.step } else { self.step.min(FINEST_STEP) };
         let (min, max) = (self.min.unwrap_or(step), self.max.unwrap_or(f64::INFINITY));
         let expected = match number {
             _ if self.value.is_none() => {
@@ -245,7 +249,10 @@ fn is_multiple(number: f64, step: f64) -> bool {
 }
 
 /// Reads `[[parameters]]` and `[[rules]]`.
-pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (Vec<Parameter>, Vec<Rule>) {
+pub(super) fn read_tables(
+    table: &mut TableReader<'_>,
+    document: &Document,
+) -> (Vec<Parameter>, Vec<Rule>) {
     let mut parameters = table.tables("parameters", |table| Parameter::read(table, &()));
     let rules = table.tables("rules", |table| Rule::read(table, &()));
     parameters.iter_mut().for_each(|parameter| parameter.value = parameter.value_in(document));
@@ -259,11 +266,17 @@ pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
     let mut defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
     defaults.0.insert(NODES.to_owned(), FormulaValue::Number(1.0));
-    let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
-    let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
+    let of_keys =
+        parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
+    let of_lines =
+        parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
     let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
-    for formula in of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
-        if let Some(unknown) = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none()) {
+    for formula in
+        of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when))
+    {
+        if let Some(unknown) =
+            formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none())
+        {
             let help = format!("the parameters are {}", names(parameters));
             diagnostics.add(
                 &formula.source.location_of(&unknown.span),
@@ -313,36 +326,47 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
         values.0.extend(nodes.lookup(&[]).map(|number| (NODES.to_owned(), number)));
         origins.insert(NODES.to_owned(), nodes.origin.clone());
     }
-    let origin_in =
-        |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
+    let origin_in = |formula: &Formula| {
+        formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")))
+    };
     let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
         let inserted = parse_path(key).and_then(|steps| match original.root().get(&steps) {
             // A key on the command line takes precedence.
             Some(Value { origin: SourceLocation::Argument(_), .. }) => Ok(()),
-            _ => document.insert(&steps, Value { kind: value.into_toml()?, origin: origin.clone() }, origin),
+            _ => document.insert(
+                &steps,
+                Value { kind: value.into_toml()?, origin: origin.clone() },
+                origin,
+            ),
         });
-        inserted
-            .unwrap_or_else(|reason| diagnostics.add(origin, format!("{}: {reason}", printable(key)), None));
+        inserted.unwrap_or_else(|reason| {
+            diagnostics.add(origin, format!("{}: {reason}", printable(key)), None)
+        });
     };
     for parameter in &parameters {
         let name = parameter.name_in_formulas();
         if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&name)) {
             set(&key, values.0[&name].clone(), origin);
         }
-        for dependent in parameter.sets.iter().filter(|dependent| values.meet(dependent.when.as_ref())) {
+        for dependent in
+            parameter.sets.iter().filter(|dependent| values.meet(dependent.when.as_ref()))
+        {
             let DependentKey { key, to, .. } = dependent;
             match (dependent.formulas().find_map(origin_in), to.evaluate(&values)) {
                 (None, _) => {}
                 (Some(origin), Ok(Some(value))) => set(key, value, origin),
-                (Some(origin), _) => {
-                    diagnostics.add(origin, format!("{} cannot be calculated", printable(key)), None)
-                }
+                (Some(origin), _) => diagnostics.add(
+                    origin,
+                    format!("{} cannot be calculated", printable(key)),
+                    None,
+                ),
             }
         }
     }
     // A parameter can follow another one.
-    for parameter in
-        parameters.iter_mut().filter(|parameter| !origins.contains_key(&parameter.name_in_formulas()))
+    for parameter in parameters
+        .iter_mut()
+        .filter(|parameter| !origins.contains_key(&parameter.name_in_formulas()))
     {
         parameter.value = parameter.value_in(&document);
     }
@@ -352,14 +376,22 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
         }
     }
-    if diagnostics.count() == 0 { Ok(Cow::Owned(document)) } else { Err(original.error(diagnostics)) }
+    if diagnostics.count() == 0 {
+        Ok(Cow::Owned(document))
+    } else {
+        Err(original.error(diagnostics))
+    }
 }
 
-/// Reports names on the command line that are neither parameters nor similar to a key of the scenario.
+/// Reports names on the command line that are neither parameters nor similar to a key of the
+/// scenario.
 fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
     let ValueKind::Table(entries) = &document.root().kind else { return };
-    for (key, entry) in entries.iter().filter(|(_, entry)| matches!(entry.key, SourceLocation::Argument(_))) {
-        if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some() {
+    for (key, entry) in
+        entries.iter().filter(|(_, entry)| matches!(entry.key, SourceLocation::Argument(_)))
+    {
+        if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some()
+        {
             continue;
         }
         let (mut name, mut value) = (key.clone(), &entry.value);
@@ -368,7 +400,10 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
         {
             (name, value) = (format!("{name}.{step}"), &next.value);
         }
-        let help = match closest_match(&name, parameters.iter().map(|parameter| parameter.name.as_str())) {
+        let help = match closest_match(
+            &name,
+            parameters.iter().map(|parameter| parameter.name.as_str()),
+        ) {
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("use {}, or a path such as topology.interval", names(parameters)),
         };
@@ -383,17 +418,20 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
 impl Scenario {
     /// The same scenario with the defaults of the system.
     pub(crate) fn with_default_parameters(&self) -> Result<Scenario, Error> {
-        let mut changed = self.parameters.iter().filter(|parameter| parameter.changed_value().is_some());
+        let mut changed =
+            self.parameters.iter().filter(|parameter| parameter.changed_value().is_some());
         self.changed(|document| {
-            changed.try_for_each(|Parameter { name, default, .. }| document.set(&format!("{name}={default}")))
+            changed.try_for_each(|Parameter { name, default, .. }| {
+                document.set(&format!("{name}={default}"))
+            })
         })
     }
 
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
     pub(crate) fn changed_parameters(&self) -> Vec<String> {
         let change = |parameter: &Parameter| {
-            let [before, after] =
-                [parameter.default, parameter.changed_value()?].map(|value| parameter.format(value));
+            let [before, after] = [parameter.default, parameter.changed_value()?]
+                .map(|value| parameter.format(value));
             Some(format!("{}: {before} → {after}", parameter.name))
         };
         self.parameters.iter().filter_map(change).collect()
@@ -402,13 +440,15 @@ impl Scenario {
     /// The names and the new values of the parameters that follow these changed ones.
     pub(crate) fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
         let mut values = Values::of(&self.parameters);
-        let new_value =
-            |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
+        let new_value = |name: &str| {
+            changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value)
+        };
         for parameter in &self.parameters {
             values.0.extend(new_value(&parameter.name).map(|value| parameter.in_formulas(value)));
         }
         let following = self.parameters.iter().filter_map(|parameter| {
-            let formula = parameter.follows.as_ref().filter(|_| new_value(&parameter.name).is_none())?;
+            let formula =
+                parameter.follows.as_ref().filter(|_| new_value(&parameter.name).is_none())?;
             formula.paths.iter().find_map(|path| new_value(&path.steps.join(".")))?;
             let value = parameter.without_unit(&formula.evaluate(&values).ok()??)?;
             (Some(value) != parameter.value).then_some((&*parameter.name, value))
@@ -428,20 +468,27 @@ impl Scenario {
         })
     }
 
-    /// The configuration of the real system: its interval, its timeout, and all other parameters that were changed.
+    /// The configuration of the real system: its interval, its timeout, and all other parameters
+    /// that were changed.
     pub fn lines_to_paste(&self) -> Vec<String> {
         self.lines_of(
-            self.parameters.iter().filter(|one| one.role.is_some() || one.changed_value().is_some()),
+            self.parameters
+                .iter()
+                .filter(|one| one.role.is_some() || one.changed_value().is_some()),
         )
     }
 
     /// The configuration of the real system for some of its parameters.
-    pub(crate) fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
+    pub(crate) fn lines_of<'a>(
+        &'a self,
+        parameters: impl Iterator<Item = &'a Parameter>,
+    ) -> Vec<String> {
         let (mut places, values) = (Vec::<Vec<String>>::new(), Values::of(&self.parameters));
         for parameter in parameters {
             let Some(value) = parameter.usable_value() else { continue };
             for [place, line] in parameter.lines(&values) {
-                let (heading, line) = (format!("# {place}"), line.replace("{}", &precise_number(value)));
+                let (heading, line) =
+                    (format!("# {place}"), line.replace("{}", &precise_number(value)));
                 match places.iter_mut().find(|lines| lines[0] == heading) {
                     Some(lines) if lines.contains(&line) => (),
                     Some(lines) => lines.push(line),
@@ -459,7 +506,8 @@ impl Scenario {
             .collect()
     }
 
-    /// Whether one of these traps depends on a parameter with one of these names, or on the key that it stands for.
+    /// Whether one of these traps depends on a parameter with one of these names, or on the key
+    /// that it stands for.
     pub(crate) fn has_trap_about(&self, names: &[&str]) -> bool {
         let is_named = |one: &&Parameter| {
             names.contains(&&*one.name)
@@ -467,12 +515,16 @@ impl Scenario {
         };
         let mut paths = self.broken_rules().flat_map(|rule| &rule.when.paths);
         paths.any(|path| {
-            self.parameters.iter().filter(is_named).any(|one| one.name_in_formulas() == path.steps.join("."))
+            self.parameters
+                .iter()
+                .filter(is_named)
+                .any(|one| one.name_in_formulas() == path.steps.join("."))
         })
     }
 
     fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
-        let (is_changed, values) = (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
+        let (is_changed, values) =
+            (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
         self.rules.iter().filter(move |rule| is_changed && values.meet(Some(&rule.when)))
     }
 }

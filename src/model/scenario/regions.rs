@@ -5,7 +5,9 @@ use std::ops::{Bound, Range};
 
 use serde::{Serialize, Serializer};
 
-use crate::base::config::{FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType};
+use crate::base::config::{
+    FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType,
+};
 use crate::base::error::printable;
 
 /// The members of each region. They are numbered in the alphabetical order of the regions.
@@ -14,7 +16,8 @@ pub(super) struct Regions(pub(super) Vec<(String, Range<u32>)>);
 
 impl<C> FromValue<C> for Regions {
     fn value_type() -> ValueType {
-        let count = <u32 as FromValue>::value_type().with_bounds((Bound::Included(1.0), Bound::Unbounded));
+        let count =
+            <u32 as FromValue>::value_type().with_bounds((Bound::Included(1.0), Bound::Unbounded));
         let size = (Bound::Included(1.0), Bound::Unbounded);
         ValueType::Map { pattern: NAME_PATTERN, item: Box::new(count), size }
     }
@@ -22,7 +25,11 @@ impl<C> FromValue<C> for Regions {
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Regions> {
         let ValueKind::Table(entries) = &value.kind else {
             let reason = format!("expected a table of regions, found {}", value.kind.describe());
-            return position.report_with_help(value, reason, "write regions = { us = 400, eu = 200 }");
+            return position.report_with_help(
+                value,
+                reason,
+                "write regions = { us = 400, eu = 200 }",
+            );
         };
         if entries.is_empty() {
             let help = "write regions = { us = 400, eu = 200 }";
@@ -44,8 +51,10 @@ impl<C> FromValue<C> for Regions {
         let mut first = 0;
         for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
             let Some(end) = u32::checked_add(first, count).filter(|end| *end <= MAX_COUNT) else {
-                return position
-                    .report(value, format!("all regions together have more than {MAX_COUNT} nodes"));
+                return position.report(
+                    value,
+                    format!("all regions together have more than {MAX_COUNT} nodes"),
+                );
             };
             regions.push((name, first..end));
             first = end;
@@ -60,17 +69,23 @@ impl Serialize for Regions {
     }
 }
 
-/// Whether this is a valid name for a region or a channel. Both appear in column names, regions also in selectors.
+/// Whether this is a valid name for a region or a channel. Both appear in column names, regions
+/// also in selectors.
 pub(super) fn is_name(name: &str) -> bool {
-    (1..=64).contains(&name.len()) && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
+    (1..=64).contains(&name.len())
+        && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
 }
 
 /// The same as a regular expression for the JSON schema.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
-/// The name of a coordinator: its region and its number within the region. Every region has the same number of
-/// coordinators. Without regions, all members are in a region named `all`.
-pub(super) fn coordinator_name(regions: &[(String, Range<u32>)], coordinators: u32, number: u32) -> String {
+/// The name of a coordinator: its region and its number within the region. Every region has the
+/// same number of coordinators. Without regions, all members are in a region named `all`.
+pub(super) fn coordinator_name(
+    regions: &[(String, Range<u32>)],
+    coordinators: u32,
+    number: u32,
+) -> String {
     let (region, within) = place_of_coordinator(regions, coordinators, number);
     format!("c-{}-{within}", region.unwrap_or("all"))
 }
@@ -82,14 +97,19 @@ pub(super) fn place_of_coordinator(
     number: u32,
 ) -> (Option<&str>, u32) {
     let per_region = coordinators / (regions.len() as u32).max(1);
-    (regions.get((number / per_region) as usize).map(|(name, _)| name.as_str()), number % per_region)
+    (
+        regions.get((number / per_region) as usize).map(|(name, _)| name.as_str()),
+        number % per_region,
+    )
 }
 
 pub(super) fn serialize_regions<S: Serializer>(
     regions: &[(String, Range<u32>)],
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    let counts: BTreeMap<&str, u32> =
-        regions.iter().map(|(name, members)| (name.as_str(), members.end - members.start)).collect();
+    let counts: BTreeMap<&str, u32> = regions
+        .iter()
+        .map(|(name, members)| (name.as_str(), members.end - members.start))
+        .collect();
     counts.serialize(serializer)
 }

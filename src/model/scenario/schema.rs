@@ -77,18 +77,19 @@ fn sweep() -> Value {
     });
     json!({
         "type": "object",
-        "description": "Values to try. Each key is a path such as `\"topology.interval\"`, and every combination of \
-                        values is simulated.",
+        "description": "Values to try. Each key is a path such as `\"topology.interval\"`, and \
+            every combination of values is simulated.",
         "minProperties": 1,
         "properties": {
             "where": {
-                "description": "A condition for the combinations to simulate, such as `\"detector.timeout >= 2 * \
-                                topology.interval\"`; or a list of conditions.",
+                "description": "A condition for the combinations to simulate, such as \
+                    `\"detector.timeout >= 2 * topology.interval\"`; or a list of conditions.",
                 "anyOf": [text(), { "type": "array", "items": text(), "minItems": 1 }],
             },
             "cases": {
                 "type": "object",
-                "description": "Named cases: `[sweep.cases.NAME]`, and below it the values that are set together.",
+                "description": "Named cases: `[sweep.cases.NAME]`, and below it the values that \
+                    are set together.",
                 "minProperties": 1,
                 "propertyNames": { "pattern": r"\S" },
                 "additionalProperties": case,
@@ -101,8 +102,8 @@ fn sweep() -> Value {
 /// The values of one path.
 fn axis() -> Value {
     json!({
-        "description": "The values of one path: a list such as `[\"1s\", \"2s\", \"5s\"]`, or a range such as \
-                        `\"1s..10s step 1s\"`, `\"1..5\"` or `\"100ms..10s log 5\"`.",
+        "description": "The values of one path: a list such as `[\"1s\", \"2s\", \"5s\"]`, or a \
+            range such as `\"1s..10s step 1s\"`, `\"1..5\"` or `\"100ms..10s log 5\"`.",
         "anyOf": [
             { "type": "array", "items": true, "minItems": 1 },
             { "type": "string", "pattern": range_pattern() },

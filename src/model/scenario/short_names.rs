@@ -1,15 +1,16 @@
-//! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system have several spellings, too:
-//! `session_timeout_ms` stands for `session.timeout.ms`.
+//! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system
+//! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
 
 use super::Scenario;
 use crate::base::config::{Document, Table, TableDeclaration, Value, ValueKind};
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
 
-/// Every scenario has the keys of these tables, even if it does not write them. Those of other tables need their table.
+/// Every scenario has the keys of these tables, even if it does not write them. Those of other
+/// tables need their table.
 const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 
-/// The path for which a key of the command line or of a sweep stands. Any other than a short name stays as it is. The error
-/// says why a short name is ambiguous, or does not fit this scenario.
+/// The path for which a key of the command line or of a sweep stands. Any other than a short name
+/// stays as it is. The error says why a short name is ambiguous, or does not fit this scenario.
 pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String> {
     let (scenario, root) = (Scenario::declaration(), document.root());
     let tables = scenario.all_keys();
@@ -21,9 +22,10 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     let paths: Vec<String> = tables
         .iter()
         .filter(|table| match root.get(&[table.name.to_owned()]) {
-            Some(written @ Value { kind: ValueKind::Table(_), .. }) => {
-                table.value_type.table().is_some_and(|keys| has_key(&keys, text_at(written, "kind"), key))
-            }
+            Some(written @ Value { kind: ValueKind::Table(_), .. }) => table
+                .value_type
+                .table()
+                .is_some_and(|keys| has_key(&keys, text_at(written, "kind"), key)),
             _ => {
                 USUAL_TABLES.contains(&table.name)
                     && table.value_type.table().is_some_and(|keys| has_key(&keys, None, key))
@@ -31,7 +33,8 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
         })
         .map(|table| format!("{}.{key}", table.name))
         .collect();
-    let is_detector_key = || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
+    let is_detector_key =
+        || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
     let paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
     match &paths[..] {
         // For a real system, a later error lists its own settings.
@@ -61,18 +64,23 @@ struct SystemSetting<'a> {
 fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
     let context_of =
         |one: &Value| ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
-    let parameters = items_at(root, "parameters")
-        .filter_map(|one| Some(SystemSetting { name: text_at(one, "name")?, context: context_of(one) }));
-    // These have no line, but stand beside the parameters.
-    let others = items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
-        let ValueKind::Text(name) = &name.kind else { return None };
-        Some(SystemSetting { name, context: items_at(root, "parameters").map(context_of).collect() })
+    let parameters = items_at(root, "parameters").filter_map(|one| {
+        Some(SystemSetting { name: text_at(one, "name")?, context: context_of(one) })
     });
+    // These have no line, but stand beside the parameters.
+    let others =
+        items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
+            let ValueKind::Text(name) = &name.kind else { return None };
+            Some(SystemSetting {
+                name,
+                context: items_at(root, "parameters").map(context_of).collect(),
+            })
+        });
     parameters.chain(others).collect()
 }
 
-/// The settings that a key can mean. Clients differ in case and separators, and configurations in what they write before a
-/// name: `livenessProbe.periodSeconds`, `RenewDeadline`.
+/// The settings that a key can mean. Clients differ in case and separators, and configurations in
+/// what they write before a name: `livenessProbe.periodSeconds`, `RenewDeadline`.
 fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
     let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
     let key = letters(key);
@@ -88,7 +96,8 @@ fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
         })
     };
     let whole = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
-    let found = whole.map_or_else(|| settings.iter().filter(is_end).collect(), |setting| vec![setting]);
+    let found =
+        whole.map_or_else(|| settings.iter().filter(is_end).collect(), |setting| vec![setting]);
     found.into_iter().map(|setting| setting.name.to_owned()).collect()
 }
 

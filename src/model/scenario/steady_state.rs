@@ -9,8 +9,8 @@ use crate::model::faults::FaultConfig;
 use crate::model::topologies::DetectionModel;
 
 impl Scenario {
-    /// Interval, delay and loss of heartbeats without faults, on links with the default properties. For probes, delay and
-    /// loss include the request and the reply.
+    /// Interval, delay and loss of heartbeats without faults, on links with the default properties.
+    /// For probes, delay and loss include the request and the reply.
     pub(crate) fn steady_heartbeats(&self) -> SteadyHeartbeats {
         let delivery = &self.network.default;
         let HeartbeatTiming { interval, probe_timeout, .. } = self.heartbeat_timing();
@@ -19,7 +19,12 @@ impl Scenario {
         let learns = self.detector.kind.implementation().learns();
         let deviation = if learns { standard_deviation(&delivery.latency) } else { f64::INFINITY };
         match probe_timeout {
-            None => SteadyHeartbeats { interval, mean_latency: delay, latency_deviation: deviation, loss },
+            None => SteadyHeartbeats {
+                interval,
+                mean_latency: delay,
+                latency_deviation: deviation,
+                loss,
+            },
             Some(_) => SteadyHeartbeats {
                 interval,
                 mean_latency: 2.0 * delay,
@@ -31,15 +36,18 @@ impl Scenario {
 
     /// Whether each heartbeat or probe waits for a TCP handshake.
     pub(crate) fn has_handshakes(&self) -> bool {
-        self.network.connections().is_per_request && self.topology_properties().host_message.is_none()
+        self.network.connections().is_per_request
+            && self.topology_properties().host_message.is_none()
     }
 
-    /// Whether a fault has no effect: it only stalls the application, and too briefly for anybody to notice.
+    /// Whether a fault has no effect: it only stalls the application, and too briefly for anybody
+    /// to notice.
     pub(crate) fn has_no_effect(&self, fault: &FaultConfig) -> bool {
         let FaultConfig::Pause(pause) = fault else { return false };
         let lengths = pause.schedule().timing().duration();
         let longest = lengths.map_or(f64::INFINITY, |lengths| lengths.quantile(1.0));
-        pause.keeps_heartbeats() && self.stall_noticed_after().is_none_or(|limit| longest < limit.seconds())
+        pause.keeps_heartbeats()
+            && self.stall_noticed_after().is_none_or(|limit| longest < limit.seconds())
     }
 
     /// How long the application can stall before that affects heartbeats; `None` if it never does.
@@ -48,7 +56,8 @@ impl Scenario {
         properties.needs_application().then_some(Span::ZERO).or(properties.stall_limit)
     }
 
-    /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.
+    /// Whether a fault disturbs living nodes once per run, however long the run is. False positives
+    /// then have no rate.
     pub(crate) fn has_one_off_fault(&self) -> bool {
         self.one_off_faults().next().is_some()
     }
@@ -64,20 +73,22 @@ impl Scenario {
         })
     }
 
-    /// The positions of the faults that can cause false positives once in each run: those above, failures of monitors,
-    /// and those that can overload other nodes.
+    /// The positions of the faults that can cause false positives once in each run: those above,
+    /// failures of monitors, and those that can overload other nodes.
     pub(crate) fn faults_without_rate(&self) -> impl Iterator<Item = usize> {
         let is_single_failure = |position: &usize| {
             let fault = &self.faults[*position];
             fault
                 .failure_timing()
                 .is_some_and(|timing| timing.period().is_none() || timing.duration().is_none())
-                && (fault.implementation().affects_observers(&self.cluster()) || self.load().is_some())
+                && (fault.implementation().affects_observers(&self.cluster())
+                    || self.load().is_some())
         };
         self.one_off_faults().chain((0..self.faults.len()).filter(is_single_failure))
     }
 
-    /// How long a crashed node is silent before the detector suspects it, if that is known in advance.
+    /// How long a crashed node is silent before the detector suspects it, if that is known in
+    /// advance.
     pub(crate) fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
         let SilenceBeforeSuspicion { since, min, max } =
             self.detector.kind.implementation().time_to_suspicion(&self.steady_heartbeats())?;
@@ -85,21 +96,24 @@ impl Scenario {
         Some(SilenceBeforeSuspicion { since, min: tolerated(min), max: tolerated(max) })
     }
 
-    /// The minimum and the maximum timeout: of the detector, or of a topology that detects failures itself (an election
-    /// timeout, or the suspicion timeout after a failed probe).
+    /// The minimum and the maximum timeout: of the detector, or of a topology that detects failures
+    /// itself (an election timeout, or the suspicion timeout after a failed probe).
     pub(crate) fn timeout_range(&self) -> Option<MinMax<Span>> {
         match self.topology_model().detection {
             DetectionModel::ElectionTimeout { min, max, .. } => Some(MinMax { min, max }),
             DetectionModel::Probes { suspicion_timeout, .. } => Some(suspicion_timeout),
-            _ => self.detector_silence().map(|silence| MinMax { min: silence.min, max: silence.max }),
+            _ => {
+                self.detector_silence().map(|silence| MinMax { min: silence.min, max: silence.max })
+            }
         }
     }
 }
 
-/// The standard deviation of a distribution in seconds; infinite if the longest of a billion delays still contribute.
+/// The standard deviation of a distribution in seconds; infinite if the longest of a billion delays
+/// still contribute.
 ///
-/// The variance is the integral of the squared distance between quantile and mean. The steps are equal in the logarithm
-/// of the tail probability, because rare long latencies can contribute most.
+/// The variance is the integral of the squared distance between quantile and mean. The steps are
+/// equal in the logarithm of the tail probability, because rare long latencies can contribute most.
 fn standard_deviation(latency: &impl Latency) -> f64 {
     const DECADES: i32 = 12;
     const STEPS: i32 = 200;
@@ -143,7 +157,8 @@ mod tests {
             ("kind = 'pareto', scale = '1ms', shape = 1.5", f64::INFINITY),
         ] {
             let text = format!(
-                "cluster.nodes = 2\ntopology.kind = 'centralized'\ndetector = {{ kind = 'misses' }}\n\
+                "cluster.nodes = 2\ntopology.kind = 'centralized'\n\
+                 detector = {{ kind = 'misses' }}\n\
                  network.latency = {{ {distribution} }}"
             );
             let document = Document::parse("test", &text).expect("it is TOML");

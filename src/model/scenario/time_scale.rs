@@ -1,7 +1,7 @@
 //! The times that the settings of a scenario state, in seconds.
 //!
-//! They say how long an experiment must be, and where a search begins. No result is calculated from them: a protocol can
-//! have further timeouts, and only the engine knows which one expires first.
+//! They say how long an experiment must be, and where a search begins. No result is calculated from
+//! them: a protocol can have further timeouts, and only the engine knows which one expires first.
 
 use super::Scenario;
 use crate::base::units::range::MinMax;
@@ -9,7 +9,8 @@ use crate::base::units::time::Span;
 use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 
-/// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems do.
+/// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems
+/// do.
 const USUAL_HEARTBEATS: u64 = 3;
 /// After this many heartbeats, every observer has heard from every node.
 const WARMUP_HEARTBEATS: f64 = 10.0;
@@ -29,7 +30,8 @@ pub(crate) struct TimeScale {
     pub longest_timeout: f64,
     /// How long it takes until everything is as before, once heartbeats arrive again.
     pub recovery: f64,
-    /// How long a node is away after a verdict, if an action restarts it. `None` if it may not come back.
+    /// How long a node is away after a verdict, if an action restarts it. `None` if it may not come
+    /// back.
     pub restart: Option<f64>,
     /// How long a cluster runs until its detectors behave as in the long term.
     pub warmup: f64,
@@ -46,7 +48,8 @@ impl Scenario {
         let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let mut heartbeats = timeout / interval;
         let detector = self.detector.kind.implementation();
-        if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout) {
+        if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout)
+        {
             let probes = f64::from(probes);
             if !self.detector.counts_late_replies() {
                 heartbeats -= probe_timeout.seconds() / interval;
@@ -59,13 +62,19 @@ impl Scenario {
         });
         let check = self.detector.check.period().seconds();
         // A heartbeat that only counts from the next check waits for one, too.
-        let checks = if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
+        let checks =
+            if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
         let longest_timeout = timeout + (max - min) + checks * check;
-        let learning =
-            if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)).seconds() } else { 0.0 };
+        let learning = if detector.learns() {
+            detector.time_to_learn(Span::from_seconds(gap)).seconds()
+        } else {
+            0.0
+        };
         let warmup = learning.max(WARMUP_HEARTBEATS * gap);
-        let restart = self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
-        let restart = (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
+        let restart =
+            self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
+        let restart =
+            (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
         TimeScale {
             gap,
             cycle: gap.max(check),
@@ -85,9 +94,10 @@ impl Scenario {
             (DetectionModel::Probes { suspicion_timeout, .. }, _) => suspicion_timeout,
             (DetectionModel::ElectionTimeout { min, max, .. }, _) => MinMax { min, max },
             (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
-            (_, None) => {
-                MinMax { min: interval.times(USUAL_HEARTBEATS), max: interval.times(USUAL_HEARTBEATS) }
-            }
+            (_, None) => MinMax {
+                min: interval.times(USUAL_HEARTBEATS),
+                max: interval.times(USUAL_HEARTBEATS),
+            },
         };
         MinMax { min: min.seconds(), max: max.seconds() }
     }
@@ -105,7 +115,9 @@ impl Scenario {
             (WaitsFor::Reply(timeout), Some(_)) => {
                 (gap, topology.retry_interval.map_or(gap, Span::seconds) + timeout.seconds())
             }
-            (WaitsFor::ReplyTimeout(timeout), _) => (gap + timeout.seconds(), gap + timeout.seconds()),
+            (WaitsFor::ReplyTimeout(timeout), _) => {
+                (gap + timeout.seconds(), gap + timeout.seconds())
+            }
             _ => (gap, gap),
         }
     }

@@ -1,11 +1,12 @@
-//! Finds scenarios with the same traffic. They differ only in failure detection and clients, so one simulation serves them all.
+//! Finds scenarios with the same traffic. They differ only in failure detection and clients, so one
+//! simulation serves them all.
 
 use super::{Scenario, VerdictConfig};
 use crate::model::detectors::DetectorConfig;
 
 impl Scenario {
-    /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on
-    /// verdicts.
+    /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if
+    /// the traffic depends on verdicts.
     pub(crate) fn traffic_key(&self) -> Option<String> {
         if self.topology_properties().reacts_to_verdicts
             || self.restart_policy().is_some()

@@ -26,10 +26,12 @@ impl Scenario {
                 self.duration
             ));
         }
-        if matches!(self.topology, TopologyConfig::Hierarchical(_)) && self.members.regions.is_empty() {
+        if matches!(self.topology, TopologyConfig::Hierarchical(_))
+            && self.members.regions.is_empty()
+        {
             warnings.push(
-                "the cluster has no regions, so one coordinator serves all nodes: in [cluster], replace `nodes` by \
-                 regions such as regions = { eu = 100, us = 200 }"
+                "the cluster has no regions, so one coordinator serves all nodes: in [cluster], \
+                 replace `nodes` by regions such as regions = { eu = 100, us = 200 }"
                     .to_owned(),
             );
         }
@@ -48,8 +50,8 @@ impl Scenario {
         let interval = self.heartbeat_timing().interval;
         if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
             warnings.push(format!(
-                "a timeout of {} is too short for heartbeats every {interval}: living nodes will be declared dead \
-                 between two heartbeats",
+                "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
+                 be declared dead between two heartbeats",
                 self.as_written(silence.max)
             ));
         }
@@ -58,55 +60,69 @@ impl Scenario {
             && !self.detector.counts_late_replies()
         {
             warnings.push(format!(
-                "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
+                "the probe_timeout of {timeout} is shorter than most round trips: living nodes \
+                 will be declared dead"
             ));
         }
         warnings.extend(self.lease_warning());
         warnings
     }
 
-    /// Keys that other settings make useless. They are no errors, because a sweep may change these settings.
+    /// Keys that other settings make useless. They are no errors, because a sweep may change these
+    /// settings.
     fn warnings_without_effect(&self) -> Vec<String> {
         let is_lease = matches!(self.topology, TopologyConfig::Lease(_));
         // A preset is ready for a `local_share` that the user adds.
-        let own_clients = self
-            .clients
-            .filter(|_| self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_)));
+        let own_clients = self.clients.filter(|_| {
+            self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_))
+        });
         let waits_for_connection =
             matches!(&self.topology, TopologyConfig::Pull(pull) if pull.connect_within.is_some());
         let starts_nodes =
             self.restart_policy().is_some() || self.faults.iter().any(FaultConfig::starts_nodes);
         let is_cut_short = |fault: &FaultConfig| {
             let timing = fault.failure_timing().or(fault.disturbance_timing());
-            timing.is_some_and(|timing| timing.is_staggered() && timing.latest_start() > self.duration)
+            timing.is_some_and(|timing| {
+                timing.is_staggered() && timing.latest_start() > self.duration
+            })
         };
         let cases = [
             (
                 self.time_to_start() > Span::ZERO && !starts_nodes,
-                "the time to start and the initial delay have no effect, because no node starts: add a join, or `for` to a crash or a leave",
+                "the time to start and the initial delay have no effect, because no node starts: \
+                 add a join, or `for` to a crash or a leave",
             ),
             (
                 self.faults.iter().any(is_cut_short),
-                "the run ends before a fault has gone through all its nodes: write a shorter `stagger`, or a longer duration",
+                "the run ends before a fault has gone through all its nodes: write a shorter \
+                 `stagger`, or a longer duration",
             ),
             (
                 waits_for_connection && !self.has_handshakes(),
-                "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on a connection of its own",
+                "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on \
+                 a connection of its own",
             ),
             (
                 is_lease && self.verdict.policy.is_some_and(|policy| policy.requires_recovery()),
-                "`probation` and `successes` have no effect, because a node whose lease has expired is no longer watched",
+                "`probation` and `successes` have no effect, because a node whose lease has \
+                 expired is no longer watched",
             ),
             (
                 is_lease && self.network.reacts_to_close(),
                 "`on_disconnect` has no effect, because a lease only ends when it expires",
             ),
             (
-                own_clients.is_some_and(|clients| clients.async_replication && clients.local_share == 0.0),
-                "`async_replication` has no effect, because no client reaches a leader that is cut off: write a `local_share` above 0",
+                own_clients
+                    .is_some_and(|clients| clients.async_replication && clients.local_share == 0.0),
+                "`async_replication` has no effect, because no client reaches a leader that is cut \
+                 off: write a `local_share` above 0",
             ),
         ];
-        cases.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning.to_owned()).collect()
+        cases
+            .into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, warning)| warning.to_owned())
+            .collect()
     }
 
     fn lease_warning(&self) -> Option<String> {
@@ -114,12 +130,16 @@ impl Scenario {
         let (deadline, time_to_stop) = (lease.renew_deadline, lease.time_to_stop());
         if 2.0 * self.network.default.latency.quantile(0.5) > deadline.seconds() {
             return Some(format!(
-                "the renew_deadline of {deadline} is shorter than most round trips: no node can keep the lease"
+                "the renew_deadline of {deadline} is shorter than most round trips: no node can \
+                 keep the lease"
             ));
         }
         let duration = self.detector_silence()?.min;
         (duration < time_to_stop).then(|| {
-            format!("a leader that is cut off needs up to {time_to_stop} to stop, but its lease expires after {duration}: there can be two leaders")
+            format!(
+                "a leader that is cut off needs up to {time_to_stop} to stop, but its lease \
+                expires after {duration}: there can be two leaders"
+            )
         })
     }
 
@@ -150,8 +170,9 @@ impl Scenario {
             let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
             let timeout = self.as_written(timeout);
             format!(
-                "an observer that was paused for longer than {timeout} suspects living nodes, but {key} = \"{over}\" \
-                 ignores pauses of up to {over}: make it shorter than {timeout}, preferably by an interval"
+                "an observer that was paused for longer than {timeout} suspects living nodes, but \
+                 {key} = \"{over}\" ignores pauses of up to {over}: make it shorter than \
+                 {timeout}, preferably by an interval"
             )
         })
     }
@@ -168,31 +189,36 @@ impl Scenario {
     fn fault_warning(&self, fault: &FaultConfig) -> Option<String> {
         match fault {
             FaultConfig::Pause(pause)
-                if pause.keeps_heartbeats() && self.stall_noticed_after().is_none() && self.clients.is_none() =>
+                if pause.keeps_heartbeats()
+                    && self.stall_noticed_after().is_none()
+                    && self.clients.is_none() =>
             {
                 Some(
-                    "a pause of the application has no effect here, because the rest of the process keeps sending \
-                     heartbeats; to change that, use topology kind \"pull\" with answered_by = \"application\""
+                    "a pause of the application has no effect here, because the rest of the \
+                     process keeps sending heartbeats; to change that, use topology kind \"pull\" \
+                     with answered_by = \"application\""
                         .to_owned(),
                 )
             }
             FaultConfig::Partition(_) if self.never_heals_after(fault) => Some(
-                "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for good; to heal as Serf does, \
-                 write reconnect_interval = \"30s\" in [topology]"
+                "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for \
+                 good; to heal as Serf does, write reconnect_interval = \"30s\" in [topology]"
                     .to_owned(),
             ),
             FaultConfig::Partition(partition) => {
-                let ungrouped = self.group_by_role(partition.observers_in_no_group(&self.cluster()));
+                let ungrouped =
+                    self.group_by_role(partition.observers_in_no_group(&self.cluster()));
                 let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
-                let names: Vec<String> = ungrouped.iter().map(|range| self.selector_for(range)).collect();
+                let names: Vec<String> =
+                    ungrouped.iter().map(|range| self.selector_for(range)).collect();
                 let (is_or_are, it_or_them) = match count {
-                0 => return None,
-                1 => ("is", "it"),
-                _ => ("are", "them"),
+                    0 => return None,
+                    1 => ("is", "it"),
+                    _ => ("are", "them"),
                 };
                 Some(format!(
-                    "{} {is_or_are} in no group of the partition and can reach all nodes: add {it_or_them} to a group, \
-                     such as groups = {}",
+                    "{} {is_or_are} in no group of the partition and can reach all nodes: add \
+                     {it_or_them} to a group, such as groups = {}",
                     names.join(", "),
                     partition.groups_with(&names)
                 ))
@@ -208,7 +234,9 @@ impl Scenario {
             .disturbance_timing()
             .and_then(FaultTiming::duration)
             .map(|lengths| lengths.quantile(0.5));
-        length.zip(swim.last_contact_with_dead()).is_some_and(|(length, limit)| length > limit.seconds())
+        length
+            .zip(swim.last_contact_with_dead())
+            .is_some_and(|(length, limit)| length > limit.seconds())
     }
 
     /// Combines consecutive nodes of the same role into ranges.
@@ -218,7 +246,8 @@ impl Scenario {
         for node in nodes {
             match ranges.last_mut() {
                 Some(last)
-                    if last.end == node.0 && cluster.role(NodeId(last.start)) == cluster.role(node) =>
+                    if last.end == node.0
+                        && cluster.role(NodeId(last.start)) == cluster.role(node) =>
                 {
                     last.end += 1;
                 }
@@ -231,11 +260,14 @@ impl Scenario {
     /// The selector of a range of nodes of one role.
     fn selector_for(&self, range: &Range<u32>) -> String {
         let role = self.cluster().role(NodeId(range.start));
-        let (first, last) = (self.node_name(NodeId(range.start)), self.node_name(NodeId(range.end - 1)));
+        let (first, last) =
+            (self.node_name(NodeId(range.start)), self.node_name(NodeId(range.end - 1)));
         match role {
             _ if first == last => first,
             NodeRole::Monitor if *range == self.cluster().range(role) => "monitors".to_owned(),
-            NodeRole::Coordinator if *range == self.cluster().range(role) => "coordinators".to_owned(),
+            NodeRole::Coordinator if *range == self.cluster().range(role) => {
+                "coordinators".to_owned()
+            }
             NodeRole::Global if *range == self.cluster().range(role) => "globals".to_owned(),
             _ => format!("{first}..{last}"),
         }
@@ -265,10 +297,16 @@ mod tests {
             ("regions.eu = 9", "hierarchical", false),
             ("nodes = 9", "centralized", false),
         ] {
-            let text = format!("cluster.{cluster}\ntopology.kind = '{kind}'\ndetector.kind = 'misses'");
+            let text =
+                format!("cluster.{cluster}\ntopology.kind = '{kind}'\ndetector.kind = 'misses'");
             let document = Document::parse("test", &text).expect("it is TOML");
-            let warnings = Scenario::read(&document, Path::new("")).expect("it is valid").warnings();
-            assert_eq!(warnings.concat().contains("one coordinator serves all"), is_expected, "{text}");
+            let warnings =
+                Scenario::read(&document, Path::new("")).expect("it is valid").warnings();
+            assert_eq!(
+                warnings.concat().contains("one coordinator serves all"),
+                is_expected,
+                "{text}"
+            );
         }
     }
 
@@ -283,8 +321,15 @@ mod tests {
             ("kind = 'gossip'", "process", false),
         ] {
             let warnings = warnings(topology, &pause(scope));
-            assert_eq!(warnings.len(), usize::from(is_expected), "{topology}, {scope}: {warnings:?}");
-            assert!(warnings.iter().all(|warning| warning.contains("has no effect")), "{warnings:?}");
+            assert_eq!(
+                warnings.len(),
+                usize::from(is_expected),
+                "{topology}, {scope}: {warnings:?}"
+            );
+            assert!(
+                warnings.iter().all(|warning| warning.contains("has no effect")),
+                "{warnings:?}"
+            );
         }
     }
 
@@ -301,7 +346,10 @@ mod tests {
             (
                 "kind = 'centralized', monitors = 4",
                 groups("['n0', ['n1', 'm0', 'm2']]"),
-                Some(("m1, m3 are", "[[\"n0\", \"m1\", \"m3\"], [\"n1\", \"m0\", \"m2\"]]".to_owned())),
+                Some((
+                    "m1, m3 are",
+                    "[[\"n0\", \"m1\", \"m3\"], [\"n1\", \"m0\", \"m2\"]]".to_owned(),
+                )),
             ),
             (
                 "kind = 'centralized', monitors = 3",
@@ -324,8 +372,14 @@ mod tests {
                 continue;
             };
             assert_eq!(warnings_found.len(), 1, "{topology}, {fault}: {warnings_found:?}");
-            assert!(warnings_found[0].starts_with(&format!("{who} in no group")), "{warnings_found:?}");
-            assert!(warnings_found[0].ends_with(&format!("such as groups = {help}")), "{warnings_found:?}");
+            assert!(
+                warnings_found[0].starts_with(&format!("{who} in no group")),
+                "{warnings_found:?}"
+            );
+            assert!(
+                warnings_found[0].ends_with(&format!("such as groups = {help}")),
+                "{warnings_found:?}"
+            );
             let written = help.replace('"', "'");
             assert_eq!(
                 warnings(topology, &groups(&written)),
@@ -347,11 +401,15 @@ mod tests {
             ("{ over = '2s', hold = '30s' }", false),
             ("{ over = '3s', hold = '1s' }", true),
         ] {
-            let fault =
-                format!("kind = 'pause'\nnodes = 'm0'\nfor = '4s'\n[verdict]\nlocal_pause_guard = {guard}");
+            let fault = format!(
+                "kind = 'pause'\nnodes = 'm0'\nfor = '4s'\n[verdict]\nlocal_pause_guard = {guard}"
+            );
             let warnings = warnings("kind = 'centralized', interval = '1s'", &fault);
             assert_eq!(warnings.len(), usize::from(is_expected), "{guard}: {warnings:?}");
-            assert!(warnings.iter().all(|warning| warning.contains("local_pause_guard")), "{warnings:?}");
+            assert!(
+                warnings.iter().all(|warning| warning.contains("local_pause_guard")),
+                "{warnings:?}"
+            );
         }
     }
 }

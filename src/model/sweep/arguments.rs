@@ -1,6 +1,7 @@
 //! Splits an argument with several axes: `topology.interval=1s..5s,detector.timeout=2s,4s`.
 
-/// The axes in an argument. A comma starts a new axis if `path=` follows, outside of brackets and quotes.
+/// The axes in an argument. A comma starts a new axis if `path=` follows, outside of brackets and
+/// quotes.
 pub(crate) fn split_axes(argument: &str) -> Vec<String> {
     let mut axes = Vec::new();
     let (mut start, mut depth, mut quote) = (0, 0u32, None);

@@ -62,8 +62,10 @@ impl SweepAxis {
 
     /// The axis of named cases, located at `key`.
     pub(super) fn of_cases(cases: Vec<NamedCase>, key: SourceLocation) -> SweepAxis {
-        let name =
-            |case: &NamedCase| Value { kind: ValueKind::Text(case.name.clone()), origin: case.key.clone() };
+        let name = |case: &NamedCase| Value {
+            kind: ValueKind::Text(case.name.clone()),
+            origin: case.key.clone(),
+        };
         SweepAxis {
             path: SweepAxis::CASE_COLUMN.to_owned(),
             values: cases.iter().map(name).collect(),
@@ -100,8 +102,8 @@ impl SweepAxis {
         }
     }
 
-    /// Whether it changes only failure detection. Then all its values share the same traffic, unless the traffic depends
-    /// on verdicts.
+    /// Whether it changes only failure detection. Then all its values share the same traffic,
+    /// unless the traffic depends on verdicts.
     pub(crate) fn changes_detection_only(&self) -> bool {
         match &self.effect {
             AxisEffect::Path(steps) => is_detection_setting(steps),
@@ -168,8 +170,10 @@ pub(super) fn normalized(value: &ValueKind) -> ValueKind {
         }
         ValueKind::Float(0.0) => ValueKind::Float(0.0),
         ValueKind::List(items) => {
-            let normalized_item =
-                |item: &Value| Value { kind: normalized(&item.kind), origin: SourceLocation::Document };
+            let normalized_item = |item: &Value| Value {
+                kind: normalized(&item.kind),
+                origin: SourceLocation::Document,
+            };
             ValueKind::List(items.iter().map(normalized_item).collect())
         }
         ValueKind::Table(entries) => {

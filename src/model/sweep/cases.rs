@@ -26,7 +26,8 @@ pub(super) struct PathSetting {
 }
 
 /// Help for invalid cases.
-const EXAMPLE: &str = "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
+const EXAMPLE: &str =
+    "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
 
 /// Reads the `cases` of a sweep.
 pub(super) fn read_sweep_cases(
@@ -50,7 +51,10 @@ pub(super) fn read_sweep_cases(
 fn read_cases(entry: &TableEntry, diagnostics: &Diagnostics) -> Vec<NamedCase> {
     let example = || Some(EXAMPLE.to_owned());
     let ValueKind::Table(entries) = &entry.value.kind else {
-        let reason = format!("`cases` must be a table of named cases, found {}", entry.value.kind.describe());
+        let reason = format!(
+            "`cases` must be a table of named cases, found {}",
+            entry.value.kind.describe()
+        );
         diagnostics.add(&entry.key, reason, example());
         return Vec::new();
     };
@@ -79,7 +83,11 @@ fn read_case(name: &str, entry: &TableEntry, diagnostics: &Diagnostics) -> Optio
 }
 
 /// Reads a table from paths to values. `what` names it in error messages.
-fn read_settings(entry: &TableEntry, what: &str, diagnostics: &Diagnostics) -> Option<Vec<PathSetting>> {
+fn read_settings(
+    entry: &TableEntry,
+    what: &str,
+    diagnostics: &Diagnostics,
+) -> Option<Vec<PathSetting>> {
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
@@ -91,7 +99,8 @@ fn read_settings(entry: &TableEntry, what: &str, diagnostics: &Diagnostics) -> O
     Some(settings)
 }
 
-/// Collects the settings of a case. A nested table continues the path, unless it is written in braces: then it is a value.
+/// Collects the settings of a case. A nested table continues the path, unless it is written in
+/// braces: then it is a value.
 fn collect_settings<'a>(
     entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)>,
     prefix: &[String],
@@ -110,7 +119,11 @@ fn collect_settings<'a>(
                 collect_settings(inner, &steps, settings, diagnostics);
             }
             (Ok(steps), _) => {
-                settings.push(PathSetting { steps, key: entry.key.clone(), value: entry.value.clone() });
+                settings.push(PathSetting {
+                    steps,
+                    key: entry.key.clone(),
+                    value: entry.value.clone(),
+                });
             }
         }
     }
@@ -123,7 +136,8 @@ impl NamedCase {
 
     /// Reports settings that are also swept by an axis.
     pub(super) fn report_overlaps(&self, axes: &[SweepAxis], diagnostics: &Diagnostics) {
-        let contains = |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
+        let contains =
+            |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
         for PathSetting { steps, key, value } in &self.settings {
             let overlaps = |axis: &&SweepAxis| match (
                 steps.strip_prefix(axis.steps()),
@@ -146,13 +160,15 @@ impl NamedCase {
 fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagnostics) {
     for (index, setting) in settings.iter().enumerate() {
         let others = settings.iter().enumerate().filter(|(other, _)| *other != index);
-        let is_duplicate =
-            |(other, earlier): (usize, &PathSetting)| match setting.steps.strip_prefix(&earlier.steps[..]) {
-                // If the same path is set twice, only the second one is reported.
-                Some([]) => other < index,
-                Some(inner) => earlier.value.get(inner).is_some(),
-                None => false,
-            };
+        let is_duplicate = |(other, earlier): (usize, &PathSetting)| match setting
+            .steps
+            .strip_prefix(&earlier.steps[..])
+        {
+            // If the same path is set twice, only the second one is reported.
+            Some([]) => other < index,
+            Some(inner) => earlier.value.get(inner).is_some(),
+            None => false,
+        };
         if others.into_iter().any(is_duplicate) {
             let path = printable(&setting.steps.join("."));
             let reason = format!("`{path}` is set twice {within}");
@@ -170,8 +186,13 @@ fn report_useless_arguments<'a>(
     for PathSetting { steps, key, .. } in settings {
         if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
             let path = printable(&steps.join("."));
-            let reason = format!("`{}` has no effect: every case sets `{path}`", printable(argument));
-            diagnostics.add(key, reason, Some("delete the argument, or change the cases".to_owned()));
+            let reason =
+                format!("`{}` has no effect: every case sets `{path}`", printable(argument));
+            diagnostics.add(
+                key,
+                reason,
+                Some("delete the argument, or change the cases".to_owned()),
+            );
         }
     }
 }
@@ -203,7 +224,10 @@ pub(super) fn select_cases(
                 let names = || cases.iter().map(|case| case.name.as_str());
                 let help = match closest_match(&requested, names()) {
                     Some(meant) => format!("did you mean `{}`?", printable(meant)),
-                    None => format!("the cases are {}", printable(&names().collect::<Vec<_>>().join(", "))),
+                    None => format!(
+                        "the cases are {}",
+                        printable(&names().collect::<Vec<_>>().join(", "))
+                    ),
                 };
                 diagnostics.add(
                     &name.origin,
@@ -213,7 +237,11 @@ pub(super) fn select_cases(
             }
             Some(_) if !used.insert(requested.clone()) => {
                 let reason = format!("`{}` appears twice", printable(&requested));
-                diagnostics.add(&name.origin, reason, Some("every value must be different".to_owned()));
+                diagnostics.add(
+                    &name.origin,
+                    reason,
+                    Some("every value must be different".to_owned()),
+                );
             }
             Some(case) => found.push(case.clone()),
         }

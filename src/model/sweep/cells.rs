@@ -17,8 +17,8 @@ pub struct SweepCells<'a> {
     seen_paths: SeenPaths,
 }
 
-/// The paths that were found in the cells so far. A path of a condition that is in no cell is probably misspelt, but
-/// that is only known after all cells.
+/// The paths that were found in the cells so far. A path of a condition that is in no cell is
+/// probably misspelt, but that is only known after all cells.
 pub(super) struct SeenPaths {
     /// For each condition, whether each of its paths was found in any cell.
     found: Vec<Vec<bool>>,
@@ -29,14 +29,20 @@ pub(super) struct SeenPaths {
 }
 
 impl<'a> SweepCells<'a> {
-    pub(super) fn new(sweep: &'a Sweep, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
+    pub(super) fn new(
+        sweep: &'a Sweep,
+        base: &'a Document,
+        input_files: &'a InputFiles,
+    ) -> SweepCells<'a> {
         SweepCells { sweep, base, input_files, next: 0, seen_paths: SeenPaths::new(&sweep.filters) }
     }
 
-    /// Checks the conditions after all cells have been read in another way. `any_cell` says whether any was selected.
+    /// Checks the conditions after all cells have been read in another way. `any_cell` says whether
+    /// any was selected.
     pub(crate) fn check_filters(mut self, any_cell: bool) -> Result<(), Error> {
         self.seen_paths.any_cell = any_cell;
-        while any_cell && self.next < self.sweep.combinations && self.seen_paths.has_missing_paths() {
+        while any_cell && self.next < self.sweep.combinations && self.seen_paths.has_missing_paths()
+        {
             self.sweep.filtered_scenario(
                 self.base,
                 self.input_files,
@@ -53,12 +59,15 @@ impl<'a> SweepCells<'a> {
         let diagnostics = Diagnostics::default();
         let conditions = &self.sweep.filters;
         if let (Some(first), false) = (conditions.first(), self.seen_paths.any_cell) {
-            let reason = format!("none of the {} cells matches the conditions", self.sweep.combinations);
+            let reason =
+                format!("none of the {} cells matches the conditions", self.sweep.combinations);
             diagnostics.add(&first.source.origin, reason, Some("relax a condition".to_owned()));
             return Err(self.base.error(diagnostics));
         }
         for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {
-            for (path, _) in condition.paths.iter().zip(is_found).filter(|(_, is_found)| !**is_found) {
+            for (path, _) in
+                condition.paths.iter().zip(is_found).filter(|(_, is_found)| !**is_found)
+            {
                 let name = path.steps.join(".");
                 let help = self.seen_paths.suggestion(&name);
                 let reason = format!("no cell has `{name}`");
@@ -102,7 +111,8 @@ impl Iterator for SweepCells<'_> {
 }
 
 impl Sweep {
-    /// The scenario of a combination, if the conditions select it. Paths found on the way are added to `seen`.
+    /// The scenario of a combination, if the conditions select it. Paths found on the way are added
+    /// to `seen`.
     pub(super) fn filtered_scenario(
         &self,
         base: &Document,
@@ -131,7 +141,8 @@ impl Sweep {
         if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
             return Ok(Some(scenario));
         }
-        let resolved = resolved_toml(&scenario).map_err(|error| self.with_cell_name(error, position))?;
+        let resolved =
+            resolved_toml(&scenario).map_err(|error| self.with_cell_name(error, position))?;
         if let Some(seen) = seen {
             seen.add_resolved(&self.filters, &resolved);
         }
@@ -198,7 +209,9 @@ impl SeenPaths {
         let full_path = self.known_paths.iter().find(|path| path.ends_with(&format!(".{name}")));
         match (closest_match(name, self.known_paths.iter().map(String::as_str)), full_path) {
             (Some(meant), _) => format!("did you mean `{meant}`?"),
-            (None, Some(path)) => format!("write {path}, or write '{name}' in quotes if it is a text"),
+            (None, Some(path)) => {
+                format!("write {path}, or write '{name}' in quotes if it is a text")
+            }
             (None, None) if !name.contains('.') => format!("write texts in quotes: '{name}'"),
             (None, None) => "hbsim show --resolved lists all paths of a scenario".to_owned(),
         }
@@ -210,14 +223,17 @@ const MAX_KNOWN_PATHS: usize = 10_000;
 
 /// Collects the paths of all values that are not tables.
 fn collect_paths(prefix: &str, value: &toml::Value, paths: &mut BTreeSet<String>) {
-    let path_to = |step: &str| if prefix.is_empty() { step.to_owned() } else { format!("{prefix}.{step}") };
+    let path_to =
+        |step: &str| if prefix.is_empty() { step.to_owned() } else { format!("{prefix}.{step}") };
     match value {
         toml::Value::Table(table) => {
             table.iter().for_each(|(key, value)| collect_paths(&path_to(key), value, paths));
         }
         toml::Value::Array(items) if items.iter().any(toml::Value::is_table) => {
             let numbered = items.iter().enumerate();
-            numbered.for_each(|(number, item)| collect_paths(&path_to(&number.to_string()), item, paths));
+            numbered.for_each(|(number, item)| {
+                collect_paths(&path_to(&number.to_string()), item, paths)
+            });
         }
         _ => drop(paths.insert(prefix.to_owned())),
     }

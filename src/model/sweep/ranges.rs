@@ -1,7 +1,8 @@
 //! Ranges of values, such as `1s..10s step 1s`.
 //!
-//! Steps are exact: durations are whole nanoseconds, and numbers are decimal, so that steps of 0.1 give 0.1, 0.2, 0.3.
-//! Logarithmic values are rounded to three significant digits, or more if needed to keep them different.
+//! Steps are exact: durations are whole nanoseconds, and numbers are decimal, so that steps of 0.1
+//! give 0.1, 0.2, 0.3. Logarithmic values are rounded to three significant digits, or more if
+//! needed to keep them different.
 
 use super::Sweep;
 use crate::base::config::ValueKind;
@@ -27,7 +28,8 @@ struct Decimal {
     kind: NumberKind,
 }
 
-/// The maximum number of digits. Two such numbers can be converted to the same number of decimals without overflow.
+/// The maximum number of digits. Two such numbers can be converted to the same number of decimals
+/// without overflow.
 const MAX_DIGITS: u32 = 18;
 
 /// The values of a range.
@@ -35,7 +37,9 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
     let error = |reason: &str, help: &str| (reason.to_owned(), help.to_owned());
     let Some((first, rest)) = text.split_once("..") else {
         let text = printable(text.trim());
-        let help = format!("write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\"");
+        let help = format!(
+            "write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\""
+        );
         return Err((format!("`{text}` is not a range"), help));
     };
     let stepped = rest.split_once("step").map(|(last, step)| (last, "step", step));
@@ -50,7 +54,8 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
         ));
     }
     if is_less(last, first) || !is_less(first, last) {
-        let reason = format!("a range must ascend, but {} is not above {}", last.to_text(), first.to_text());
+        let reason =
+            format!("a range must ascend, but {} is not above {}", last.to_text(), first.to_text());
         return Err((reason, "write the smaller value first".to_owned()));
     }
     match mode {
@@ -61,7 +66,8 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
         }
         _ => {
             let text = printable(text.trim());
-            let help = format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
+            let help =
+                format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
             Err(("the range has no step".to_owned(), help))
         }
     }
@@ -81,7 +87,11 @@ fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
     }
     let starts_with_digit = text.starts_with(|c: char| c.is_ascii_digit());
     match text.parse::<Span>() {
-        Ok(span) => Ok(Decimal { digits: i128::from(span.nanos()), decimals: 0, kind: NumberKind::Duration }),
+        Ok(span) => Ok(Decimal {
+            digits: i128::from(span.nanos()),
+            decimals: 0,
+            kind: NumberKind::Duration,
+        }),
         Err(error) if starts_with_digit && text.ends_with(char::is_alphabetic) => {
             Err((error.to_string(), "write for example \"1s..10s step 1s\"".to_owned()))
         }
@@ -118,7 +128,9 @@ fn parse_decimal(text: &str) -> Option<Decimal> {
     };
     let decimals = fraction.len() as i32 - exponent;
     let shift = 10i128.pow(decimals.min(0).unsigned_abs());
-    let digits = digits.checked_mul(shift).filter(|digits| digits.unsigned_abs() < 10u128.pow(MAX_DIGITS))?;
+    let digits = digits
+        .checked_mul(shift)
+        .filter(|digits| digits.unsigned_abs() < 10u128.pow(MAX_DIGITS))?;
     let decimals = decimals.max(0) as u32;
     (decimals <= MAX_DIGITS).then_some(Decimal { digits, decimals, kind })
 }
@@ -148,7 +160,12 @@ impl Decimal {
         let (sign, size) = (if self.digits < 0 { "-" } else { "" }, self.digits.unsigned_abs());
         match self.decimals {
             0 => format!("{sign}{size}"),
-            decimals => format!("{sign}{}.{:0width$}", size / scale, size % scale, width = decimals as usize),
+            decimals => format!(
+                "{sign}{}.{:0width$}",
+                size / scale,
+                size % scale,
+                width = decimals as usize
+            ),
         }
     }
 
@@ -167,13 +184,20 @@ fn is_less(a: Decimal, b: Decimal) -> bool {
 }
 
 /// The values `first`, `first + step` and so on, up to `last`.
-fn linear_steps(first: Decimal, last: Decimal, step: Decimal) -> Result<Vec<ValueKind>, RangeError> {
+fn linear_steps(
+    first: Decimal,
+    last: Decimal,
+    step: Decimal,
+) -> Result<Vec<ValueKind>, RangeError> {
     if (step.kind == NumberKind::Duration) != (first.kind == NumberKind::Duration) {
         let (expected, help) = match first.kind {
             NumberKind::Duration => ("duration", "write the step with a unit: step 1s"),
             _ => ("number", "write the step without a unit: step 1"),
         };
-        return Err((format!("the step must be a {expected}, like the ends of the range"), help.to_owned()));
+        return Err((
+            format!("the step must be a {expected}, like the ends of the range"),
+            help.to_owned(),
+        ));
     }
     if step.digits <= 0 {
         let reason = format!("the step must be above zero, found {}", step.to_text());
@@ -186,23 +210,31 @@ fn linear_steps(first: Decimal, last: Decimal, step: Decimal) -> Result<Vec<Valu
         _ if is_whole => NumberKind::Integer,
         _ => NumberKind::Float,
     };
-    let [first, last, step] = [first, last, step].map(|number| number.with_decimals(decimals).digits);
+    let [first, last, step] =
+        [first, last, step].map(|number| number.with_decimals(decimals).digits);
     let steps = (last - first) / step;
     if steps >= Sweep::MAX_VALUES as i128 {
-        let reason = format!("{} values are more than the limit of {}", steps + 1, Sweep::MAX_VALUES);
+        let reason =
+            format!("{} values are more than the limit of {}", steps + 1, Sweep::MAX_VALUES);
         return Err((reason, "use a larger step".to_owned()));
     }
-    let kinds = (0..=steps).map(|count| Decimal { digits: first + count * step, decimals, kind }.to_toml());
+    let kinds =
+        (0..=steps).map(|count| Decimal { digits: first + count * step, decimals, kind }.to_toml());
     Ok(kinds.collect())
 }
 
 /// The given number of values from `first` to `last` with equal ratios.
-fn logarithmic_steps(first: Decimal, last: Decimal, count: &str) -> Result<Vec<ValueKind>, RangeError> {
+fn logarithmic_steps(
+    first: Decimal,
+    last: Decimal,
+    count: &str,
+) -> Result<Vec<ValueKind>, RangeError> {
     let count = match count.trim().parse::<usize>() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
             let (limit, found) = (Sweep::MAX_VALUES, printable(count.trim()));
-            let reason = format!("expected a number of values from 2 to {limit} after log, found `{found}`");
+            let reason =
+                format!("expected a number of values from 2 to {limit} after log, found `{found}`");
             return Err((reason, "write for example \"1s..100s log 5\"".to_owned()));
         }
     };
@@ -216,7 +248,8 @@ fn logarithmic_steps(first: Decimal, last: Decimal, count: &str) -> Result<Vec<V
     };
     let (low, high) = (first.to_f64(), last.to_f64());
     let growth = libm::log(high / low) / (count - 1) as f64;
-    let exact: Vec<f64> = (1..count - 1).map(|position| low * libm::exp(growth * position as f64)).collect();
+    let exact: Vec<f64> =
+        (1..count - 1).map(|position| low * libm::exp(growth * position as f64)).collect();
     let mut best: Vec<Decimal> = Vec::new();
     for digits in 3..=15 {
         let rounded = strictly_rising(
@@ -250,7 +283,11 @@ fn round_to_digits(value: f64, digits: usize, kind: NumberKind) -> Option<Decima
 }
 
 /// The numbers between `first` and `last` that are larger than all before them.
-fn strictly_rising(first: Decimal, last: Decimal, inner: impl Iterator<Item = Decimal>) -> Vec<Decimal> {
+fn strictly_rising(
+    first: Decimal,
+    last: Decimal,
+    inner: impl Iterator<Item = Decimal>,
+) -> Vec<Decimal> {
     let mut previous = first;
     let rising = inner.filter(|number| {
         let is_larger = is_less(previous, *number) && is_less(*number, last);

@@ -17,7 +17,8 @@ struct RawAxis {
 }
 
 /// Help for invalid values.
-const VALUES_EXAMPLE: &str = "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
+const VALUES_EXAMPLE: &str =
+    "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
 /// Removes the sweep from `document` and reads it.
 pub(super) fn extract_sweep(
@@ -31,7 +32,8 @@ pub(super) fn extract_sweep(
     if let Some(TableEntry { key, value }) = &table {
         match &value.kind {
             ValueKind::Table(entries) => {
-                let axes = entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
+                let axes =
+                    entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
                 collect_axes(axes, &[], &mut raw_axes, diagnostics);
                 if let Some(entry) = entries.get("where") {
                     read_filters(&entry.value, &mut filters, diagnostics);
@@ -71,7 +73,8 @@ pub(super) fn extract_sweep(
         }
     }
     report_invalid_paths(&raw_axes, document, diagnostics);
-    let axes: Vec<SweepAxis> = raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
+    let axes: Vec<SweepAxis> =
+        raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
     report_overlaps(&axes, diagnostics);
     let axes = with_cases(named_cases, axes, diagnostics);
     let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
@@ -110,7 +113,9 @@ fn collect_axes<'a>(
             ValueKind::Table(inner) if !inner.is_empty() => {
                 collect_axes(inner, &steps, raw_axes, diagnostics)
             }
-            _ => raw_axes.push(RawAxis { steps, key: entry.key.clone(), value: entry.value.clone() }),
+            _ => {
+                raw_axes.push(RawAxis { steps, key: entry.key.clone(), value: entry.value.clone() })
+            }
         }
     }
 }
@@ -133,16 +138,20 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
     match &value.kind {
         ValueKind::Text(text) => match Formula::parse(value, text) {
             Ok(filter) => filters.push(filter),
-            Err(error) => diagnostics.add(&value.location_of(&error.span), error.reason, error.help),
+            Err(error) => {
+                diagnostics.add(&value.location_of(&error.span), error.reason, error.help)
+            }
         },
         ValueKind::List(items)
-            if !items.is_empty() && items.iter().all(|item| matches!(item.kind, ValueKind::Text(_))) =>
+            if !items.is_empty()
+                && items.iter().all(|item| matches!(item.kind, ValueKind::Text(_))) =>
         {
             items.iter().for_each(|item| read_filters(item, filters, diagnostics));
         }
         other => {
             let reason = format!("expected a condition in quotes, found {}", other.describe());
-            let help = "write where = \"detector.timeout >= 2 * topology.interval\", or a list of conditions";
+            let help = "write where = \"detector.timeout >= 2 * topology.interval\", or a list of \
+                conditions";
             diagnostics.add(&value.origin, reason, Some(help.to_owned()));
         }
     }
@@ -179,7 +188,9 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
     match &value.kind {
         ValueKind::List(_) => Ok(value),
         // A value in quotes is a single TOML string, as in the file.
-        ValueKind::Text(bare) if bare == text.trim() && (bare.contains(',') || !bare.contains("..")) => {
+        ValueKind::Text(bare)
+            if bare == text.trim() && (bare.contains(',') || !bare.contains("..")) =>
+        {
             if bare.split(',').any(|item| item.trim().is_empty()) {
                 return Err("a value is missing".to_owned());
             }
@@ -198,7 +209,8 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
 /// Reports axes with invalid paths, and too many axes.
 fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: &Diagnostics) {
     if let Some(axis) = raw_axes.get(Sweep::MAX_AXES) {
-        let reason = format!("{} axes are more than the limit of {}", raw_axes.len(), Sweep::MAX_AXES);
+        let reason =
+            format!("{} axes are more than the limit of {}", raw_axes.len(), Sweep::MAX_AXES);
         diagnostics.add(&axis.key, reason, Some("sweep fewer keys".to_owned()));
     }
     for RawAxis { steps, key, .. } in raw_axes {
@@ -218,7 +230,9 @@ fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: 
 pub(super) fn argument_setting(value: &Value) -> Option<&str> {
     match (&value.origin, &value.kind) {
         (SourceLocation::Argument(argument), _) => Some(argument),
-        (_, ValueKind::Table(entries)) => entries.values().find_map(|entry| argument_setting(&entry.value)),
+        (_, ValueKind::Table(entries)) => {
+            entries.values().find_map(|entry| argument_setting(&entry.value))
+        }
         (_, ValueKind::List(items)) => items.iter().find_map(argument_setting),
         _ => None,
     }
@@ -245,7 +259,9 @@ impl RawAxis {
         let values = match value.kind {
             ValueKind::List(items) => items,
             ValueKind::Text(text) => match ranges::range_values(&text) {
-                Ok(kinds) => kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect(),
+                Ok(kinds) => {
+                    kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect()
+                }
                 Err((reason, help)) => return fail(&origin, reason, help),
             },
             other => {
@@ -254,10 +270,15 @@ impl RawAxis {
             }
         };
         if values.is_empty() {
-            return fail(&origin, "the list of values is empty".to_owned(), VALUES_EXAMPLE.to_owned());
+            return fail(
+                &origin,
+                "the list of values is empty".to_owned(),
+                VALUES_EXAMPLE.to_owned(),
+            );
         }
         if values.len() > Sweep::MAX_VALUES {
-            let reason = format!("{} values are more than the limit of {}", values.len(), Sweep::MAX_VALUES);
+            let reason =
+                format!("{} values are more than the limit of {}", values.len(), Sweep::MAX_VALUES);
             return fail(&origin, reason, "use fewer values".to_owned());
         }
         let mut known = BTreeSet::new();
@@ -275,14 +296,16 @@ impl RawAxis {
 fn report_overlaps(axes: &[SweepAxis], diagnostics: &Diagnostics) {
     for whole in axes {
         for part in axes {
-            let Some(inner) = part.steps().strip_prefix(whole.steps()).filter(|inner| !inner.is_empty())
+            let Some(inner) =
+                part.steps().strip_prefix(whole.steps()).filter(|inner| !inner.is_empty())
             else {
                 continue;
             };
             if whole.values.iter().any(|value| value.get(inner).is_some()) {
                 let (part_path, whole_path) = (printable(&part.path), printable(&whole.path));
-                let reason =
-                    format!("`{part_path}` is swept and also contained in the values of `{whole_path}`");
+                let reason = format!(
+                    "`{part_path}` is swept and also contained in the values of `{whole_path}`"
+                );
                 diagnostics.add(&part.key, reason, Some("keep one of them".to_owned()));
             }
         }
@@ -297,11 +320,14 @@ fn count_combinations(
 ) -> Option<u64> {
     let counts = axes.iter().map(|axis| axis.values.len() as u64);
     let combinations = counts.clone().try_fold(1u64, u64::checked_mul);
-    if let Some(combinations) = combinations.filter(|combinations| *combinations <= Sweep::MAX_COMBINATIONS) {
+    if let Some(combinations) =
+        combinations.filter(|combinations| *combinations <= Sweep::MAX_COMBINATIONS)
+    {
         return Some(combinations);
     }
     let factors = counts.map(|count| count.to_string()).collect::<Vec<_>>().join(" × ");
-    let reason = format!("{factors} combinations are more than the limit of {}", Sweep::MAX_COMBINATIONS);
+    let reason =
+        format!("{factors} combinations are more than the limit of {}", Sweep::MAX_COMBINATIONS);
     let origin = table.map_or(&SourceLocation::Document, |table| &table.key);
     diagnostics.add(origin, reason, Some("use fewer values, or sweep fewer keys".to_owned()));
     None

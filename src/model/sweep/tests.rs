@@ -19,7 +19,8 @@ struct RandomText(u64);
 
 impl RandomText {
     fn below(&mut self, count: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         ((self.0 >> 33) % count.max(1) as u64) as usize
     }
 
@@ -36,10 +37,12 @@ fn strings(texts: &[&str]) -> Vec<String> {
     texts.iter().map(|text| (*text).to_owned()).collect()
 }
 
-/// Extracts the sweep from the small scenario with `sweep` below it, and from `--sweep` and `--where` arguments.
+/// Extracts the sweep from the small scenario with `sweep` below it, and from `--sweep` and
+/// `--where` arguments.
 fn extract(sweep: &str, sweeps: &[&str], conditions: &[&str]) -> Result<(Document, Sweep), String> {
     let mut document = Document::parse("a.toml", &format!("{SMALL}{sweep}"))?;
-    let axes: Result<Vec<_>, _> = sweeps.iter().map(|axis| Assignment::parse("--sweep", axis)).collect();
+    let axes: Result<Vec<_>, _> =
+        sweeps.iter().map(|axis| Assignment::parse("--sweep", axis)).collect();
     let sweep = Sweep::extract(&mut document, &axes?, &strings(conditions))?;
     Ok((document, sweep))
 }
@@ -79,7 +82,8 @@ fn every_swept_key_has_a_column() {
         ("sweep = { detector = { misses = '2..3' } }\n", &["detector.misses"], &["2", "3"]),
         // Tables as values: a column for each of their keys.
         (
-            "[sweep]\ndetector = [{ misses = 2, kind = 'misses' }, { kind = 'phi', window = 9, threshold = 4.0 }]",
+            "[sweep]\ndetector = [{ misses = 2, kind = 'misses' }, { kind = 'phi', window = 9, \
+             threshold = 4.0 }]",
             &["detector.kind", "detector.misses", "detector.threshold", "detector.window"],
             &["misses,2,,", "phi,,4,9"],
         ),
@@ -90,7 +94,8 @@ fn every_swept_key_has_a_column() {
         ),
         // Texts and tables in one axis.
         (
-            "[sweep]\n'detector.check' = ['timer', { every = '1s' }, { every = '2s', phase = 'aligned' }]",
+            "[sweep]\n'detector.check' = ['timer', { every = '1s' }, { every = '2s', phase = \
+             'aligned' }]",
             &["detector.check", "detector.check.every", "detector.check.phase"],
             &["timer,,", ",1s,", ",2s,aligned"],
         ),
@@ -134,7 +139,11 @@ fn command_line_axes_are_added_or_replace_those_of_the_file() {
             &["1s,1", "3s,1", "9s,1"],
         ),
         (
-            &["seed=1", "topology.interval=1s", "detector=[{kind=\"misses\",misses=3},{kind=\"phi\"}]"],
+            &[
+                "seed=1",
+                "topology.interval=1s",
+                "detector=[{kind=\"misses\",misses=3},{kind=\"phi\"}]",
+            ],
             &["topology.interval", "seed", "detector.kind", "detector.misses"],
             &["1s,1,misses,3", "1s,1,phi,"],
         ),
@@ -152,8 +161,10 @@ fn positions_and_value_indices_match() {
     let mut random = RandomText(1);
     for _ in 0..100 {
         let counts: Vec<usize> = (0..1 + random.below(5)).map(|_| 1 + random.below(6)).collect();
-        let axes = counts.iter().enumerate().map(|(axis, count)| format!("a{axis} = '0..{count}'\n"));
-        let (_, sweep) = extract(&format!("[sweep]\n{}", axes.collect::<String>()), &[], &[]).expect("axes");
+        let axes =
+            counts.iter().enumerate().map(|(axis, count)| format!("a{axis} = '0..{count}'\n"));
+        let (_, sweep) =
+            extract(&format!("[sweep]\n{}", axes.collect::<String>()), &[], &[]).expect("axes");
         let mut before = None;
         for position in 0..sweep.combinations() {
             let indices = sweep.value_indices(position);
@@ -172,8 +183,9 @@ fn positions_and_value_indices_match() {
 
 #[test]
 fn a_cell_equals_the_same_scenario_written_by_hand() {
-    let sweep = "[sweep]\n'detector.misses' = [2, 5]\n'topology.interval' = ['2s']\n'network.latency' = \
-        [{ kind = 'constant', value = '1ms' }]\n'faults' = [[{ kind = 'crash', nodes = 'n1', at = '1m' }]]\n\
+    let sweep = "[sweep]\n'detector.misses' = [2, 5]\n'topology.interval' = ['2s']\n\
+        'network.latency' = [{ kind = 'constant', value = '1ms' }]\n\
+        'faults' = [[{ kind = 'crash', nodes = 'n1', at = '1m' }]]\n\
         'faults.0.for' = ['3s', '4s']";
     let (document, sweep) = extract(sweep, &[], &[]).expect("a sweep");
     let input_files = input_files();
@@ -187,18 +199,25 @@ fn a_cell_equals_the_same_scenario_written_by_hand() {
         );
         let alone = Document::parse("a.toml", &written).expect("TOML");
         let alone = Scenario::read(&alone, input_files.clone()).expect("a scenario");
-        let cell = sweep.scenario(&document, &input_files, position).expect("a scenario").expect("selected");
+        let cell = sweep
+            .scenario(&document, &input_files, position)
+            .expect("a scenario")
+            .expect("selected");
         assert_eq!(cell.to_resolved_toml(), alone.to_resolved_toml());
     }
 }
 
 #[test]
 fn tables_are_set_before_their_keys() {
-    let sweep = "[sweep]\n'detector.misses' = [4, 7]\ndetector = [{ kind = 'misses', count_by = 'ticks' }]";
+    let sweep =
+        "[sweep]\n'detector.misses' = [4, 7]\ndetector = [{ kind = 'misses', count_by = 'ticks' }]";
     let (document, sweep) = extract(sweep, &[], &[]).expect("a sweep");
     for (position, words) in [(0, "misses = 4"), (1, "misses = 7")] {
         let text = sweep.document(&document, position).expect("a document").root().kind.to_string();
-        assert!(text.contains(&format!("{{ kind = \"misses\", count_by = \"ticks\", {words} }}")), "{text}");
+        assert!(
+            text.contains(&format!("{{ kind = \"misses\", count_by = \"ticks\", {words} }}")),
+            "{text}"
+        );
     }
 }
 
@@ -222,12 +241,17 @@ fn only_detector_and_verdict_settings_keep_the_traffic() {
 #[test]
 fn a_sweep_is_rejected_where_a_single_scenario_is_needed() {
     for (sweep, words) in [
-        ("[sweep]\nseed = '1..12'", "a.toml:4:2: this file is a sweep, but a single scenario is needed"),
+        (
+            "[sweep]\nseed = '1..12'",
+            "a.toml:4:2: this file is a sweep, but a single scenario is needed",
+        ),
         ("sweep = 3", "a.toml:4:1: this file is a sweep, but a single scenario is needed"),
         ("[[sweep]]\nseed = []", "this file is a sweep"),
     ] {
         let document = Document::parse("a.toml", &format!("{SMALL}{sweep}")).expect("TOML");
-        let page = Scenario::read(&document, input_files()).expect_err("not a single scenario").to_string();
+        let page = Scenario::read(&document, input_files())
+            .expect_err("not a single scenario")
+            .to_string();
         assert!(shows(&page, words) && page.contains("use hbsim sweep a.toml"), "{page}");
         assert!(page.ends_with("1 error in a.toml; nothing was run"), "{page}");
     }

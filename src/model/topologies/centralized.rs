@@ -1,7 +1,7 @@
 //! Every member sends heartbeats to the monitors.
 //!
-//! This needs the fewest messages: one per member, interval and monitor. But each monitor must handle the messages of
-//! all members, and a single monitor is a single point of failure.
+//! This needs the fewest messages: one per member, interval and monitor. But each monitor must
+//! handle the messages of all members, and a single monitor is a single point of failure.
 
 mod messages;
 #[cfg(test)]
@@ -11,7 +11,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::shared::heartbeat_schedule::IntervalMode;
-use super::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange};
+use super::shared::monitors::{
+    MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange,
+};
 use super::shared::sender::Sender;
 use super::{
     Cost, DueTime, HeartbeatSchedule, Initiator, Predictable, TopologyModel, TopologyReadContext,
@@ -34,26 +36,32 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the messages.
+        /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the
+        /// messages.
         acknowledge: bool = default(false),
         /// How long a node waits for the acknowledgement. Only with `schedule = "fixed-delay"`.
         ack_timeout: Option<Span> = optional::<Span>().above(0).or("`interval`")
             => (acknowledge && heartbeat_schedule.schedule == IntervalMode::FixedDelay)
                 .then_some(ack_timeout.unwrap_or(heartbeat_schedule.interval)),
-        /// Whether the monitor chooses the time of the next heartbeat, and announces it in its acknowledgement.
+        /// Whether the monitor chooses the time of the next heartbeat, and announces it in its
+        /// acknowledgement.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         announce: bool = default(false),
-        /// Whether a heartbeat after the timeout is refused, even before the next check. Only with `acknowledge`.
+        /// Whether a heartbeat after the timeout is refused, even before the next check. Only with
+        /// `acknowledge`.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         expiry_is_final: bool = default(false),
-        /// A node leaves if its application does no work for this long. It returns when the application works again.
+        /// A node leaves if its application does no work for this long. It returns when the
+        /// application works again.
         stall_limit: Option<Span> = optional().above(0),
         /// Which part of a node sends the heartbeats. If the application does, a stall stops them.
         sent_by: Option<Sender> = optional().or("`\"process\"`"),
-        /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its connection.
+        /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its
+        /// connection.
         connection_check: Option<Span> = optional().above(0),
         #[serde(skip)]
-        has_leaves: bool => context.has_leaves || stall_limit.is_some() || connection_check.is_some(),
+        has_leaves: bool
+            => context.has_leaves || stall_limit.is_some() || connection_check.is_some(),
     }
     check Centralized::check;
 }
@@ -89,7 +97,8 @@ pub(crate) struct MemberState {
     last_sent: Time,
     /// Whether a monitor has replied to it.
     is_acknowledged: bool,
-    /// When the next heartbeat is due. Timers for other times are outdated, if heartbeats wait for replies.
+    /// When the next heartbeat is due. Timers for other times are outdated, if heartbeats wait for
+    /// replies.
     next_heartbeat: DueTime,
 }
 
@@ -122,30 +131,35 @@ impl Centralized {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let waits_for_reply = self.ack_timeout.is_some();
         if table.has("ack_timeout") && !waits_for_reply {
-            let reason = "`ack_timeout` has no effect, because the next heartbeat does not wait for a reply";
-            let help = "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
+            let reason =
+                "`ack_timeout` has no effect, because the next heartbeat does not wait for a reply";
+            let help =
+                "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
             table.report("ack_timeout", reason, help);
         }
         if self.expiry_is_final && !self.acknowledge {
             let reason = "without replies, a monitor cannot refuse a heartbeat";
-            table.report("expiry_is_final", reason, "write acknowledge = true, or remove expiry_is_final");
+            table.report(
+                "expiry_is_final",
+                reason,
+                "write acknowledge = true, or remove expiry_is_final",
+            );
         }
         if self.sent_by == Some(Sender::Application) && self.stall_limit.is_some() {
             let reason = "only a thread that goes on in a stall can notice its length";
             table.report("stall_limit", reason, "remove stall_limit or sent_by");
         }
-        if self
-            .connection_check
-            .is_some_and(|check| !self.acknowledge || check <= self.heartbeat_schedule.interval_range().max)
-        {
+        if self.connection_check.is_some_and(|check| {
+            !self.acknowledge || check <= self.heartbeat_schedule.interval_range().max
+        }) {
             let reason = "no acknowledgement would arrive between two checks";
             let help = "write acknowledge = true, and make connection_check longer than interval";
             table.report("connection_check", reason, help);
         }
         if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
             let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
-            let help = "write acknowledge = true, schedule = \"fixed-delay\" and jitter = [-0.1, 0.1], or remove \
-                        announce";
+            let help = "write acknowledge = true, schedule = \"fixed-delay\" and jitter = [-0.1, \
+                0.1], or remove announce";
             table.report("announce", reason, help);
         } else if self.announce && self.monitors.active_count() > 1 {
             let reason = "with several active monitors, each would announce a different time";
@@ -196,11 +210,15 @@ impl Centralized {
     fn send_heartbeat_to_members(&self, context: &mut impl Context<Self>, due_time: DueTime) {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, HeartbeatTimer);
-        context.cluster().all_members().for_each(|member| send(context, member, Message::Heartbeat(0)));
+        context
+            .cluster()
+            .all_members()
+            .for_each(|member| send(context, member, Message::Heartbeat(0)));
         self.heartbeat_schedule.on_completed(context, me, HeartbeatTimer);
     }
 
-    /// Sends the heartbeat of a member that waits for replies, or that sends to the active monitor only.
+    /// Sends the heartbeat of a member that waits for replies, or that sends to the active monitor
+    /// only.
     #[inline(never)]
     fn send_heartbeat_with_state(
         &self,
@@ -230,7 +248,8 @@ impl Centralized {
             Some(timeout) => {
                 // A reply exactly at the timeout is still in time.
                 let next = (context.now() + timeout).just_after();
-                // No heartbeat is due that late, so this timer cannot be confused with the one that a reply sets.
+                // No heartbeat is due that late, so this timer cannot be confused with the one that
+                // a reply sets.
                 member_state.next_heartbeat = DueTime(Time::AFTER_ANY_RUN + next.since_start());
                 context.wake_at(next, HeartbeatTimer(member_state.next_heartbeat));
             }
@@ -256,7 +275,8 @@ impl Centralized {
                 let me = context.me();
                 if self.announce {
                     // The monitor has calculated the same time when it sent the reply.
-                    let next = context.now() + self.heartbeat_schedule.draw_interval(context, me, sent);
+                    let next =
+                        context.now() + self.heartbeat_schedule.draw_interval(context, me, sent);
                     member_state.next_heartbeat = DueTime(next);
                     context.wake_at(next, HeartbeatTimer(member_state.next_heartbeat));
                 } else if self.ack_timeout.is_some() {
@@ -270,7 +290,8 @@ impl Centralized {
         }
     }
 
-    /// A monitor receives a heartbeat, and replies or redirects the member to the active monitor if necessary.
+    /// A monitor receives a heartbeat, and replies or redirects the member to the active monitor if
+    /// necessary.
     #[inline(never)]
     fn on_heartbeat(
         &self,
@@ -306,7 +327,12 @@ impl Centralized {
     }
 
     /// Whether a member has made two checks since it read its last acknowledgement.
-    fn has_closed_connection(&self, context: &impl Context<Self>, member: NodeId, last_read: Time) -> bool {
+    fn has_closed_connection(
+        &self,
+        context: &impl Context<Self>,
+        member: NodeId,
+        last_read: Time,
+    ) -> bool {
         let Some(period) = self.connection_check else { return false };
         let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
         grid_at_or_after(phase, period, last_read) + period < context.now()
@@ -336,7 +362,9 @@ impl Centralized {
             }
             (_, Message::Leave) => context.subject_left(from, sent),
             // From a monitor that members watch.
-            (Some(RoleState::Member(_)), Message::Heartbeat(_)) => context.heartbeat_received(from, sent),
+            (Some(RoleState::Member(_)), Message::Heartbeat(_)) => {
+                context.heartbeat_received(from, sent)
+            }
             (Some(RoleState::Member(member_state)), message) => {
                 self.on_message_to_member(member_state, context, sent, message)
             }
@@ -365,11 +393,15 @@ impl Centralized {
     ) {
         match change {
             // At the start, all members know the active monitor.
-            Some(RoleChange::Activated) if self.monitors.have_standbys() && context.now() > Time::ZERO => {
+            Some(RoleChange::Activated)
+                if self.monitors.have_standbys() && context.now() > Time::ZERO =>
+            {
                 no_heartbeat.extend(context.cluster().all_members());
                 announce_active_monitor(context, no_heartbeat.iter().copied());
             }
-            Some(RoleChange::Confirmed) => announce_active_monitor(context, no_heartbeat.iter().copied()),
+            Some(RoleChange::Confirmed) => {
+                announce_active_monitor(context, no_heartbeat.iter().copied())
+            }
             Some(RoleChange::Deactivated) => no_heartbeat.clear(),
             Some(RoleChange::Activated) | None => (),
         }
@@ -383,7 +415,10 @@ fn send(context: &mut impl Context<Centralized>, to: NodeId, message: Message) {
 }
 
 /// Tells members that this monitor is active.
-fn announce_active_monitor(context: &mut impl Context<Centralized>, members: impl Iterator<Item = NodeId>) {
+fn announce_active_monitor(
+    context: &mut impl Context<Centralized>,
+    members: impl Iterator<Item = NodeId>,
+) {
     let me = context.me();
     for member in members {
         send(context, member, Message::Monitor(MonitorMessage::ActiveMonitor(me)));
@@ -442,7 +477,10 @@ impl Topology for Centralized {
         if self.monitors.are_watched() {
             self.heartbeat_schedule.start(context, context.me(), HeartbeatTimer);
         }
-        Some(Box::new(RoleState::Monitor(MonitorState { group, no_heartbeat_since_takeover: no_heartbeat })))
+        Some(Box::new(RoleState::Monitor(MonitorState {
+            group,
+            no_heartbeat_since_takeover: no_heartbeat,
+        })))
     }
 
     fn on_timer(
@@ -461,7 +499,9 @@ impl Topology for Centralized {
             {
                 self.send_heartbeat_to_members(context, due_time);
             }
-            Some(RoleState::Monitor(monitor_state)) => self.on_monitor_timer(monitor_state, context),
+            Some(RoleState::Monitor(monitor_state)) => {
+                self.on_monitor_timer(monitor_state, context)
+            }
         }
     }
 
@@ -474,7 +514,9 @@ impl Topology for Centralized {
         message: PackedMessage,
     ) {
         match message.unpack() {
-            Message::Heartbeat(_) if !self.members_keep_state() => context.heartbeat_received(from, sent),
+            Message::Heartbeat(_) if !self.members_keep_state() => {
+                context.heartbeat_received(from, sent)
+            }
             message => self.on_other_message(state, context, (from, sent), message),
         }
     }
@@ -491,7 +533,13 @@ impl Topology for Centralized {
         context.cluster().all_monitors().for_each(|monitor| send(context, monitor, Message::Leave));
     }
 
-    fn on_resumed(&self, state: &mut State, context: &mut impl Context<Self>, _: Span, order: ResumeOrder) {
+    fn on_resumed(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        _: Span,
+        order: ResumeOrder,
+    ) {
         if let Some(RoleState::Member(member)) = state.as_deref()
             && order == ResumeOrder::TimersFirst
             && self.has_closed_connection(context, context.me(), member.last_sent)
@@ -512,7 +560,8 @@ impl Topology for Centralized {
         };
         self.monitors.on_verdict(Some(&mut monitor_state.group), context, subject, opinion);
         if opinion == Opinion::Dead && monitor_state.no_heartbeat_since_takeover.remove(&subject) {
-            // It may be alive and send heartbeats to another monitor, because it missed the announcement.
+            // It may be alive and send heartbeats to another monitor, because it missed the
+            // announcement.
             announce_active_monitor(context, [subject].into_iter());
         }
     }
@@ -537,9 +586,13 @@ impl Topology for Centralized {
             Some(RoleState::Member(_)) => {
                 receivers.extend(view.cluster.all_monitors());
                 let kind = PackedMessage::pack(Message::Reply(0)).kind();
-                exchange.reply =
-                    Some(Reply { kind, meaning: ReplyMeaning::Acknowledgement, timeout: self.ack_timeout });
-                let complete = if self.announce { IntervalStart::Announcement } else { IntervalStart::Reply };
+                exchange.reply = Some(Reply {
+                    kind,
+                    meaning: ReplyMeaning::Acknowledgement,
+                    timeout: self.ack_timeout,
+                });
+                let complete =
+                    if self.announce { IntervalStart::Announcement } else { IntervalStart::Reply };
                 exchange.interval_start = self.heartbeat_schedule.interval_start(complete);
             }
             None => receivers.extend(view.cluster.all_monitors()),
@@ -554,10 +607,16 @@ impl Topology for Centralized {
         HeartbeatTimer(DueTime(due))
     }
 
-    fn on_rounds_counted(&self, state: &mut State, _: &mut impl Context<Self>, rounds: &RoundTimes) {
+    fn on_rounds_counted(
+        &self,
+        state: &mut State,
+        _: &mut impl Context<Self>,
+        rounds: &RoundTimes,
+    ) {
         // The numbers matter after a restart, when a late reply to the earlier process can arrive.
         if let Some(RoleState::Member(member)) = state.as_deref_mut() {
-            member.last_heartbeat = (member.last_heartbeat + rounds.sent.len() as u32) & MAX_HEARTBEAT_NUMBER;
+            member.last_heartbeat =
+                (member.last_heartbeat + rounds.sent.len() as u32) & MAX_HEARTBEAT_NUMBER;
         }
     }
 
@@ -572,13 +631,16 @@ impl Predictable for Centralized {
         let active = f64::from(self.monitors.active_count());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
-            longest_delay: self.connection_check.map(|check| check - self.heartbeat_schedule.interval),
+            longest_delay: self
+                .connection_check
+                .map(|check| check - self.heartbeat_schedule.interval),
             announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
             next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {
                 replies: if self.acknowledge { active } else { 0.0 },
                 // Monitors send heartbeats to all members, whether they are up or not.
-                observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member() - active,
+                observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member()
+                    - active,
                 ..traffic
             }),
             detection: self.monitors.detection_model(false),

@@ -1,13 +1,13 @@
-//! Gossip: every interval, each member sends a table with the heartbeat counters of all members to a few random
-//! others.
+//! Gossip: every interval, each member sends a table with the heartbeat counters of all members to
+//! a few random others.
 //!
-//! Each member increments its own counter, and keeps the highest known counter of every other. A counter that grows
-//! is a heartbeat (van Renesse, Minsky and Hayden, "A gossip-style failure detection service", 1998). There is no
-//! special node, and packet loss hardly matters. But each message contains the table of all members, or a digest of
-//! it.
+//! Each member increments its own counter, and keeps the highest known counter of every other. A
+//! counter that grows is a heartbeat (van Renesse, Minsky and Hayden, "A gossip-style failure
+//! detection service", 1998). There is no special node, and packet loss hardly matters. But each
+//! message contains the table of all members, or a digest of it.
 //!
-//! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has left. So this news
-//! spreads like any heartbeat, and the counters of the next process replace it.
+//! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has
+//! left. So this news spreads like any heartbeat, and the counters of the next process replace it.
 
 mod counters;
 mod digests;
@@ -35,7 +35,8 @@ crate::table! {
     pub struct Gossip(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How many nodes a node contacts in each interval. More nodes spread changes faster, but each costs a table.
+        /// How many nodes a node contacts in each interval. More nodes spread changes faster, but
+        /// each costs a table.
         fanout: u32 = optional::<u32>().at_least(1).or("`3`, fewer in a small cluster")
             => fanout.unwrap_or(context.up_to_three_others()),
         /// Sends the own table, requests the other one, both, or compares digests first.
@@ -44,10 +45,13 @@ crate::table! {
         seeds: u32 = default(0),
         /// Which nodes are no longer contacted.
         avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
-        /// When a node counts as dead for the cluster: when any node considers it dead, or when most living ones do. It changes no message.
+        /// When a node counts as dead for the cluster: when any node considers it dead, or when
+        /// most living ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::First),
-        /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a sample of the others.
-        follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise `\"sample\"`")
+        /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a
+        /// sample of the others.
+        follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise \
+            `\"sample\"`")
             => follow.unwrap_or(Follow::default_for(context.members)),
         #[serde(skip)]
         members: u32 => context.members?,
@@ -141,7 +145,8 @@ const BYTES_PER_ENTRY: u64 = 8;
 
 /// How many entries are compared at once, so that they stay in the CPU cache.
 const CHUNK: usize = 1024;
-/// A sample has fewer entries than this. Clearing a whole chunk would take longer than merging them.
+/// A sample has fewer entries than this. Clearing a whole chunk would take longer than merging
+/// them.
 const SMALL_CHUNK: usize = 128;
 
 /// The entry of this member in the tables, if it is followed.
@@ -153,7 +158,8 @@ impl Gossip {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let Gossip { fanout, seeds, members, .. } = *self;
         if fanout >= members {
-            let reason = format!("a fanout of {fanout} needs more than the {} other nodes", members - 1);
+            let reason =
+                format!("a fanout of {fanout} needs more than the {} other nodes", members - 1);
             table.report("fanout", reason, "make fanout smaller than the number of nodes");
         }
         if seeds > members {
@@ -172,7 +178,8 @@ impl Gossip {
         f64::from(self.fanout) + self.seeds().extra_contact_probability(self.fanout)
     }
 
-    /// How many replies follow a first message, without packet loss and if both sides have newer entries.
+    /// How many replies follow a first message, without packet loss and if both sides have newer
+    /// entries.
     fn replies_per_message(&self) -> f64 {
         match self.exchange {
             ExchangeMode::Push => 0.0,
@@ -192,7 +199,12 @@ impl Gossip {
     }
 
     #[inline]
-    fn send_to_partners(&self, partners: &mut Partners, context: &mut impl Context<Self>, message: Message) {
+    fn send_to_partners(
+        &self,
+        partners: &mut Partners,
+        context: &mut impl Context<Self>,
+        message: Message,
+    ) {
         let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
         partners.select(self.fanout, self.members, |bound| random.below(bound));
         for partner in partners.drawn() {
@@ -200,7 +212,8 @@ impl Gossip {
         }
     }
 
-    /// Takes over all higher counters, and reports their members as alive. The table begins at `offset` in the payload.
+    /// Takes over all higher counters, and reports their members as alive. The table begins at
+    /// `offset` in the payload.
     fn merge_table(
         &self,
         state: &mut MemberState,
@@ -229,7 +242,8 @@ impl Gossip {
             let length = marks.len().min(state.counters.members() - first);
             let newer = &mut marks[..length];
             state.counters.merge(&context.payload(payload_id)[offset..], first, newer);
-            // After a restart, the others know a higher counter of this member. It continues from there.
+            // After a restart, the others know a higher counter of this member. It continues from
+            // there.
             if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
                 *mine = 0;
             }
@@ -260,7 +274,8 @@ impl Gossip {
         }
     }
 
-    /// Members that are away as planned are no partners. If all dead ones are avoided, their verdicts see to that.
+    /// Members that are away as planned are no partners. If all dead ones are avoided, their
+    /// verdicts see to that.
     fn set_away(&self, state: &mut MemberState, member: NodeId, is_away: bool) {
         if self.avoid == ExcludedPartners::Nobody {
             state.partners.set_excluded(member, is_away);
@@ -313,7 +328,9 @@ impl Topology for Gossip {
     fn extra_bytes(&self, message: &Message) -> u64 {
         let entries = match message {
             Message::TableRequest => 0,
-            Message::Table(_) | Message::TableExchange(_) | Message::Digest(_) => u64::from(self.members),
+            Message::Table(_) | Message::TableExchange(_) | Message::Digest(_) => {
+                u64::from(self.members)
+            }
             Message::DigestReply(entries, _) | Message::Delta(entries, _) => entries.get(),
         };
         BYTES_PER_ENTRY * entries
@@ -322,9 +339,9 @@ impl Topology for Gossip {
     fn payload_of(message: &Message) -> Option<PayloadId> {
         match *message {
             Message::TableRequest => None,
-            Message::Table(payload_id) | Message::TableExchange(payload_id) | Message::Digest(payload_id) => {
-                Some(payload_id)
-            }
+            Message::Table(payload_id)
+            | Message::TableExchange(payload_id)
+            | Message::Digest(payload_id) => Some(payload_id),
             Message::DigestReply(_, payload_id) | Message::Delta(_, payload_id) => Some(payload_id),
         }
     }
@@ -359,7 +376,8 @@ impl Topology for Gossip {
         self.send_to_partners(partners, context, message);
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
-            for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten() {
+            for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten()
+            {
                 context.send(other, message);
             }
         }
@@ -375,7 +393,9 @@ impl Topology for Gossip {
         message: Message,
     ) {
         match message {
-            Message::Digest(theirs) => digests::reply_to_digest(&mut state.counters, context, from, theirs),
+            Message::Digest(theirs) => {
+                digests::reply_to_digest(&mut state.counters, context, from, theirs)
+            }
             Message::DigestReply(_, payload_id) => {
                 let offset = state.counters.members();
                 self.merge_table(state, context, (payload_id, offset), sent);
@@ -383,7 +403,9 @@ impl Topology for Gossip {
             }
             Message::Table(payload_id)
             | Message::TableExchange(payload_id)
-            | Message::Delta(_, payload_id) => self.merge_table(state, context, (payload_id, 0), sent),
+            | Message::Delta(_, payload_id) => {
+                self.merge_table(state, context, (payload_id, 0), sent)
+            }
             Message::TableRequest => {}
         }
         if let Message::TableExchange(_) | Message::TableRequest = message {
@@ -392,7 +414,12 @@ impl Topology for Gossip {
         }
     }
 
-    fn begin_without(&self, state: &mut MemberState, context: &mut impl Context<Self>, member: NodeId) {
+    fn begin_without(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         self.set_away(state, member, true);
         context.subject_left(member, Time::ZERO);
     }
@@ -416,7 +443,9 @@ impl Topology for Gossip {
     ) {
         if self.avoid == ExcludedPartners::Dead {
             // In a partition, a followed member must also stand for the others on its side.
-            for member in context.followed().group_of(subject).filter(|member| *member != context.me()) {
+            for member in
+                context.followed().group_of(subject).filter(|member| *member != context.me())
+            {
                 state.partners.set_excluded(member, opinion == Opinion::Dead);
             }
         }
@@ -429,9 +458,9 @@ impl Predictable for Gossip {
             (ExcludedPartners::Dead, _) => {
                 EventTraffic::Fewer("members that are considered dead are rarely contacted")
             }
-            (ExcludedPartners::Nobody, ExchangeMode::Digests) => {
-                EventTraffic::Fewer("an exchange ends early if a reply is lost, or contains no request")
-            }
+            (ExcludedPartners::Nobody, ExchangeMode::Digests) => EventTraffic::Fewer(
+                "an exchange ends early if a reply is lost, or contains no request",
+            ),
             _ => EventTraffic::Nothing,
         };
         TopologyModel {
@@ -455,7 +484,8 @@ impl Gossip {
         let entries = f64::from(cluster.members);
         let bytes = entries * size_of::<u16>() as f64;
         // Replies also say which entries are wanted.
-        let payload_bytes = if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
+        let payload_bytes =
+            if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
         let directions = match self.exchange {
             ExchangeMode::Push | ExchangeMode::Pull => 1.0,
             ExchangeMode::PushPull | ExchangeMode::Digests => 2.0,

@@ -1,8 +1,8 @@
 //! Each region has coordinators that watch its members. They report to global monitors.
 //!
-//! Heartbeats stay in their region, so no node must handle all of them, and there is little traffic between regions.
-//! But a crash takes longer to reach the global monitors, and if the coordinators of a region fail, nobody watches
-//! it.
+//! Heartbeats stay in their region, so no node must handle all of them, and there is little traffic
+//! between regions. But a crash takes longer to reach the global monitors, and if the coordinators
+//! of a region fail, nobody watches it.
 
 mod coordinator;
 mod global;
@@ -14,8 +14,8 @@ use std::ops::Range;
 use super::shared::failover::Failover;
 use super::shared::quorum::{Quorum, Vote};
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
-    TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{TableReader, default, keys_of, optional};
 use crate::base::units::time::{Span, Time};
@@ -29,7 +29,8 @@ pub(crate) use global::Global;
 use uplink::{Reporting, Uplink};
 
 crate::table! {
-    /// Each region has a coordinator that watches its nodes. Coordinators report dead nodes to global monitors.
+    /// Each region has a coordinator that watches its nodes. Coordinators report dead nodes to
+    /// global monitors.
     pub struct Hierarchical(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
@@ -37,20 +38,23 @@ crate::table! {
         coordinators: u32 = default(1).between(1, 100),
         /// When a standby takes over; `None` with one coordinator per region.
         #[serde(flatten)]
-        failover: Option<Failover> = keys_of::<Failover>() => (coordinators > 1).then_some(failover),
+        failover: Option<Failover> = keys_of::<Failover>()
+            => (coordinators > 1).then_some(failover),
         /// The number of global monitors. Each receives all reports.
         globals: u32 = default(1).between(1, 100),
         /// How many global monitors must consider a node dead; at most `globals`.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
         /// How coordinators report.
-        uplink: Uplink = optional::<Uplink>() => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
+        uplink: Uplink = optional::<Uplink>()
+            => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
         /// How fast coordinators and global monitors process messages.
         capacity: Option<Capacity> = optional(),
         #[serde(skip)]
         has_leaves: bool => context.has_leaves,
         /// When reports are sent.
         #[serde(skip)]
-        report_schedule: HeartbeatSchedule => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
+        report_schedule: HeartbeatSchedule
+            => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
         /// The members of each region.
         #[serde(skip)]
         regions: Vec<Range<u32>> => match context.regions {
@@ -94,7 +98,8 @@ pub(crate) enum Message {
     ActiveCoordinator(NodeId),
     /// From the active coordinator to global monitors and standbys: all dead members of the region.
     Report(DeadList),
-    /// From the active coordinator to global monitors and standbys: a member has died or is alive again.
+    /// From the active coordinator to global monitors and standbys: a member has died or is alive
+    /// again.
     Verdict(Vote),
     /// From a global monitor to another: its opinion about a member has changed.
     Vote(Vote),
@@ -162,8 +167,9 @@ impl Hierarchical {
             Some(active_node) => context.send(active_node, Message::Heartbeat),
             None => {
                 let coordinators = self.coordinators_of(context.cluster(), context.me());
-                coordinators
-                    .for_each(|coordinator| context.send(NodeId(coordinator), Message::HeartbeatQuery));
+                coordinators.for_each(|coordinator| {
+                    context.send(NodeId(coordinator), Message::HeartbeatQuery)
+                });
             }
         }
     }
@@ -237,7 +243,8 @@ impl Topology for Hierarchical {
             NodeRole::Member | NodeRole::Monitor => {
                 self.heartbeat_schedule.start(context, me, Timer::Periodic);
                 let coordinators = self.coordinators_of(cluster, me);
-                // At the start of the run the first one is active. After a restart, the member must ask.
+                // At the start of the run the first one is active. After a restart, the member must
+                // ask.
                 let is_known = coordinators.len() == 1 || context.now() == Time::ZERO;
                 let active_node = is_known.then_some(NodeId(coordinators.start));
                 Node::Member(Member { active_node, announced_at: Time::ZERO })
@@ -274,7 +281,9 @@ impl Topology for Hierarchical {
                 global.send_votes(self, context);
                 self.report_schedule.on_completed(context, me, Timer::Periodic);
             }
-            (Timer::Failover, Node::Coordinator(coordinator)) => coordinator.on_failover_timer(self, context),
+            (Timer::Failover, Node::Coordinator(coordinator)) => {
+                coordinator.on_failover_timer(self, context)
+            }
             (Timer::ReportTimeout(region), Node::Global(global)) => {
                 global.on_report_timeout(self, context, region)
             }
@@ -320,7 +329,9 @@ impl Topology for Hierarchical {
                 global.on_coordinator_alive(self, context, from);
                 global.on_reported_verdict(self, context, from, sent, vote);
             }
-            (Node::Global(global), Message::Vote(vote)) => global.on_vote(self, context, from, sent, vote),
+            (Node::Global(global), Message::Vote(vote)) => {
+                global.on_vote(self, context, from, sent, vote)
+            }
             (Node::Global(global), Message::VoteList(list)) => {
                 global.on_vote_list(self, context, from, sent, list)
             }
@@ -361,7 +372,9 @@ impl Topology for Hierarchical {
         timer: Timer,
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
-        let (Timer::Periodic(due_time), Node::Member(member)) = (timer, view.state) else { return None };
+        let (Timer::Periodic(due_time), Node::Member(member)) = (timer, view.state) else {
+            return None;
+        };
         receivers.push(member.active_node?);
         Some(self.heartbeat_schedule.exchange(view.me, due_time))
     }
@@ -385,11 +398,14 @@ impl Predictable for Hierarchical {
                 ..TrafficPattern::HEARTBEATS_ONLY
             }),
             detection: match self.capacity {
-                _ if self.globals > 1 => {
-                    DetectionModel::Unknown("several global monitors learn of a crash at different times")
-                }
+                _ if self.globals > 1 => DetectionModel::Unknown(
+                    "several global monitors learn of a crash at different times",
+                ),
                 Some(_) => DetectionModel::Unknown("heartbeats and reports wait in a queue"),
-                None => DetectionModel::Reports { interval, waits_for_next: report == Reporting::Periodic },
+                None => DetectionModel::Reports {
+                    interval,
+                    waits_for_next: report == Reporting::Periodic,
+                },
             },
             no_false_positive_formula: "coordinators and global monitors both detect failures",
             ..TopologyModel::new(self.heartbeat_schedule, cost)
@@ -402,8 +418,9 @@ impl Hierarchical {
         let Cluster { members, coordinators, globals, .. } = cluster;
         let [members, coordinators, globals] = [members, coordinators, globals].map(f64::from);
         let (regions, per_region) = (self.regions.len() as f64, f64::from(self.coordinators));
-        let share =
-            |interval: Span| self.heartbeat_schedule.interval.seconds() / interval.seconds() / members;
+        let share = |interval: Span| {
+            self.heartbeat_schedule.interval.seconds() / interval.seconds() / members
+        };
         let (report_share, timeout_share) =
             (share(self.uplink.interval), share(self.uplink.report_timeout()));
         let (voters, votes) = match self.quorum.needs_votes() {
@@ -415,8 +432,9 @@ impl Hierarchical {
         let failover_timers = if per_region > 1.0 { coordinators / members } else { 0.0 };
         let messages = 1.0 + reports + announcements;
         let handled = if self.capacity.is_some() { messages } else { 0.0 };
-        let timers =
-            (coordinators + voters) * report_share + failover_timers + regions * globals * timeout_share;
+        let timers = (coordinators + voters) * report_share
+            + failover_timers
+            + regions * globals * timeout_share;
         let observer_bytes = coordinators * size_of::<Coordinator>() as f64
             + globals * (size_of::<Global>() as f64 + regions * Global::BYTES_PER_REGION);
         Cost {

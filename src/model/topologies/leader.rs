@@ -1,12 +1,12 @@
-//! Leader election as in Raft (Ongaro and Ousterhout, 2014, section 5.2; Ongaro's dissertation, 2014, sections 4.2.3,
-//! 6.2 and 9.6), but without a log, so that every member can be elected.
+//! Leader election as in Raft (Ongaro and Ousterhout, 2014, section 5.2; Ongaro's dissertation,
+//! 2014, sections 4.2.3, 6.2 and 9.6), but without a log, so that every member can be elected.
 //!
-//! The leader sends heartbeats to all followers. A follower that receives none for the election timeout becomes a
-//! candidate in a new term. A candidate with the votes of a majority of all members becomes leader. A member votes
-//! once per term, so a term has at most one leader.
+//! The leader sends heartbeats to all followers. A follower that receives none for the election
+//! timeout becomes a candidate in a new term. A candidate with the votes of a majority of all
+//! members becomes leader. A member votes once per term, so a term has at most one leader.
 //!
-//! The leader watches the followers with the detector of the scenario. Its heartbeats contain the nodes that it
-//! considers dead.
+//! The leader watches the followers with the detector of the scenario. Its heartbeats contain the
+//! nodes that it considers dead.
 //!
 //! - `election`: the election timeout, pre-votes and votes.
 //! - `leading`: heartbeats, replies, and lists of dead nodes.
@@ -31,8 +31,8 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::protocol::{
-    Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId, Properties,
-    ResumeOrder, Topology, Watches,
+    Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId,
+    Properties, ResumeOrder, Topology, Watches,
 };
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
@@ -41,8 +41,10 @@ crate::table! {
     /// The nodes elect a leader as in Raft, and the leader sends heartbeats to all others.
     pub struct Leader(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
-        heartbeat_schedule: HeartbeatSchedule => context.schedule_with_default_interval(Span::from_millis(50)),
-        /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must exceed `interval`.
+        heartbeat_schedule: HeartbeatSchedule
+            => context.schedule_with_default_interval(Span::from_millis(50)),
+        /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must
+        /// exceed `interval`.
         election_timeout: MinMax<Span> = default(DEFAULT_ELECTION_TIMEOUT).above(0),
         /// Whether a node asks for votes before it starts a new term.
         pub pre_vote: bool = default(false),
@@ -52,7 +54,8 @@ crate::table! {
         heartbeats: HeartbeatSenders = default(HeartbeatSenders::Leader),
         /// Set if election timeouts count ticks of this length. Ticks stop while a node is paused.
         tick: Option<Span> = optional().above(0),
-        /// Who becomes candidate: the first node whose timeout expires, or the highest of those without a leader.
+        /// Who becomes candidate: the first node whose timeout expires, or the highest of those
+        /// without a leader.
         candidate: CandidateRule = default(CandidateRule::First),
         /// How long a candidate needs to store its own vote, or waits for a higher one.
         election_delay: Span = default(Span::ZERO),
@@ -85,8 +88,9 @@ enum CandidateRule {
 impl Keyword for HeartbeatSenders {}
 impl Keyword for CandidateRule {}
 
-/// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close to the interval,
-/// there are unnecessary elections. If the range is narrow, several candidates start at once and split the votes.
+/// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close
+/// to the interval, there are unnecessary elections. If the range is narrow, several candidates
+/// start at once and split the votes.
 const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> =
     MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
 
@@ -107,7 +111,8 @@ pub(crate) enum Message {
     Vote(u32, bool),
     /// Asks for a pre-vote. The term is the next one, which has not started yet.
     PreVoteRequest(u32),
-    /// The answer to a pre-vote request. If the pre-vote is granted, the term is that of the request.
+    /// The answer to a pre-vote request. If the pre-vote is granted, the term is that of the
+    /// request.
     PreVote(u32, bool),
 }
 
@@ -133,14 +138,16 @@ const BYTES_PER_NODE: u64 = 8;
 
 impl Leader {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let (MinMax { min, max }, interval) = (self.election_timeout, self.heartbeat_schedule.interval);
+        let (MinMax { min, max }, interval) =
+            (self.election_timeout, self.heartbeat_schedule.interval);
         if min > max {
-            let reason = format!("the minimum election timeout {min} is longer than the maximum {max}");
+            let reason =
+                format!("the minimum election timeout {min} is longer than the maximum {max}");
             table.report("election_timeout", reason, "write the shorter one first");
         } else if min <= interval {
             let reason = format!(
-                "an election timeout of {min} is not longer than the interval of {interval}: followers would start \
-                 an election between two heartbeats"
+                "an election timeout of {min} is not longer than the interval of {interval}: \
+                 followers would start an election between two heartbeats"
             );
             let [min, max] = [interval.times(3), interval.times(6)];
             table.report(
@@ -157,21 +164,25 @@ impl Leader {
             );
         }
         if self.election_delay >= min {
-            let reason = "with this election_delay, an election can time out before the votes are requested";
+            let reason =
+                "with this election_delay, an election can time out before the votes are requested";
             table.report("election_delay", reason, format!("write less than \"{min}\""));
         }
         if self.candidate == CandidateRule::Highest && !self.pre_vote {
             let reason = "without pre-votes, a node cannot know which others have no leader";
             table.report("candidate", reason, "write pre_vote = true, or remove candidate");
         }
-        if self.heartbeat_schedule.phase == Phase::Aligned && self.heartbeats == HeartbeatSenders::Leader {
+        if self.heartbeat_schedule.phase == Phase::Aligned
+            && self.heartbeats == HeartbeatSenders::Leader
+        {
             let reason = "heartbeats start when a leader is elected, so they cannot be aligned";
             table.report("phase", reason, "remove phase, or write heartbeats = \"all\"");
         }
         if self.heartbeat_schedule.catch_up != MissedTimers::One
             && self.heartbeats == HeartbeatSenders::Leader
         {
-            let reason = "`catch_up` has no effect, because a leader sends one heartbeat after a pause";
+            let reason =
+                "`catch_up` has no effect, because a leader sends one heartbeat after a pause";
             table.report("catch_up", reason, "remove catch_up, or write heartbeats = \"all\"");
         }
     }
@@ -238,7 +249,9 @@ impl Topology for Leader {
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
         match message {
-            Message::Heartbeat(_, dead_nodes) => dead_nodes.map(|DeadNodes(payload_id, _)| payload_id),
+            Message::Heartbeat(_, dead_nodes) => {
+                dead_nodes.map(|DeadNodes(payload_id, _)| payload_id)
+            }
             _ => None,
         }
     }
@@ -250,8 +263,9 @@ impl Topology for Leader {
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let now = context.now();
         let max = self.election_timeout.max;
-        // Raft stores the term and the vote on disk. Here a restarted member knows neither. So it does not vote until
-        // any election in which it may have voted is over. In this time, it treats each new term as if it had voted in it.
+        // Raft stores the term and the vote on disk. Here a restarted member knows neither. So it
+        // does not vote until any election in which it may have voted is over. In this time, it
+        // treats each new term as if it had voted in it.
         let abstains_until = if now == Time::ZERO { now } else { now + max };
         let mut state = MemberState::new(abstains_until);
         self.reset_election_timer(&mut state, context);
@@ -282,7 +296,9 @@ impl Topology for Leader {
             Message::VoteRequest(term) => self.on_vote_request(state, context, from, term),
             Message::Vote(term, granted) => self.on_vote(state, context, from, (term, granted)),
             Message::PreVoteRequest(term) => self.on_pre_vote_request(state, context, from, term),
-            Message::PreVote(term, granted) => self.on_pre_vote(state, context, from, (term, granted)),
+            Message::PreVote(term, granted) => {
+                self.on_pre_vote(state, context, from, (term, granted))
+            }
         }
     }
 
@@ -395,9 +411,9 @@ impl Predictable for Leader {
         let cost = self.cost(cluster);
         let MinMax { min, max } = self.election_timeout;
         let on_events = match self.heartbeats {
-            HeartbeatSenders::Leader => {
-                EventTraffic::Other("elections cause messages, and there are no heartbeats without a leader")
-            }
+            HeartbeatSenders::Leader => EventTraffic::Other(
+                "elections cause messages, and there are no heartbeats without a leader",
+            ),
             HeartbeatSenders::All => EventTraffic::More("elections cause messages"),
         };
         TopologyModel {
@@ -411,7 +427,11 @@ impl Predictable for Leader {
                 max,
                 followers: cluster.members - 1,
                 also_probe: self.heartbeats == HeartbeatSenders::All,
-                quorum: if self.pre_vote && !self.evict_followers { cluster.members / 2 + 1 } else { 1 },
+                quorum: if self.pre_vote && !self.evict_followers {
+                    cluster.members / 2 + 1
+                } else {
+                    1
+                },
             },
             no_false_positive_formula: "the election timeout is random",
             ..TopologyModel::new(self.heartbeat_schedule, cost)
@@ -428,8 +448,8 @@ impl Leader {
             HeartbeatSenders::Leader => (followers, 1.0 / members),
             HeartbeatSenders::All => (members - 1.0, 1.0),
         };
-        // The random election timeout starts again with each message of the leader. Often it then ends before the
-        // timer that is set, and needs a new one.
+        // The random election timeout starts again with each message of the leader. Often it then
+        // ends before the timer that is set, and needs a new one.
         let min = self.election_timeout.min;
         let checks = (1.5 * self.heartbeat_schedule.interval.seconds() / min.seconds()).min(1.0);
         Cost {

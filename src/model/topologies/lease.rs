@@ -1,27 +1,32 @@
 //! Members compete for one lease, which a store keeps. Whoever holds it is the leader.
 //!
-//! The holder renews the lease with each heartbeat. It stops leading by itself if it cannot renew in time, so that it
-//! has stopped before the lease expires. A pause or a slow clock defeats that, and then there are two leaders.
+//! The holder renews the lease with each heartbeat. It stops leading by itself if it cannot renew
+//! in time, so that it has stopped before the lease expires. A pause or a slow clock defeats that,
+//! and then there are two leaders.
 //!
-//! The detector of the scenario decides when the lease has expired. It runs at the store, as with Patroni on etcd. With
-//! `poll_every` it runs at each candidate, as in the leader election of Kubernetes.
+//! The detector of the scenario decides when the lease has expired. It runs at the store, as with
+//! Patroni on etcd. With `poll_every` it runs at each candidate, as in the leader election of
+//! Kubernetes.
 
 mod store;
 
 use super::{
-    Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
-    WaitsFor,
+    Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, WaitsFor,
 };
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{Authority, Context, ElectionRole, Opinion, Properties, Topology, Watches};
+use crate::engine::protocol::{
+    Authority, Context, ElectionRole, Opinion, Properties, Topology, Watches,
+};
 use crate::engine::rng::RandomPurpose;
 use store::Store;
 
 crate::table! {
-    /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it with each heartbeat.
+    /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it
+    /// with each heartbeat.
     pub struct Lease(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
@@ -53,7 +58,8 @@ pub(crate) enum Message {
     Record(Record),
     /// From a candidate.
     Read,
-    /// Asks for the lease, unless the record has changed. The time alone would not show that if messages take none.
+    /// Asks for the lease, unless the record has changed. The time alone would not show that if
+    /// messages take none.
     Acquire(Record),
 }
 
@@ -89,7 +95,8 @@ pub(crate) struct Member {
     seen_at: Time,
     /// Whether its own detector says that the lease in this record has expired.
     has_expired: bool,
-    /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked for it.
+    /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked
+    /// for it.
     trying_since: Option<Time>,
     /// Whether it has given up a lease that the store still had in its name.
     has_given_up: bool,
@@ -105,7 +112,8 @@ impl Lease {
         }
     }
 
-    /// The longest time from the last renewal of a holder until it has stopped leading, if its clock is right.
+    /// The longest time from the last renewal of a holder until it has stopped leading, if its
+    /// clock is right.
     pub(crate) fn time_to_stop(&self) -> Span {
         self.heartbeat_schedule.interval_range().max + self.renew_deadline + self.demotion_takes
     }
@@ -140,7 +148,8 @@ impl Lease {
         send_to_store(context, Message::Acquire(record));
     }
 
-    /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own former process to stop.
+    /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own
+    /// former process to stop.
     fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
         let is_mine = record.holder == Some(context.me());
         member.has_expired || is_mine && context.now() - member.seen_at > self.time_to_stop()
@@ -171,8 +180,9 @@ impl Lease {
         if !self.store_watches() && is_new {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
-        // A store that ends leases itself also gives one back to the node in whose name it still is. One request for that
-        // is enough. If each late reply led to another, duplicates would multiply them without end.
+        // A store that ends leases itself also gives one back to the node in whose name it still
+        // is. One request for that is enough. If each late reply led to another, duplicates would
+        // multiply them without end.
         let wants_it_back =
             is_mine && self.store_watches() && self.pending_request(member, context).is_none();
         let is_candidate = !member.leads && !member.is_demoting && !is_answer;
@@ -183,8 +193,10 @@ impl Lease {
 
     /// The store has renewed the lease, or given it to this member.
     fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
-        let is_in_time =
-            member.trying_since.take().is_some_and(|since| context.now() - since < self.renew_deadline);
+        let is_in_time = member
+            .trying_since
+            .take()
+            .is_some_and(|since| context.now() - since < self.renew_deadline);
         if !member.leads && is_in_time {
             member.leads = true;
             context.set_election_role(ElectionRole::Candidate);
@@ -211,7 +223,8 @@ fn watch_holder(
 ) {
     member.has_expired = false;
     let me = context.me();
-    let [previous, holder] = [previous, record.holder].map(|holder| holder.filter(|holder| *holder != me));
+    let [previous, holder] =
+        [previous, record.holder].map(|holder| holder.filter(|holder| *holder != me));
     if previous != holder {
         previous.into_iter().for_each(|previous| context.unwatch(previous));
         holder.into_iter().for_each(|holder| context.watch(holder));
@@ -237,7 +250,8 @@ impl Topology for Lease {
             reacts_to_verdicts: true,
             relays_heartbeats: !self.store_watches(),
             elects_leader: true,
-            // In the order of their phases, the member with the earliest one would always get the lease first.
+            // In the order of their phases, the member with the earliest one would always get the
+            // lease first.
             phase_interval: None,
             ..self.heartbeat_schedule.properties()
         }
@@ -294,7 +308,8 @@ impl Topology for Lease {
             Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
                 (member.leads, member.trying_since, member.is_demoting) = (false, None, true);
                 context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
-                // A living leader has lost its role. That is a false positive, even before the lease expires.
+                // A living leader has lost its role. That is a false positive, even before the
+                // lease expires.
                 member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
                 if member.has_given_up {
                     context.declare_dead(me);
@@ -314,7 +329,9 @@ impl Topology for Lease {
         message: Message,
     ) {
         match (node, message) {
-            (Node::Member(member), Message::Record(record)) => self.on_record(member, context, record),
+            (Node::Member(member), Message::Record(record)) => {
+                self.on_record(member, context, record)
+            }
             (Node::Store(store), message) => store.on_message(self, context, (from, sent), message),
             (Node::Member(_), _) => (),
         }
@@ -329,7 +346,9 @@ impl Topology for Lease {
     ) {
         match node {
             Node::Member(member) => member.has_expired = opinion == Opinion::Dead,
-            Node::Store(store) if opinion == Opinion::Dead => store.on_expiry(self, context, subject),
+            Node::Store(store) if opinion == Opinion::Dead => {
+                store.on_expiry(self, context, subject)
+            }
             Node::Store(_) => (),
         }
     }
@@ -339,7 +358,9 @@ impl Predictable for Lease {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let members = f64::from(cluster.members);
         let interval = self.heartbeat_schedule.interval.seconds();
-        let reads = self.poll_every.map_or(1.0, |MinMax { min, max }| 2.0 * interval / (min + max).seconds());
+        let reads = self
+            .poll_every
+            .map_or(1.0, |MinMax { min, max }| 2.0 * interval / (min + max).seconds());
         let messages = 2.0 * (1.0 + (members - 1.0) * reads) / members;
         let observers = if self.store_watches() { 1.0 } else { members };
         let cost = Cost {

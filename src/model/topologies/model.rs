@@ -1,5 +1,5 @@
-//! How a topology behaves without faults: who sends how much, and how a crash is detected. Cost estimates and the
-//! formulas of `explain` use it.
+//! How a topology behaves without faults: who sends how much, and how a crash is detected. Cost
+//! estimates and the formulas of `explain` use it.
 
 use super::HeartbeatSchedule;
 use crate::base::units::range::MinMax;
@@ -8,8 +8,8 @@ use crate::engine::protocol::cluster::Cluster;
 
 /// A topology whose cost and detection time can be predicted.
 ///
-/// This is separate from the trait that the engine calls, so that a prediction can never change a run. Otherwise
-/// the two could not check each other.
+/// This is separate from the trait that the engine calls, so that a prediction can never change a
+/// run. Otherwise the two could not check each other.
 pub(crate) trait Predictable {
     /// How it behaves in this cluster.
     fn model(&self, cluster: Cluster) -> TopologyModel;
@@ -42,7 +42,8 @@ pub(crate) struct TopologyModel {
     pub traffic: Option<TrafficPattern>,
     /// How a crash is detected.
     pub detection: DetectionModel,
-    /// Why there is no formula for the rate of false positives. There is one if `detection` has observers.
+    /// Why there is no formula for the rate of false positives. There is one if `detection` has
+    /// observers.
     pub no_false_positive_formula: &'static str,
 }
 
@@ -98,11 +99,13 @@ pub(crate) struct TrafficPattern {
     pub initiator: Initiator,
     /// How many messages per member and interval are replies.
     pub replies: f64,
-    /// How many messages per member and interval observers send on their own, whether the member is up or not.
+    /// How many messages per member and interval observers send on their own, whether the member is
+    /// up or not.
     pub observer_initiated: f64,
     /// How the traffic changes when something happens.
     pub on_events: EventTraffic,
-    /// How many messages the busiest observer receives per interval, if there are dedicated observers.
+    /// How many messages the busiest observer receives per interval, if there are dedicated
+    /// observers.
     pub received_per_observer: Option<f64>,
 }
 
@@ -163,17 +166,20 @@ pub(crate) enum DetectionModel {
         observers: u32,
         /// How many of them must agree.
         quorum: u32,
-        /// Whether each observer probes in its own phase. Otherwise all receive the same heartbeats.
+        /// Whether each observer probes in its own phase. Otherwise all receive the same
+        /// heartbeats.
         independent_phases: bool,
     },
     /// One observer watches a member, and reports to a global monitor.
     Reports {
         /// The time between two reports.
         interval: Span,
-        /// Whether a detected crash is reported with the next periodic report. Otherwise it is reported at once.
+        /// Whether a detected crash is reported with the next periodic report. Otherwise it is
+        /// reported at once.
         waits_for_next: bool,
     },
-    /// Members probe each other in turn. A member that does not answer is suspected, then declared dead.
+    /// Members probe each other in turn. A member that does not answer is suspected, then declared
+    /// dead.
     Probes {
         /// How many other members there are.
         others: u32,

@@ -1,8 +1,8 @@
 //! Nodes watch each other in pairs, as in a high-availability setup with two machines.
 
 use super::{
-    Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
-    TrafficPattern, WaitsFor,
+    Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
@@ -30,7 +30,11 @@ impl Topology for Pairs {
     type PayloadItem = ();
 
     fn properties(&self, _: Cluster) -> Properties {
-        Properties { watches: Watches::Some(1), has_exchanges: true, ..self.heartbeat_schedule.properties() }
+        Properties {
+            watches: Watches::Some(1),
+            has_exchanges: true,
+            ..self.heartbeat_schedule.properties()
+        }
     }
 
     fn start(&self, context: &mut impl Context<Self>) {
@@ -49,7 +53,14 @@ impl Topology for Pairs {
         self.heartbeat_schedule.on_completed(context, me, |due_time| due_time);
     }
 
-    fn on_message(&self, (): &mut (), context: &mut impl Context<Self>, from: NodeId, sent: Time, (): ()) {
+    fn on_message(
+        &self,
+        (): &mut (),
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        (): (),
+    ) {
         context.heartbeat_received(from, sent);
     }
 
@@ -76,7 +87,11 @@ impl Predictable for Pairs {
         TopologyModel {
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern::HEARTBEATS_ONLY),
-            detection: DetectionModel::Observers { observers: 1, quorum: 1, independent_phases: false },
+            detection: DetectionModel::Observers {
+                observers: 1,
+                quorum: 1,
+                independent_phases: false,
+            },
             ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
     }

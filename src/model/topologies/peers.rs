@@ -1,7 +1,7 @@
 //! Members watch each other: each one sends heartbeats to a few others, or is probed by them.
 //!
-//! There is no monitor that can fail or be overloaded. But if all observers of a member crash together with it, its
-//! crash is never detected.
+//! There is no monitor that can fail or be overloaded. But if all observers of a member crash
+//! together with it, its crash is never detected.
 
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -17,7 +17,9 @@ use crate::base::config::{
 };
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
+use crate::engine::protocol::exchange::{
+    ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
+};
 use crate::engine::protocol::{Context, MissedReply, Opinion, Properties, Topology, Watches};
 use crate::engine::rng::RandomPurpose;
 
@@ -26,7 +28,8 @@ crate::table! {
     pub struct Peers(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How many nodes watch each node; all others in a smaller cluster. More survive more crashes, but cost more messages.
+        /// How many nodes watch each node; all others in a smaller cluster. More survive more
+        /// crashes, but cost more messages.
         observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1).or("`3`, fewer in a small cluster")
             => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
         /// The next nodes on the ring, or nodes at random distances that stay the same.
@@ -61,7 +64,8 @@ enum ObserversPerMember {
 enum ObserverChoice {
     /// Those that follow it on the ring of all members.
     Ring,
-    /// Those at certain distances on that ring. The distances are random, but the same for all members.
+    /// Those at certain distances on that ring. The distances are random, but the same for all
+    /// members.
     Random,
 }
 
@@ -81,7 +85,8 @@ impl Keyword for HeartbeatDirection {}
 /// The state of a member.
 #[derive(Debug)]
 pub(crate) struct MemberState {
-    /// How far the observers of each member are from it on the ring; empty if they are the next ones.
+    /// How far the observers of each member are from it on the ring; empty if they are the next
+    /// ones.
     observer_distances: Box<[u32]>,
     /// By subject; empty if members send heartbeats.
     probes: Box<[Probes]>,
@@ -123,7 +128,8 @@ impl Peers {
         }
         let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
         if quorum > observers {
-            let reason = format!("{observers} observer(s) per member cannot reach a quorum of {quorum}");
+            let reason =
+                format!("{observers} observer(s) per member cannot reach a quorum of {quorum}");
             table.report("quorum", reason, "make quorum at most observers");
         }
         if self.observer_choice.is_none() && table.has("observer_choice") {
@@ -132,11 +138,15 @@ impl Peers {
         }
         if self.probe_timeout.is_none() && table.has("probe_timeout") {
             let help = "write direction = \"pull\", or remove probe_timeout";
-            table.report("probe_timeout", "`probe_timeout` has no effect with direction = \"push\"", help);
+            table.report(
+                "probe_timeout",
+                "`probe_timeout` has no effect with direction = \"push\"",
+                help,
+            );
         }
         if self.probe_timeout.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
-            let reason =
-                "probe_timeout is longer than the interval: the next probe would start before the timeout";
+            let reason = "probe_timeout is longer than the interval: the next probe would start \
+                before the timeout";
             table.report("probe_timeout", reason, "make probe_timeout at most interval");
         }
     }
@@ -179,7 +189,12 @@ impl Peers {
         NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
     }
 
-    fn send_probes(&self, state: &mut MemberState, context: &mut impl Context<Self>, timeout: Span) {
+    fn send_probes(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        timeout: Span,
+    ) {
         let (me, now) = (context.me(), context.now());
         for number in 0..self.observers_per_member() {
             context.send(self.subject(state, me, number), Message::Request);
@@ -199,10 +214,17 @@ impl Peers {
         }
     }
 
-    /// Ends the probe of `subject` that was sent at `requested_at`. Returns false if it had ended already.
-    fn close_probe(&self, state: &mut MemberState, me: NodeId, subject: NodeId, requested_at: Time) -> bool {
-        let number =
-            (0..self.observers_per_member()).find(|number| self.subject(state, me, *number) == subject);
+    /// Ends the probe of `subject` that was sent at `requested_at`. Returns false if it had ended
+    /// already.
+    fn close_probe(
+        &self,
+        state: &mut MemberState,
+        me: NodeId,
+        subject: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let number = (0..self.observers_per_member())
+            .find(|number| self.subject(state, me, *number) == subject);
         number
             .and_then(|number| state.probes.get_mut(number as usize))
             .is_some_and(|probes| probes.close(requested_at))
@@ -257,8 +279,11 @@ impl Topology for Peers {
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let me = context.me();
-        let probes =
-            if self.direction == HeartbeatDirection::Pull { self.observers_per_member() as usize } else { 0 };
+        let probes = if self.direction == HeartbeatDirection::Pull {
+            self.observers_per_member() as usize
+        } else {
+            0
+        };
         let state = MemberState {
             observer_distances: self.draw_observer_distances(context),
             probes: vec![Probes::new(context.now()); probes].into_boxed_slice(),
@@ -298,7 +323,9 @@ impl Topology for Peers {
                 self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
             }
             Timer::RefreshVotes => {
-                for vote in self.quorum.refresh_votes(&mut state.quorum_state, context, Timer::RefreshVotes) {
+                for vote in
+                    self.quorum.refresh_votes(&mut state.quorum_state, context, Timer::RefreshVotes)
+                {
                     self.send_vote(state, context, vote);
                 }
             }
@@ -324,7 +351,12 @@ impl Topology for Peers {
                 }
             }
             Message::Vote(vote) => {
-                self.quorum.count_expiring_vote(&mut state.quorum_state, context, (from, sent), vote);
+                self.quorum.count_expiring_vote(
+                    &mut state.quorum_state,
+                    context,
+                    (from, sent),
+                    vote,
+                );
                 self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
             }
         }
@@ -353,7 +385,9 @@ impl Topology for Peers {
         requested_at: Time,
         message: Message,
     ) {
-        if matches!(message, Message::Request) && self.close_probe(state, context.me(), to, requested_at) {
+        if matches!(message, Message::Request)
+            && self.close_probe(state, context.me(), to, requested_at)
+        {
             context.reply_missed(to, MissedReply { requested_at, since: context.now() });
         }
     }
@@ -373,7 +407,8 @@ impl Topology for Peers {
             return Some(exchange);
         };
         receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
-        // An open probe will time out. That changes nothing if the subject is down and considered dead.
+        // An open probe will time out. That changes nothing if the subject is down and considered
+        // dead.
         let is_settled = |(probes, subject): (&Probes, &NodeId)| {
             probes.are_closed() || (view.state_of)(*subject).is_none()
         };
@@ -382,7 +417,9 @@ impl Topology for Peers {
         view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
             kind: Self::message_kind(&Message::Request),
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(timeout) }),
-            interval_start: self.heartbeat_schedule.interval_start(IntervalStart::AfterSending(timeout)),
+            interval_start: self
+                .heartbeat_schedule
+                .interval_start(IntervalStart::AfterSending(timeout)),
             ..exchange
         })
     }
@@ -410,7 +447,9 @@ impl Predictable for Peers {
         TopologyModel {
             has_single_observer: observers == 1,
             probe_timeout: self.probe_timeout,
-            next_heartbeat_waits_for: self.probe_timeout.map_or(WaitsFor::Nothing, WaitsFor::ReplyTimeout),
+            next_heartbeat_waits_for: self
+                .probe_timeout
+                .map_or(WaitsFor::Nothing, WaitsFor::ReplyTimeout),
             traffic: Some(TrafficPattern { replies, on_events, ..TrafficPattern::HEARTBEATS_ONLY }),
             detection: DetectionModel::Observers {
                 observers,
@@ -430,7 +469,8 @@ impl Peers {
             HeartbeatDirection::Pull => (2.0 * watches, 1.0),
         };
         // With observers = "all", the engine also reserves a watch of each member on itself.
-        let reserved = if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
+        let reserved =
+            if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
         Cost {
             messages,
             events: 1.0 + timers + messages,
@@ -447,7 +487,11 @@ impl<C> FromValue<C> for ObserversPerMember {
         ValueType::AnyOf(vec![<u32 as FromValue>::value_type(), ValueType::OneOf(vec!["all"])])
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ObserversPerMember> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<ObserversPerMember> {
         match &value.kind {
             ValueKind::Text(text) if text == "all" => Some(ObserversPerMember::All),
             ValueKind::Text(_) => {

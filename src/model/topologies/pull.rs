@@ -1,7 +1,7 @@
 //! The monitors probe each member, and the member replies.
 //!
-//! This needs twice as many messages as heartbeats that members push. But the monitor knows which reply is
-//! missing, and it detects a crashed process at once if the host refuses the connection.
+//! This needs twice as many messages as heartbeats that members push. But the monitor knows which
+//! reply is missing, and it detects a crashed process at once if the host refuses the connection.
 
 #[cfg(test)]
 mod tests;
@@ -12,7 +12,9 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::shared::heartbeat_schedule::IntervalMode;
-use super::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange};
+use super::shared::monitors::{
+    MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange,
+};
 use super::shared::probes::Probes;
 use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
@@ -21,8 +23,12 @@ use super::{
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
-use crate::engine::protocol::{Context, DisconnectPolicy, MissedReply, Opinion, Properties, Topology};
+use crate::engine::protocol::exchange::{
+    ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
+};
+use crate::engine::protocol::{
+    Context, DisconnectPolicy, MissedReply, Opinion, Properties, Topology,
+};
 
 crate::table! {
     /// Monitors probe each node, and the node replies.
@@ -31,21 +37,25 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a reply. Only the detector `unanswered` counts later ones. The next probe waits for this one to end.
+        /// How long a monitor waits for a reply. Only the detector `unanswered` counts later ones.
+        /// The next probe waits for this one to end.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
-        /// How long a monitor waits for its connection. `probe_timeout` then starts when the connection is open. Only with
-        /// `connection = "per-request"`.
+        /// How long a monitor waits for its connection. `probe_timeout` then starts when the
+        /// connection is open. Only with `connection = "per-request"`.
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
         /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
         retry_interval: Option<Span> = optional().above(0).or("`interval`"),
-        /// Which part of a node replies. The machine also replies for a crashed process, the host for a paused one, and the process for an application that hangs.
+        /// Which part of a node replies. The machine also replies for a crashed process, the host
+        /// for a paused one, and the process for an application that hangs.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
         /// How a node says that it leaves: in its replies, or at once in a message of its own.
-        leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application replies"),
+        leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application \
+            replies"),
         /// Set if nodes leave as planned.
         #[serde(skip)]
-        leaves: Option<LeaveBy> => context.has_leaves.then(|| leave_by.unwrap_or(answered_by.usual_leave())),
+        leaves: Option<LeaveBy>
+            => context.has_leaves.then(|| leave_by.unwrap_or(answered_by.usual_leave())),
     }
     check Pull::check;
 }
@@ -78,7 +88,8 @@ impl ProbeDepth {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum LeaveBy {
-    /// From the reply to its next probe, as with `disable-on-404` in HAProxy. The node must stay until then.
+    /// From the reply to its next probe, as with `disable-on-404` in HAProxy. The node must stay
+    /// until then.
     Reply,
     /// The node deregisters, as a pod that is deleted.
     Message,
@@ -95,7 +106,8 @@ pub(crate) type State = Option<Box<Prober>>;
 pub(crate) struct Prober {
     /// What it knows about the other monitors, if it is a monitor.
     group: Option<MonitorGroupState>,
-    /// Whether the periodic timers are set. They continue until the node crashes, even if it becomes a standby.
+    /// Whether the periodic timers are set. They continue until the node crashes, even if it
+    /// becomes a standby.
     has_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
@@ -178,7 +190,9 @@ impl MonitoredTopology for Pull {
 
 impl Pull {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        if self.retry_interval.is_some() && self.heartbeat_schedule.schedule == IntervalMode::FixedRate {
+        if self.retry_interval.is_some()
+            && self.heartbeat_schedule.schedule == IntervalMode::FixedRate
+        {
             let reason = "at a fixed rate, the next probe does not depend on the last one";
             table.report(
                 "retry_interval",
@@ -186,7 +200,8 @@ impl Pull {
                 "write schedule = \"fixed-delay\", or remove retry_interval",
             );
         }
-        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.usual_leave() != LeaveBy::Reply {
+        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.usual_leave() != LeaveBy::Reply
+        {
             let help = "write leave_by = \"message\", or answered_by = \"process\"";
             table.report("leave_by", "the host cannot say in its reply that a node leaves", help);
         }
@@ -219,7 +234,8 @@ impl Pull {
         prober.connected_at.remove(&member);
         context.send(member, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
-        context.wake_at((now + self.first_timeout()).just_after(), Timer::ProbeTimeout(member, now));
+        context
+            .wake_at((now + self.first_timeout()).just_after(), Timer::ProbeTimeout(member, now));
     }
 
     /// A reply has arrived. Returns false if its probe has ended already.
@@ -253,7 +269,8 @@ impl Pull {
         }
     }
 
-    /// A probe of `member` was over at `end`. With a fixed delay, the next one follows after `interval`.
+    /// A probe of `member` was over at `end`. With a fixed delay, the next one follows after
+    /// `interval`.
     fn plan_next_probe(
         &self,
         prober: &mut Prober,
@@ -261,8 +278,10 @@ impl Pull {
         member: NodeId,
         (end, interval): (Time, Span),
     ) {
-        let (schedule, owner) =
-            (HeartbeatSchedule { interval, ..self.heartbeat_schedule }, schedule_owner(context.me(), member));
+        let (schedule, owner) = (
+            HeartbeatSchedule { interval, ..self.heartbeat_schedule },
+            schedule_owner(context.me(), member),
+        );
         schedule.on_completed_at(context, owner, end, |due_time| Timer::Probe(member, due_time));
         if prober.waiting.remove(&member) && prober.is_active() {
             self.send_probe(prober, context, member);
@@ -354,10 +373,15 @@ impl Topology for Pull {
 
     fn start(&self, context: &mut impl Context<Self>) -> State {
         if context.cluster().is_member(context.me()) {
-            return if self.monitors.are_watched() { self.start_probing_monitors(context) } else { None };
+            return if self.monitors.are_watched() {
+                self.start_probing_monitors(context)
+            } else {
+                None
+            };
         }
         let (group, change) = self.monitors.start(context);
-        let mut prober = Prober::new(Some(group), context.cluster().range(NodeRole::Member), context.now());
+        let mut prober =
+            Prober::new(Some(group), context.cluster().range(NodeRole::Member), context.now());
         if let Some(change) = change {
             self.start_probing_members(&mut prober, context, change);
         }
@@ -369,17 +393,26 @@ impl Topology for Pull {
         match timer {
             Timer::Probe(member, due_time) => {
                 let schedule_owner = schedule_owner(context.me(), member);
-                self.heartbeat_schedule
-                    .on_timer(context, schedule_owner, due_time, |due_time| Timer::Probe(member, due_time));
+                self.heartbeat_schedule.on_timer(context, schedule_owner, due_time, |due_time| {
+                    Timer::Probe(member, due_time)
+                });
                 if prober.is_active() {
                     self.send_probe(prober, context, member);
                 } else {
-                    self.heartbeat_schedule
-                        .on_completed(context, schedule_owner, |due_time| Timer::Probe(member, due_time));
+                    self.heartbeat_schedule.on_completed(context, schedule_owner, |due_time| {
+                        Timer::Probe(member, due_time)
+                    });
                 }
             }
-            Timer::ProbeTimeout(member, requested_at) if !prober.connected_at.contains_key(&member) => {
-                self.fail_probe(prober, context, member, (requested_at, requested_at + self.first_timeout()));
+            Timer::ProbeTimeout(member, requested_at)
+                if !prober.connected_at.contains_key(&member) =>
+            {
+                self.fail_probe(
+                    prober,
+                    context,
+                    member,
+                    (requested_at, requested_at + self.first_timeout()),
+                );
             }
             Timer::ProbeTimeout(..) => (),
             Timer::ReplyTimeout(member, requested_at) => {
@@ -411,7 +444,9 @@ impl Topology for Pull {
         message: Message,
     ) {
         match (message, state) {
-            (Message::ProbeRequest, _) if self.leaves == Some(LeaveBy::Reply) && context.is_leaving() => {
+            (Message::ProbeRequest, _)
+                if self.leaves == Some(LeaveBy::Reply) && context.is_leaving() =>
+            {
                 context.send(from, Message::LastReply(sent))
             }
             (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
@@ -431,7 +466,8 @@ impl Topology for Pull {
             }
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
-                if let Some(change) = self.monitors.on_monitor_message(group, context, (from, sent), message)
+                if let Some(change) =
+                    self.monitors.on_monitor_message(group, context, (from, sent), message)
                 {
                     self.start_probing_members(prober, context, change);
                 }
@@ -447,7 +483,10 @@ impl Topology for Pull {
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         if self.leaves == Some(LeaveBy::Message) {
-            context.cluster().all_monitors().for_each(|monitor| context.send(monitor, Message::Leave));
+            context
+                .cluster()
+                .all_monitors()
+                .for_each(|monitor| context.send(monitor, Message::Leave));
         }
     }
 
@@ -483,12 +522,16 @@ impl Topology for Pull {
     fn on_connected(&self, state: &mut State, context: &mut impl Context<Self>, to: NodeId) {
         let Some(prober) = state.as_mut().filter(|_| self.connect_within.is_some()) else { return };
         // Monitors also connect to each other.
-        let Some(probes) = prober.probes.get(to.0.wrapping_sub(prober.first_subject) as usize) else {
+        let Some(probes) = prober.probes.get(to.0.wrapping_sub(prober.first_subject) as usize)
+        else {
             return;
         };
         let (now, requested_at) = (context.now(), probes.last_sent());
         prober.connected_at.insert(to, now);
-        context.wake_at((now + self.probe_timeout).just_after(), Timer::ReplyTimeout(to, requested_at));
+        context.wake_at(
+            (now + self.probe_timeout).just_after(),
+            Timer::ReplyTimeout(to, requested_at),
+        );
     }
 
     fn on_connection_closed(
@@ -509,9 +552,11 @@ impl Topology for Pull {
         timer: Timer,
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
-        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else { return None };
-        // An open probe will time out. That changes nothing if the subject is down and considered dead, unless the next
-        // probe must wait for it.
+        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else {
+            return None;
+        };
+        // An open probe will time out. That changes nothing if the subject is down and considered
+        // dead, unless the next probe must wait for it.
         let is_down = (view.state_of)(subject).is_none();
         let is_open = !prober.probes[prober.number_of(subject)].are_closed();
         if is_open && !is_down || is_down && self.has_irregular_probes() {
@@ -566,7 +611,8 @@ impl Pull {
         let (watches, standbys) =
             (self.monitors.watches_per_member(), f64::from(self.monitors.standby_count()));
         let received = members * watches / f64::from(self.monitors.active_count());
-        let handled = self.monitors.handled_share(received, self.heartbeat_schedule.interval).unwrap_or(0.0);
+        let handled =
+            self.monitors.handled_share(received, self.heartbeat_schedule.interval).unwrap_or(0.0);
         // From the active monitor to the standbys.
         let announcements = standbys / members;
         Cost {
@@ -589,7 +635,9 @@ impl Pull {
         TrafficPattern {
             replies,
             received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
-            on_events: EventTraffic::Other("members also probe the monitors, but only while they are up"),
+            on_events: EventTraffic::Other(
+                "members also probe the monitors, but only while they are up",
+            ),
             ..traffic
         }
     }

@@ -102,7 +102,10 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
     }
 
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
-        self.record(format!("next heartbeat from {} {period} after {sent}", self.cluster.name(subject)));
+        self.record(format!(
+            "next heartbeat from {} {period} after {sent}",
+            self.cluster.name(subject)
+        ));
     }
 
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
@@ -141,7 +144,8 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
     }
 
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
-        let reason = if reason == SuspicionReason::ReportedByOther { ", reported by others" } else { "" };
+        let reason =
+            if reason == SuspicionReason::ReportedByOther { ", reported by others" } else { "" };
         self.record(format!("suspect {}{reason}", self.cluster.name(subject)));
     }
 

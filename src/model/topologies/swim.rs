@@ -1,8 +1,9 @@
-//! SWIM (Das, Gupta and Motivala 2002) with the extensions of hashicorp/memberlist, including Lifeguard (Dadgar,
-//! Phillips and Currey 2017).
+//! SWIM (Das, Gupta and Motivala 2002) with the extensions of hashicorp/memberlist, including
+//! Lifeguard (Dadgar, Phillips and Currey 2017).
 //!
-//! Every member pings one other member per interval. If the answer is late, it asks a few helpers to ping, too. If
-//! there is no answer at all, it suspects the target. Suspicions, deaths and refutations spread by gossip.
+//! Every member pings one other member per interval. If the answer is late, it asks a few helpers
+//! to ping, too. If there is no answer at all, it suspects the target. Suspicions, deaths and
+//! refutations spread by gossip.
 //!
 //! - `probing`: pings, indirect probes, acks and nacks.
 //! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
@@ -29,8 +30,8 @@ use serde::{Deserialize, Serialize};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
-    TrafficPattern,
+    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
@@ -46,11 +47,13 @@ use state::{Belief, MemberRecord, MemberState, Probe};
 
 // The keys have the names and defaults of memberlist where it has them.
 crate::table! {
-    /// The SWIM protocol with the Lifeguard extensions of HashiCorp's memberlist. It needs no `[detector]`.
+    /// The SWIM protocol with the Lifeguard extensions of HashiCorp's memberlist. It needs no
+    /// `[detector]`.
     pub struct Swim(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How long a node waits for a direct ack before it asks others to ping; at most `interval`.
+        /// How long a node waits for a direct ack before it asks others to ping; at most
+        /// `interval`.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"500ms\"`, at most `interval` / 2")
             => probe_timeout.unwrap_or(default_probe_timeout(heartbeat_schedule.interval)),
         /// How many others it asks. Each costs up to four messages.
@@ -63,7 +66,8 @@ crate::table! {
         gossip_fanout: u32 = default(3).between(1, MAX_PICKED),
         /// A node sends each update this number × ⌈log₁₀(N + 1)⌉ times.
         retransmit_mult: u32 = default(4).between(1, 10_000),
-        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals. With 0 there is none.
+        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals. With 0 there is
+        /// none.
         suspicion_mult: u32 = default(4).at_most(10_000),
         /// How many times longer it lasts while nobody confirms it. Only with `lifeguard`.
         suspicion_max_mult: u32 = default(6).between(1, 10_000),
@@ -73,14 +77,16 @@ crate::table! {
         push_pull_interval: Span = default(Span::from_secs(30)),
         /// How long dead nodes still receive gossip. Then they are forgotten.
         gossip_to_dead: Span = default(DEFAULT_GOSSIP_TO_DEAD),
-        /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long partition does not heal.
+        /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long
+        /// partition does not heal.
         reconnect_interval: Span = default(Span::ZERO),
         /// Whether a node also pings over TCP if the direct ack is late.
         tcp_fallback: bool = default(false),
         /// The first retransmission timeout of these pings.
         tcp_fallback_rto: Option<Span> = default(DEFAULT_RTO).above(0).needs("tcp_fallback")
             => tcp_fallback.then_some(tcp_fallback_rto),
-        /// When a node counts as dead for the cluster: when any node considers it dead, or when most living ones do. It changes no message.
+        /// When a node counts as dead for the cluster: when any node considers it dead, or when
+        /// most living ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::First),
         /// The number of members.
         #[serde(skip)]
@@ -97,7 +103,8 @@ crate::table! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum ProbeOrder {
-    /// All others once in random order, then again in another order. This limits the detection time.
+    /// All others once in random order, then again in another order. This limits the detection
+    /// time.
     Shuffled,
     /// A random member each time.
     Random,
@@ -109,7 +116,8 @@ impl Keyword for ProbeOrder {}
 const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
 /// The default of `tcp_fallback_rto`.
 const DEFAULT_RTO: Span = Span::from_millis(200);
-/// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send, and to wait for the reply.
+/// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send,
+/// and to wait for the reply.
 const TCP_TIMEOUT: Span = Span::from_secs(10);
 /// The worst local health.
 const MAX_HEALTH_SCORE: u8 = 7;
@@ -133,14 +141,22 @@ impl Swim {
         let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
         if probe_timeout > interval {
             let reason = format!(
-                "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: each probe would end \
-                 before helpers are asked"
+                "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: \
+                 each probe would end before helpers are asked"
             );
-            table.report("probe_timeout", reason, "make probe_timeout at most interval, better half of it");
+            table.report(
+                "probe_timeout",
+                reason,
+                "make probe_timeout at most interval, better half of it",
+            );
         }
         if table.has("tcp_fallback_rto") && !self.tcp_fallback {
             let reason = "`tcp_fallback_rto` has no effect without `tcp_fallback`";
-            table.report("tcp_fallback_rto", reason, "write tcp_fallback = true, or remove tcp_fallback_rto");
+            table.report(
+                "tcp_fallback_rto",
+                reason,
+                "write tcp_fallback = true, or remove tcp_fallback_rto",
+            );
         }
     }
 }
@@ -195,8 +211,8 @@ impl Topology for Swim {
 
     fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
         match timer {
-            // The time of a probe runs from before its ping is sent. So one probe begins, and its thread is stuck.
-            // When it is free again, the time may be over, and the probe fails.
+            // The time of a probe runs from before its ping is sent. So one probe begins, and its
+            // thread is stuck. When it is free again, the time may be over, and the probe fails.
             Timer::Probe(_) => state.probe.in_progress,
             // The same holds for a push-pull.
             Timer::PushPull => false,
@@ -232,7 +248,8 @@ impl Topology for Swim {
         self.start_gossip_timers(&mut state, context);
         if now > Time::ZERO {
             let status = MemberStatus::Alive;
-            let alive = Update { member: me, reported_by: me, status, incarnation: state.incarnation };
+            let alive =
+                Update { member: me, reported_by: me, status, incarnation: state.incarnation };
             self.broadcast(&mut state, context, alive);
             if self.has_leaves {
                 // By then it knows which members are away.
@@ -254,7 +271,12 @@ impl Topology for Swim {
         );
     }
 
-    fn begin_without(&self, state: &mut MemberState, context: &mut impl Context<Self>, member: NodeId) {
+    fn begin_without(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         state.members -= 1;
         state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
         context.consider_dead(member, SuspicionReason::ReportedByOther);
@@ -263,13 +285,17 @@ impl Topology for Swim {
     fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
         match timer {
             Timer::Probe(due_time) => self.on_probe_timer(state, context, due_time),
-            Timer::IndirectProbe(probe_number) => self.send_indirect_probes(state, context, probe_number),
+            Timer::IndirectProbe(probe_number) => {
+                self.send_indirect_probes(state, context, probe_number)
+            }
             Timer::ProbeFailed(probe_number) => {
                 if state.probe.is_running(probe_number) {
                     self.probe_failed(state, context);
                 }
             }
-            Timer::RetryTcp(probe_number, wait) => self.ping_over_tcp(state, context, probe_number, wait),
+            Timer::RetryTcp(probe_number, wait) => {
+                self.ping_over_tcp(state, context, probe_number, wait)
+            }
             Timer::HelperTimeout(origin, probe_number) => {
                 self.on_helper_timeout(state, context, origin, probe_number)
             }
@@ -299,21 +325,31 @@ impl Topology for Swim {
                 return self.on_push_pull_request(state, context, from, sent, message);
             }
             MessageKind::PushPullReply => return self.on_push_pull_reply(state, context, message),
-            // Updates come first: a member that learns from a ping that it is suspected refutes that in its ack.
+            // Updates come first: a member that learns from a ping that it is suspected refutes
+            // that in its ack.
             _ => self.apply_updates(state, context, message.payload_id()),
         }
         match kind {
             MessageKind::Ping => {
                 self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
             }
-            MessageKind::IndirectPing => {
-                self.send(state, context, from, Message::new(MessageKind::IndirectAck, subject, probe_number))
+            MessageKind::IndirectPing => self.send(
+                state,
+                context,
+                from,
+                Message::new(MessageKind::IndirectAck, subject, probe_number),
+            ),
+            MessageKind::PingReq => {
+                self.ping_for_other(state, context, from, subject, probe_number)
             }
-            MessageKind::PingReq => self.ping_for_other(state, context, from, subject, probe_number),
             MessageKind::IndirectAck => self.relay_ack(state, context, subject, probe_number),
             // Messages over TCP carry no updates.
-            MessageKind::TcpPing => context.send(from, Message::new(MessageKind::TcpAck, from, probe_number)),
-            MessageKind::Ack | MessageKind::TcpAck => self.probe_succeeded(state, context, probe_number),
+            MessageKind::TcpPing => {
+                context.send(from, Message::new(MessageKind::TcpAck, from, probe_number))
+            }
+            MessageKind::Ack | MessageKind::TcpAck => {
+                self.probe_succeeded(state, context, probe_number)
+            }
             MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, from, 0)),
             MessageKind::Accept => self.on_accepted(state, context, from),
             MessageKind::Nack => state.probe.count_nack(probe_number),
@@ -325,7 +361,8 @@ impl Topology for Swim {
 impl Predictable for Swim {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let cost = self.cost(cluster);
-        let timing::SuspicionTimeoutRange { min, max, .. } = self.suspicion_timeout(cluster.members);
+        let timing::SuspicionTimeoutRange { min, max, .. } =
+            self.suspicion_timeout(cluster.members);
         TopologyModel {
             // An ack counts until the probe ends after one interval.
             probe_timeout: Some(self.heartbeat_schedule.interval),
@@ -372,5 +409,6 @@ impl Swim {
     }
 }
 
-/// Memory of a member for its first record and its first broadcast: a small map, and two short vectors.
+/// Memory of a member for its first record and its first broadcast: a small map, and two short
+/// vectors.
 const BYTES_PER_BROADCAST: f64 = (6 * size_of::<MemberRecord>() + 10 * size_of::<Update>()) as f64;

@@ -31,7 +31,10 @@ fn an_error_in_an_argument_names_the_argument() {
     ] {
         let argument = format!("--> {option} {}\n", value.replace('\u{1b}', "\u{fffd}"));
         let stderr = assert_rejected(&argument, &["run", "first", option, value]).stderr;
-        assert!(stderr.contains(&argument) && stderr.contains(words), "{argument}… {words}\n{stderr}");
+        assert!(
+            stderr.contains(&argument) && stderr.contains(words),
+            "{argument}… {words}\n{stderr}"
+        );
     }
 }
 
@@ -39,8 +42,10 @@ fn an_error_in_an_argument_names_the_argument() {
 fn errors_in_the_file_and_in_arguments_are_reported_together() {
     let file = scratch("bad-input-and-arguments").join("no-nodes.toml");
     fs::write(&file, &cases()["nodes-is-zero"]).expect("the file can be written");
-    let arguments = ["--set", "network.loss=2", "--set", "colour=red", "--seed", "18446744073709551615"];
-    let stderr = assert_rejected("four errors", &[&["run", utf8(&file)], &arguments[..]].concat()).stderr;
+    let arguments =
+        ["--set", "network.loss=2", "--set", "colour=red", "--seed", "18446744073709551615"];
+    let stderr =
+        assert_rejected("four errors", &[&["run", utf8(&file)], &arguments[..]].concat()).stderr;
     for words in [
         "no-nodes.toml:7:9\n",
         "--> --set network.loss=2\n",
@@ -76,6 +81,9 @@ fn wrong_usage_is_rejected() {
     ] {
         let stderr = assert_rejected(&format!("{arguments:?}"), arguments).stderr;
         assert!(!stderr.is_empty(), "{arguments:?}");
-        assert!(!arguments.contains(&"frist") || stderr.contains("did you mean first?"), "{stderr}");
+        assert!(
+            !arguments.contains(&"frist") || stderr.contains("did you mean first?"),
+            "{stderr}"
+        );
     }
 }

@@ -6,7 +6,8 @@ use super::{assert_rejected, messages};
 use crate::program::{run, scratch, utf8, with_limits};
 
 /// A valid scenario.
-const GOOD: &str = "cluster.nodes = 20\ntopology.kind = \"centralized\"\ndetector.kind = \"misses\"\n";
+const GOOD: &str =
+    "cluster.nodes = 20\ntopology.kind = \"centralized\"\ndetector.kind = \"misses\"\n";
 
 fn good_with(more: &str) -> Vec<u8> {
     format!("{GOOD}{more}").into_bytes()
@@ -58,11 +59,17 @@ fn cases() -> Vec<Case> {
         ),
         (
             "utf-16-with-a-mark",
-            [b"\xff\xfe".to_vec(), GOOD.encode_utf16().flat_map(u16::to_le_bytes).collect()].concat(),
+            [b"\xff\xfe".to_vec(), GOOD.encode_utf16().flat_map(u16::to_le_bytes).collect()]
+                .concat(),
             Some((1, 1)),
             "this is not UTF-8 text",
         ),
-        ("every-byte", (0..=255).cycle().take(10_000).collect(), Some((1, 1)), "this is not UTF-8 text"),
+        (
+            "every-byte",
+            (0..=255).cycle().take(10_000).collect(),
+            Some((1, 1)),
+            "this is not UTF-8 text",
+        ),
         ("two-mebibytes", good_with(&"# nothing\n".repeat(210_000)), None, "larger than 1 MiB"),
         (
             "two-mebibytes-of-umlauts",
@@ -93,7 +100,12 @@ fn cases() -> Vec<Case> {
             Some((4, 1)),
             "is not a key of the scenario",
         ),
-        ("many-keys-twice", good_with(&"seed = 1\n".repeat(100_000)), Some((5, 1)), "duplicate key"),
+        (
+            "many-keys-twice",
+            good_with(&"seed = 1\n".repeat(100_000)),
+            Some((5, 1)),
+            "duplicate key",
+        ),
         ("many-lines-of-nothing", good_with(&"=\n".repeat(200_000)), Some((4, 1)), not_toml),
         (
             "many-faults-without-keys",
@@ -170,7 +182,10 @@ fn large_deep_and_unusual_files_are_rejected_with_the_place() {
         fs::write(&file, bytes).expect("the file can be written");
         let stderr = assert_rejected(name, &["run", utf8(&file)]).stderr;
         let messages = messages(utf8(&file), &stderr);
-        if !messages.first().is_some_and(|(found, reason)| *found == place && reason.contains(words)) {
+        if !messages
+            .first()
+            .is_some_and(|(found, reason)| *found == place && reason.contains(words))
+        {
             let start: String = stderr.chars().take(600).collect();
             failures.push(format!("{name}: expected `{words}` at {place:?}\n{start}"));
         }
@@ -184,7 +199,11 @@ fn a_simulation_that_is_too_large_is_rejected_before_it_takes_memory() {
     let small = "topology.kind = \"centralized\"\ndetector.kind = \"misses\"\n";
     let crash = "[[faults]]\nkind = \"crash\"\nat = \"1m\"\nnodes = \"all\"\n";
     for (name, text, words) in [
-        ("nodes", format!("cluster.nodes = 100_000_000\n{small}{crash}"), "parallel run(s) need about"),
+        (
+            "nodes",
+            format!("cluster.nodes = 100_000_000\n{small}{crash}"),
+            "parallel run(s) need about",
+        ),
         (
             "events",
             format!("cluster.nodes = 20\ntopology.interval = \"1ns\"\n{small}{crash}"),

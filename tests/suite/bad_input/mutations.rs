@@ -105,7 +105,8 @@ fn damage(bytes: &mut Vec<u8>, fragments: &[&str], random: &mut Random) {
         4 => drop(bytes.splice(at..at, fragments[random.below(fragments.len())].bytes())),
         _ => {
             // Move or copy a whole line, so that keys are missing or duplicate.
-            let mut lines: Vec<Vec<u8>> = bytes.split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
+            let mut lines: Vec<Vec<u8>> =
+                bytes.split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
             let (from, to) = (random.below(lines.len()), random.below(lines.len()));
             let line = if random.below(2) == 0 { lines.remove(from) } else { lines[from].clone() };
             lines.insert(to.min(lines.len()), line);
@@ -150,8 +151,8 @@ fn many_more_damaged_scenarios_never_cause_a_panic() {
 
 fn damage_each_scenario(cases: Range<u64>) {
     let built_in = scenarios().into_iter().map(|name| format!("scenarios/{name}.toml"));
-    let all_keys =
-        ["every-distribution", "all-that-goes-wrong"].map(|name| format!("tests/data/all-keys/{name}.toml"));
+    let all_keys = ["every-distribution", "all-that-goes-wrong"]
+        .map(|name| format!("tests/data/all-keys/{name}.toml"));
     let mut counts = Counts::default();
     for (number, file) in built_in.chain(all_keys).enumerate() {
         let original = fs::read(project().join(file)).expect("the scenario can be read");
@@ -177,7 +178,8 @@ fn a_damaged_sweep_never_causes_a_panic() {
     const CASES: u64 = 2_000;
     let mut counts = Counts::default();
     for (number, name) in ["all-ways-to-write", "faults"].into_iter().enumerate() {
-        let original = fs::read(project().join(format!("tests/data/sweeps/{name}.toml"))).expect("a sweep");
+        let original =
+            fs::read(project().join(format!("tests/data/sweeps/{name}.toml"))).expect("a sweep");
         for case in 0..CASES {
             let mut random = Random((number as u64) << 32 | case);
             let mut bytes = original.clone();

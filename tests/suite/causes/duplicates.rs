@@ -15,9 +15,14 @@ fn both_copies_of_a_duplicated_message_are_counted() {
             ]"#,
     ));
     let traffic = &runs[0].traffic;
-    // Three nodes send at 0 s, 1 s … 20 s. The partition blocks five heartbeats before they are duplicated. The
-    // receive buffer has room for two of six copies.
-    let counts =
-        [traffic.sent[0], traffic.delivered[0], traffic.lost[0], traffic.blocked[0], traffic.dropped[0]];
+    // Three nodes send at 0 s, 1 s … 20 s. The partition blocks five heartbeats before they are
+    // duplicated. The receive buffer has room for two of six copies.
+    let counts = [
+        traffic.sent[0],
+        traffic.delivered[0],
+        traffic.lost[0],
+        traffic.blocked[0],
+        traffic.dropped[0],
+    ];
     assert_eq!(counts, [63, 2 * (63 - 5) - 4, 0, 5, 4]);
 }

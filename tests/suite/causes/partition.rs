@@ -18,7 +18,9 @@ const CASES: [Case; 11] = [
             detector = { kind = "timeout", timeout = "1500ms" }
             network.latency = { kind = "constant", value = "600ms" }
             faults = [{ kind = "partition", isolate = "n0", at = "10500ms", for = "200ms" }]"#,
-        wrong_opinions: Rows(&["m0 n0 11.100000001 11.6 corrected partition 9 0 1 0 0 0.499999999"]),
+        wrong_opinions: Rows(&[
+            "m0 n0 11.100000001 11.6 corrected partition 9 0 1 0 0 0.499999999",
+        ]),
     },
     Case {
         name: "a partition that blocks only incoming messages does not affect heartbeats",
@@ -97,7 +99,9 @@ const CASES: [Case; 11] = [
             cluster.nodes = 1
             network = { transport = "tcp", rto = "500ms" }
             faults = [{ kind = "partition", isolate = "n0", at = "9900ms", for = "3s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 14.001 corrected partition 9 0 3 0 0 1.499999999"]),
+        wrong_opinions: Rows(&[
+            "m0 n0 12.501000001 14.001 corrected partition 9 0 3 0 0 1.499999999",
+        ]),
     },
     Case {
         name: "a partition counts more than packet loss and pauses",
@@ -119,7 +123,8 @@ const CASES: [Case; 11] = [
             nodes = "n0"
             at = "11500ms"
             for = "3s""#,
-        // Lost at 10 s, blocked at 11 s, not sent at 12 s and 13 s. The delayed heartbeat arrives at 14.5 s.
+        // Lost at 10 s, blocked at 11 s, not sent at 12 s and 13 s. The delayed heartbeat arrives
+        // at 14.5 s.
         wrong_opinions: Rows(&["m0 n0 13.501000001 14.501 corrected partition 9 1 1 0 2 -"]),
     },
 ];

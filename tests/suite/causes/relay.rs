@@ -22,7 +22,11 @@ const CASES: [Case; 5] = [
         scenario: r#"
             topology = { kind = "hierarchical", phase = "aligned", coordinators = 2 }
             faults = [{ kind = "pause", nodes = "n0", at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Causes(&[("c-all-0", Pause), ("c-all-1", ReportedByOther), ("g0", ReportedByOther)]),
+        wrong_opinions: Causes(&[
+            ("c-all-0", Pause),
+            ("c-all-1", ReportedByOther),
+            ("g0", ReportedByOther),
+        ]),
     },
     Case {
         name: "two members lose each other's pings, and the others take over their opinions",

@@ -9,12 +9,14 @@ use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
 #[test]
 fn the_table_has_a_row_for_each_scenario() {
     let table = hbsim_ok(&["compare", "same-heartbeats", "--all", "--replications", "2"]).stdout;
-    for words in ["All scenarios have the same 40 crashes.", " ±", "Use --replications 10 or more"] {
+    for words in ["All scenarios have the same 40 crashes.", " ±", "Use --replications 10 or more"]
+    {
         assert!(table.contains(words), "{words}\n{table}");
     }
     for detector in ["timeout", "misses", "phi-normal", "chen", "bertier", "percentile"] {
         for words in ["40/40", "B/s", "digest "] {
-            let has_row = table.lines().any(|line| line.starts_with(detector) && line.contains(words));
+            let has_row =
+                table.lines().any(|line| line.starts_with(detector) && line.contains(words));
             assert!(has_row, "{detector} {words}\n{table}");
         }
     }
@@ -24,20 +26,23 @@ fn the_table_has_a_row_for_each_scenario() {
 #[test]
 fn different_crashes_are_reported_even_with_quiet() {
     let options = ["--replications", "2", "--quiet", "--format", "csv"];
-    let output = hbsim_ok(&[&["compare", "first", "timeout-or-misses", "pull"], &options[..]].concat());
+    let output =
+        hbsim_ok(&[&["compare", "first", "timeout-or-misses", "pull"], &options[..]].concat());
     // `pull` has the same crashes as `first`.
     assert_eq!(
         output.stderr,
         "The crashes of timeout-or-misses and first differ, so part of the difference is random.\n"
     );
-    let without = hbsim_ok(&["compare", "first", "pull", "--set", "faults=[]", "--replications", "2", "-q"]);
+    let without =
+        hbsim_ok(&["compare", "first", "pull", "--set", "faults=[]", "--replications", "2", "-q"]);
     assert!(without.stdout.contains("There are no crashes to detect.\n"), "{}", without.stdout);
     assert_eq!(without.stderr, "");
 }
 
 #[test]
 fn a_row_equals_the_result_of_run_with_the_same_changes() {
-    let changes = ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
+    let changes =
+        ["--set", "faults.0.nodes=n3", "--seed", "7", "--replications", "3", "--format", "csv"];
     let both = hbsim_ok(&[&["compare", "first", "timeout-or-misses"], &changes[..]].concat());
     let rows: Vec<&str> = both.stdout.lines().collect();
     assert_eq!(rows.len(), 3);
@@ -46,7 +51,8 @@ fn a_row_equals_the_result_of_run_with_the_same_changes() {
         assert_eq!(alone.lines().collect::<Vec<_>>(), [rows[0], rows[row]], "{name}");
     }
     assert!(both.stderr.contains("All scenarios have the same 3 crashes"), "{}", both.stderr);
-    let json = hbsim_ok(&["compare", "first", "pull", "--replications", "2", "--format", "json"]).stdout;
+    let json =
+        hbsim_ok(&["compare", "first", "pull", "--replications", "2", "--format", "json"]).stdout;
     assert_eq!(json.matches("\"digest\"").count(), 2);
 }
 
@@ -97,7 +103,8 @@ fn comparisons_are_as_stored_in_tests_compare() {
     ] {
         let report = hbsim_ok(&[&["compare", "--quiet", "--all"], arguments].concat()).stdout;
         assert!(report.lines().all(|line| line.chars().count() <= 80), "{name}\n{report}");
-        differences.extend(difference(&project().join(format!("tests/data/compare/{name}.txt")), &report));
+        differences
+            .extend(difference(&project().join(format!("tests/data/compare/{name}.txt")), &report));
     }
     must_all_agree(&differences);
 }
@@ -112,16 +119,23 @@ fn the_output_folder_contains_all_metrics_and_their_differences() {
     let differences = CsvTable::read(&out, "differences.csv");
     let row = |scenario: &str, metric: &str| {
         let mut rows = differences.rows();
-        rows.find(|row| row.text("scenario") == scenario && row.text("metric") == metric).expect("the row")
+        rows.find(|row| row.text("scenario") == scenario && row.text("metric") == metric)
+            .expect("the row")
     };
     for scenario in ["patient", "stoic"] {
         let mean = row(scenario, "detection_s_mean");
         let number = |column: &str| mean.number(column).expect("a number");
         let difference = number("value") - number("reference_value");
         assert!((difference - number("difference")).abs() < 1e-7, "{mean:?}");
-        assert!(number("difference_low") < number("difference") && number("ratio") < number("ratio_high"));
+        assert!(
+            number("difference_low") < number("difference")
+                && number("ratio") < number("ratio_high")
+        );
         assert!(number("variance_ratio") > 2.0 && number("replications") == 12.0, "{mean:?}");
-        assert_eq!(["reference", "method", "note"].map(|column| mean.text(column)), ["brisk", "paired", ""]);
+        assert_eq!(
+            ["reference", "method", "note"].map(|column| mean.text(column)),
+            ["brisk", "paired", ""]
+        );
     }
     assert_eq!(row("stoic", "wrong_opinions").text("method"), "counts");
     assert_eq!(row("stoic", "detection_s_max").text("note"), "too few events for an interval");

@@ -8,7 +8,8 @@ use flate2::write::GzEncoder;
 
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
-const LOGS: [&str; 4] = ["--ping", "scenarios/measured/ping.log", "--gc", "scenarios/measured/gc.log"];
+const LOGS: [&str; 4] =
+    ["--ping", "scenarios/measured/ping.log", "--gc", "scenarios/measured/gc.log"];
 const SMALL: [&str; 4] = ["--nodes", "20", "--replications", "2"];
 
 fn resolved(arguments: &[&str]) -> toml::Table {
@@ -39,7 +40,10 @@ fn a_file_of_measure_is_the_same_as_its_logs_and_is_not_overwritten() {
     let file = scratch("measure").join("mine.toml");
     let measure = [&["measure", "--out", utf8(&file)], &LOGS[..]].concat();
     assert!(hbsim_ok(&measure).stderr.contains("ping.log: 180 pings"));
-    assert_eq!(resolved(&["first", "--in", utf8(&file)]), resolved(&[&["first"], &LOGS[..]].concat()));
+    assert_eq!(
+        resolved(&["first", "--in", utf8(&file)]),
+        resolved(&[&["first"], &LOGS[..]].concat())
+    );
     assert_eq!(hbsim(&measure).code, Some(3));
 }
 
@@ -50,7 +54,11 @@ fn logs_replace_only_what_they_can_measure() {
         for (log, keeps_network) in [(&LOGS[..2], false), (&LOGS[2..], true)] {
             let after = &resolved(&[&["first", "--in", base], log].concat())["conditions"];
             for key in ["latency", "loss"] {
-                assert_eq!(after[key] == before[key], keeps_network, "{key} of {base} with {log:?}");
+                assert_eq!(
+                    after[key] == before[key],
+                    keeps_network,
+                    "{key} of {base} with {log:?}"
+                );
             }
             let mut faults = after["faults"].as_array().expect("a list").clone();
             assert_eq!(faults.pop().expect("a fault")["kind"].as_str(), Some("replay"));
@@ -87,7 +95,11 @@ fn several_and_gzipped_logs_are_read() {
     }
     fs::write(&file, &packed[..packed.len() / 2]).expect("it can be written");
     let truncated = hbsim(&["measure", "--gc", utf8(&file)]);
-    assert!(truncated.code == Some(2) && truncated.stderr.contains("cannot read"), "{}", truncated.stderr);
+    assert!(
+        truncated.code == Some(2) && truncated.stderr.contains("cannot read"),
+        "{}",
+        truncated.stderr
+    );
 }
 
 #[test]
@@ -97,9 +109,14 @@ fn the_time_between_two_files_of_pings_is_a_silence_unless_it_is_long() {
         [(160, "A gap of 61 s"), (3700, "Skipped 60 min in which ping was not running")]
     {
         for (file, start) in files.iter().zip([0, second_start]) {
-            let reply =
-                |n| format!("[{}.001] 64 bytes from a: icmp_seq={n} ttl=9 time=1 ms\n", 1_700_000_000 + n);
-            fs::write(file, (start..start + 100).map(reply).collect::<String>()).expect("it can be written");
+            let reply = |n| {
+                format!(
+                    "[{}.001] 64 bytes from a: icmp_seq={n} ttl=9 time=1 ms\n",
+                    1_700_000_000 + n
+                )
+            };
+            fs::write(file, (start..start + 100).map(reply).collect::<String>())
+                .expect("it can be written");
         }
         let notes = hbsim_ok(&["measure", "--ping", utf8(&files[0]), utf8(&files[1])]).stderr;
         assert!(notes.replace('\n', " ").contains(note), "{notes}");
@@ -112,16 +129,21 @@ fn results_do_not_need_their_logs() {
     let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));
     fs::copy(LOGS[1], &log).expect("the log can be copied");
     hbsim_ok(
-        &[&["run", "yarn", "--ping", utf8(&log), "--out", utf8(&out), "--report", utf8(&report)], &SMALL[..]]
-            .concat(),
+        &[
+            &["run", "yarn", "--ping", utf8(&log), "--out", utf8(&out), "--report", utf8(&report)],
+            &SMALL[..],
+        ]
+        .concat(),
     );
     fs::remove_file(&log).expect("the log can be deleted");
     assert!(
-        hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == fs::read_to_string(report).expect("a report")
+        hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout
+            == fs::read_to_string(report).expect("a report")
     );
 }
 
-/// With heartbeats every second and a timeout of 3.5 s, an outage of 2.5 s contains three heartbeats half of the time.
+/// With heartbeats every second and a timeout of 3.5 s, an outage of 2.5 s contains three
+/// heartbeats half of the time.
 #[test]
 fn each_node_meets_each_event_of_a_log_once_in_a_period() {
     for (event, share) in [
@@ -135,7 +157,8 @@ fn each_node_meets_each_event_of_a_log_once_in_a_period() {
             "duration = '311s'\nwarmup = '10s'\ncluster.nodes = 200\n\
              topology = {{ kind = 'centralized', interval = '1s' }}\n\
              detector = {{ kind = 'timeout', timeout = '3.5s' }}\n\
-             faults = [{{ kind = 'replay', nodes = 'each', period = '30.1s', events = [{{ at = '9s', {event} }}] }}]"
+             faults = [{{ kind = 'replay', nodes = 'each', period = '30.1s', events = [{{ at = \
+             '9s', {event} }}] }}]"
         );
         let output = hbsim_with_input(&scenario, &["run", "-", "--format", "json"]);
         let json: serde_json::Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
@@ -148,9 +171,18 @@ fn each_node_meets_each_event_of_a_log_once_in_a_period() {
 fn wrong_conditions_and_logs_are_refused() {
     for (arguments, error) in [
         (&["run", "first", "--in", "cloud"][..], "one of quiet, rack, zone, busy, wan"),
-        (&["run", "first", "--in", "scenarios/first.toml"], "`duration` is not a key of [conditions]"),
-        (&["incident", "first", "--at", "03:02", "--in", "zone", "--gc", LOGS[3]], "cannot be used with"),
-        (&["measure", "--in", "scenarios/first.toml", "--gc", LOGS[3]], "not a conditions file: line"),
+        (
+            &["run", "first", "--in", "scenarios/first.toml"],
+            "`duration` is not a key of [conditions]",
+        ),
+        (
+            &["incident", "first", "--at", "03:02", "--in", "zone", "--gc", LOGS[3]],
+            "cannot be used with",
+        ),
+        (
+            &["measure", "--in", "scenarios/first.toml", "--gc", LOGS[3]],
+            "not a conditions file: line",
+        ),
         (&["run", "first", "--ping", LOGS[3]], "gc.log holds no replies"),
         (&["run", "zone"], "--in zone"),
         (&["measure"], "--ping"),
@@ -162,7 +194,9 @@ fn wrong_conditions_and_logs_are_refused() {
 
 #[test]
 fn every_result_names_its_logs_and_what_they_cannot_show() {
-    for command in [&["run"][..], &["explain"], &["compare", "eureka"], &["sweep", "--sweep", "seed=1,2"]] {
+    for command in
+        [&["run"][..], &["explain"], &["compare", "eureka"], &["sweep", "--sweep", "seed=1,2"]]
+    {
         let output = hbsim_ok(&[command, &["tikv-store"], &LOGS, &SMALL].concat()).stdout;
         let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(
@@ -201,10 +235,12 @@ fn a_fault_harms_the_nodes_that_share_it_unless_their_observer_stands_still_too(
         ("kafka-consumer --set session.timeout.ms=10m", "kind='pause',nodes='all',for='310s'", "4"),
     ] {
         let command = format!(
-            "run {system} --nodes 4 --replications 1 --set faults=[{{{fault},at='2m'}}] --format json --all-columns"
+            "run {system} --nodes 4 --replications 1 --set faults=[{{{fault},at='2m'}}] --format \
+             json --all-columns"
         );
         let rows: serde_json::Value =
-            serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout).expect("JSON");
+            serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout)
+                .expect("JSON");
         assert_eq!(rows[0]["false_positives"].to_string(), expected, "{command}");
     }
 }

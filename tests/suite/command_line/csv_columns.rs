@@ -13,16 +13,26 @@ fn table(command: &str) -> CsvTable {
 
 #[test]
 fn tables_have_few_columns_unless_all_are_requested_and_none_is_empty() {
-    for command in
-        ["run first", "run gc-pauses", "compare first pull", "sweep first --sweep detector.misses=2,3"]
-    {
+    for command in [
+        "run first",
+        "run gc-pauses",
+        "compare first pull",
+        "sweep first --sweep detector.misses=2,3",
+    ] {
         let [main, all] = [table(command), table(&format!("{command} --all-columns"))];
-        assert!(main.columns.len() <= 12 && all.columns.len() > 60, "{command}: {:?}", main.columns);
+        assert!(
+            main.columns.len() <= 12 && all.columns.len() > 60,
+            "{command}: {:?}",
+            main.columns
+        );
         for name in &main.columns {
             assert_eq!(main.column(name), all.column(name), "{command}: {name}");
         }
         for name in &all.columns {
-            assert!(!name.contains('.') && !all.column(name).concat().is_empty(), "{command}: {name}");
+            assert!(
+                !name.contains('.') && !all.column(name).concat().is_empty(),
+                "{command}: {name}"
+            );
         }
     }
 }
@@ -56,7 +66,9 @@ fn undetected_crashes_and_stuck_nodes_show_in_the_main_columns() {
 
 #[test]
 fn no_cell_is_a_formula_for_a_spreadsheet() {
-    for (name, cell) in [("=1+1", "'=1+1"), ("@SUM(A1)", "'@SUM(A1)"), ("-A1", "'-A1"), ("-2.5", "-2.5")] {
+    for (name, cell) in
+        [("=1+1", "'=1+1"), ("@SUM(A1)", "'@SUM(A1)"), ("-A1", "'-A1"), ("-2.5", "-2.5")]
+    {
         let (out, setting) = (scratch("csv-formulas").join("out"), format!("name='{name}'"));
         hbsim_ok(&[&["run", "first", "--set", &setting, "--out", utf8(&out)], &SMALL[..]].concat());
         for file in ["summary.csv", "runs.csv"] {

@@ -8,7 +8,8 @@ use crate::program::{command, hbsim, run, wait};
 #[test]
 fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
     // Each run has five crashes. Detecting one takes 10.1 s to 15.1 s, 12.6 s on average.
-    let faults = "faults=[{ kind = \"crash\", nodes = \"random:5\", at = { between = [\"2m\", \"25m\"] } }]";
+    let faults =
+        "faults=[{ kind = \"crash\", nodes = \"random:5\", at = { between = [\"2m\", \"25m\"] } }]";
     for (metric, limit, replications, code, words) in [
         (
             "detection_s_p99",
@@ -17,7 +18,13 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
             0,
             "expect met: detection_s_p99 below 20 s; the value is 15.0",
         ),
-        ("detection_s_p99", "below = \"14s\"", "100", 1, "expect not met: detection_s_p99 below 14 s"),
+        (
+            "detection_s_p99",
+            "below = \"14s\"",
+            "100",
+            1,
+            "expect not met: detection_s_p99 below 14 s",
+        ),
         (
             "detection_s_mean",
             "above = 5, below = 20",
@@ -33,19 +40,50 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
         ("crashes", "above = 4, below = 6", "1", 0, "the value is 5"),
         // If nothing was seen, the upper limit of the rate counts.
         ("false_positives_per_node_day", "below = 1e-9", "2", 1, "none was seen, judged by 1."),
-        ("false_positives_per_node_day", "below = 10", "2", 0, "the upper end of its 95 % interval"),
+        (
+            "false_positives_per_node_day",
+            "below = 10",
+            "2",
+            0,
+            "the upper end of its 95 % interval",
+        ),
         ("wrong_opinions", "below = 2", "2", 1, "none was seen, judged by 2.996, the upper end"),
-        ("wrong_opinion_recurrence_s_mean", "above = \"1h\"", "2", 0, "the lower end of its 95 % interval"),
-        ("good_period_s_mean", "below = \"10000h\"", "2", 1, "there is no upper limit: simulate longer"),
+        (
+            "wrong_opinion_recurrence_s_mean",
+            "above = \"1h\"",
+            "2",
+            0,
+            "the lower end of its 95 % interval",
+        ),
+        (
+            "good_period_s_mean",
+            "below = \"10000h\"",
+            "2",
+            1,
+            "there is no upper limit: simulate longer",
+        ),
         // Some metrics have no limit. The message names one that has.
-        ("query_accuracy", "above = 0.5", "2", 1, "set an expectation for wrong_opinions_per_pair_day"),
+        (
+            "query_accuracy",
+            "above = 0.5",
+            "2",
+            1,
+            "set an expectation for wrong_opinions_per_pair_day",
+        ),
         ("detection_s_p99", "below = \"1h\"", "2", 1, "needs at least 368 detected crashes"),
-        ("detection_s_max", "below = \"1h\"", "100", 1, "the longest observed time is no upper limit"),
+        (
+            "detection_s_max",
+            "below = \"1h\"",
+            "100",
+            1,
+            "the longest observed time is no upper limit",
+        ),
         ("wrong_opinion_s_mean", "below = \"1h\"", "2", 1, "there is nothing to measure"),
     ] {
         let expect = format!("expect=[{{ metric = \"{metric}\", {limit} }}]");
         let sets = ["--set", "cluster.nodes=50", "--set", faults, "--set", &expect];
-        let output = hbsim(&[&["run", "first", "--replications", replications], &sets[..]].concat());
+        let output =
+            hbsim(&[&["run", "first", "--replications", replications], &sets[..]].concat());
         assert_eq!(output.code, Some(code), "{metric} {limit}: {}", output.stderr);
         assert!(output.stderr.contains(words), "{metric} {limit}: {}", output.stderr);
         assert!(output.stdout.contains("\ndigest "), "the report is always printed");
@@ -54,7 +92,8 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
 
 #[test]
 fn one_unmet_expectation_is_enough_for_code_1_and_quiet_prints_only_that() {
-    let both = "expect=[{ metric = \"crashes\", above = 0 }, { metric = \"crashes\", above = 1000 }]";
+    let both =
+        "expect=[{ metric = \"crashes\", above = 0 }, { metric = \"crashes\", above = 1000 }]";
     let run = ["run", "first", "--replications", "2", "--set", both];
     let output = hbsim(&run);
     assert_eq!((output.code, output.stderr.lines().count()), (Some(1), 2), "{}", output.stderr);
@@ -83,7 +122,8 @@ const PRINTING: [&[&str]; 12] = [
 fn a_closed_output_pipe_gives_code_0_and_no_message() {
     for arguments in PRINTING {
         let mut command = command(arguments);
-        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+        let mut child =
+            command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
         drop(child.stdout.take());
         let output = wait(child);
         assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{arguments:?}");
@@ -92,8 +132,10 @@ fn a_closed_output_pipe_gives_code_0_and_no_message() {
 
 #[test]
 fn a_closed_error_pipe_does_not_change_the_code() {
-    let mut child =
-        command(&["run", "first", "--set", "seed=x"]).stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut child = command(&["run", "first", "--set", "seed=x"])
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("it starts");
     drop(child.stderr.take());
     assert_eq!(child.wait().expect("it ends").code(), Some(2));
 }
@@ -102,7 +144,8 @@ fn a_closed_error_pipe_does_not_change_the_code() {
 #[cfg(target_os = "linux")]
 fn a_full_disk_gives_code_3() {
     for arguments in PRINTING {
-        let full = fs::OpenOptions::new().write(true).open("/dev/full").expect("Linux has /dev/full");
+        let full =
+            fs::OpenOptions::new().write(true).open("/dev/full").expect("Linux has /dev/full");
         let output = run(command(arguments).stdout(full).stderr(Stdio::piped()));
         assert_eq!(output.code, Some(3), "{arguments:?}");
         let message = "error: cannot write to standard output: ";

@@ -24,8 +24,10 @@ fn explanations_are_as_stored_in_tests_explain() {
         assert_eq!(output.stderr, "", "{name}");
         let fits = output.stdout.lines().all(|line| line.chars().count() <= 80);
         assert!(fits || name == "json", "{name}\n{}", output.stdout);
-        differences
-            .extend(difference(&project().join(format!("tests/data/explain/{name}.txt")), &output.stdout));
+        differences.extend(difference(
+            &project().join(format!("tests/data/explain/{name}.txt")),
+            &output.stdout,
+        ));
     }
     must_all_agree(&differences);
 }
@@ -69,12 +71,16 @@ impl Claims {
 
 /// Changes that make long scenarios shorter.
 const SHORTER: &[(&str, &[&str])] = &[
-    ("retried-heartbeats", &["--set", "duration=30m", "--set", "faults.0.at.between=[\"2m\",\"28m\"]"]),
+    (
+        "retried-heartbeats",
+        &["--set", "duration=30m", "--set", "faults.0.at.between=[\"2m\",\"28m\"]"],
+    ),
     ("monitor-quorum", &["--set", "duration=20m", "--set", "faults.0.at.between=[\"2m\",\"18m\"]"]),
     ("fall-and-rise", &["--set", "duration=1h", "--set", "faults.0.at.between=[\"5m\",\"50m\"]"]),
 ];
 
-/// The smallest number of claims that agree. It shows that theory still makes claims about these scenarios.
+/// The smallest number of claims that agree. It shows that theory still makes claims about these
+/// scenarios.
 const MIN_AGREEING: &[(&str, usize)] = &[
     ("first", 5),
     ("scan", 5),
@@ -93,12 +99,17 @@ const MIN_AGREEING: &[(&str, usize)] = &[
 fn theory_agrees_with_the_simulation_of_every_built_in_scenario() {
     for path in scenarios().iter().filter(|path| !path.starts_with("systems/")) {
         let name = short_name(path);
-        let shorter = SHORTER.iter().find(|(long, _)| *long == name).map_or(&[][..], |(_, sets)| *sets);
+        let shorter =
+            SHORTER.iter().find(|(long, _)| *long == name).map_or(&[][..], |(_, sets)| *sets);
         let run = ["explain", name, "--run", "--quiet", "--format", "json", "--replications", "6"];
         let claims = Claims::parse(&hbsim_ok(&[&run[..], shorter].concat()).stdout);
         claims.assert_none_disagrees(name);
         let min = MIN_AGREEING.iter().find(|(known, _)| *known == name).map_or(0, |(_, min)| *min);
-        assert!(claims.agreeing(None) >= min, "{name}: {} claims agree, not {min}", claims.agreeing(None));
+        assert!(
+            claims.agreeing(None) >= min,
+            "{name}: {} claims agree, not {min}",
+            claims.agreeing(None)
+        );
     }
 }
 
@@ -121,25 +132,32 @@ fn theory_gives_the_number_of_messages_per_second_for_every_topology() {
         } else {
             format!("nodes = {nodes}")
         };
-        let detector =
-            if topology.contains("swim") { "" } else { "detector = { kind = 'timeout', timeout = '60s' }" };
+        let detector = if topology.contains("swim") {
+            ""
+        } else {
+            "detector = { kind = 'timeout', timeout = '60s' }"
+        };
         let scenario = format!(
             "replications = 3\nduration = '5m'\nwarmup = '1m'\ncluster.{cluster}\n\
              topology = {{ interval = '2s', {topology} }}\n{detector}\n\
              network.latency = {{ kind = 'constant', value = '1ms' }}"
         );
         let claim = &Claims::of_text(&scenario).0[0];
-        assert_eq!((&claim["metric"], &claim["agreement"]), (&"messages_per_s".into(), &"agrees".into()));
+        assert_eq!(
+            (&claim["metric"], &claim["agreement"]),
+            (&"messages_per_s".into(), &"agrees".into())
+        );
         assert_eq!(claim["value"].as_f64(), Some(messages), "{topology}");
     }
 }
 
-/// Detection as in real systems: topology, detector, latency, the connections of a crashed node, and the number of
-/// claims about the detection time that agree.
+/// Detection as in real systems: topology, detector, latency, the connections of a crashed node,
+/// and the number of claims about the detection time that agree.
 const DETECTION: &[(&str, &str, &str, &str, usize)] = &[
     // The next heartbeat is sent 10 s after the last ack. A periodic check notices a missing one.
     (
-        "kind = 'centralized', interval = '10s', jitter = [0, 0.04], acknowledge = true, schedule = 'fixed-delay'",
+        "kind = 'centralized', interval = '10s', jitter = [0, 0.04], acknowledge = true, \
+         schedule = 'fixed-delay'",
         "kind = 'timeout', timeout = '39.999s', timestamp = 'noticed', check = { every = '5s' }",
         "kind = 'uniform', min = '1ms', max = '500ms'",
         "time-out",
@@ -196,7 +214,8 @@ const DETECTION: &[(&str, &str, &str, &str, usize)] = &[
         "refused",
         3,
     ),
-    // Several observers probe or check at different times. If they vote, the mean is only simulated.
+    // Several observers probe or check at different times. If they vote, the mean is only
+    // simulated.
     (
         "kind = 'pull', monitors = 3, quorum = 2, interval = '1s'",
         "kind = 'misses', misses = 1, margin = '29s'",
@@ -213,7 +232,8 @@ const DETECTION: &[(&str, &str, &str, &str, usize)] = &[
     ),
     (
         "kind = 'peers', observers = 9, direction = 'pull', interval = '1s'",
-        "kind = 'phi', distribution = 'logistic', threshold = 8, acceptable_pause = '3s', check = { every = '1s' }",
+        "kind = 'phi', distribution = 'logistic', threshold = 8, acceptable_pause = '3s', check = \
+         { every = '1s' }",
         "kind = 'constant', value = '1ms'",
         "time-out",
         3,
@@ -239,8 +259,10 @@ const DETECTION: &[(&str, &str, &str, &str, usize)] = &[
 fn theory_gives_the_detection_time_for_the_detection_of_real_systems() {
     for (topology, detector, latency, connections, agreeing) in DETECTION {
         let scenario = format!(
-            "replications = 20\nduration = '6m'\nwarmup = '1m'\ncluster.nodes = 200\ntopology = {{ {topology} }}\n\
-             detector = {{ {detector} }}\nnetwork.latency = {{ {latency} }}\n[[faults]]\nkind = 'crash'\n\
+            "replications = 20\nduration = '6m'\nwarmup = '1m'\ncluster.nodes = 200\n\
+             topology = {{ {topology} }}\n\
+             detector = {{ {detector} }}\nnetwork.latency = {{ {latency} }}\n[[faults]]\n\
+             kind = 'crash'\n\
              connections = '{connections}'\nnodes = 'random:8'\nat = {{ between = ['90s', '5m'] }}"
         );
         let claims = Claims::of_text(&scenario);
@@ -251,7 +273,8 @@ fn theory_gives_the_detection_time_for_the_detection_of_real_systems() {
 
 #[test]
 fn a_simulation_that_is_too_short_for_a_wrong_opinion_is_reported() {
-    let arguments = ["explain", "lossy-network", "--set", "detector.timeout=20.5s", "--set", "faults=[]"];
+    let arguments =
+        ["explain", "lossy-network", "--set", "detector.timeout=20.5s", "--set", "faults=[]"];
     let report = hbsim_ok(&arguments).stdout;
     assert!(report.contains("probability of seeing none"), "{report}");
 }

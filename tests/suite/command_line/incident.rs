@@ -18,7 +18,8 @@ fn command<'a>(log: &'a str, arguments: &'a str) -> Vec<&'a str> {
 fn the_timeout_covers_the_pause_and_one_interval() {
     for timeout in ["broker.session.timeout.ms=9s", "detector.timeout=9s"] {
         let output =
-            hbsim_ok(&command(PAUSE, &format!("kafka-broker-kraft-3 --at 03:02 --set {timeout}"))).stdout;
+            hbsim_ok(&command(PAUSE, &format!("kafka-broker-kraft-3 --at 03:02 --set {timeout}")))
+                .stdout;
         for text in [
             "a pause of 12.4 s",
             "line 3",

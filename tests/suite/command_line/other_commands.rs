@@ -27,12 +27,25 @@ fn check_estimates_the_cost_and_writes_no_files() {
         "memory per run ",
         "estimated time ",
     ] {
-        assert!(output.stdout.lines().any(|line| line.starts_with(label)), "{label}\n{}", output.stdout);
+        assert!(
+            output.stdout.lines().any(|line| line.starts_with(label)),
+            "{label}\n{}",
+            output.stdout
+        );
     }
     assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 0);
     let warning = hbsim_ok(&["check", "first", "--set", "faults=[]"]).stderr;
     assert!(warning.contains("warning: this scenario has no faults"), "{warning}");
-    let large = ["--set", "cluster.nodes=500000", "--replications", "3", "--threads", "1", "--memory", "1TB"];
+    let large = [
+        "--set",
+        "cluster.nodes=500000",
+        "--replications",
+        "3",
+        "--threads",
+        "1",
+        "--memory",
+        "1TB",
+    ];
     let report = hbsim_ok(&[&["check", "first"], &large[..]].concat()).stdout;
     assert!(report.contains("500,000") && report.contains("3 of 30m"), "{report}");
 }
@@ -40,12 +53,16 @@ fn check_estimates_the_cost_and_writes_no_files() {
 #[test]
 fn check_names_the_source_of_measured_latencies() {
     let report = hbsim_ok(&["check", "measured-network"]).stdout;
-    assert!(report.contains("empirical, half of 177 round trips from ../measured/ping.log"), "{report}");
+    assert!(
+        report.contains("empirical, half of 177 round trips from ../measured/ping.log"),
+        "{report}"
+    );
 }
 
 #[test]
 fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
-    let resolved = |arguments: &[&str]| hbsim_ok(&[&["show", "--resolved"], arguments].concat()).stdout;
+    let resolved =
+        |arguments: &[&str]| hbsim_ok(&[&["show", "--resolved"], arguments].concat()).stdout;
     let expected = resolved(&["first", "--set", "cluster.nodes=70"]);
     assert_eq!(resolved(&["first", "--nodes", "70"]), expected);
     assert_eq!(resolved(&["first", "--set", "cluster.nodes=5", "--nodes", "70"]), expected);
@@ -54,8 +71,18 @@ fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
         assert!(regions.lines().any(|found| found == line), "{line}\n{regions}");
     }
     let sweep = |option: &str, value: &str| {
-        let axes = ["sweep", "first", option, value, "--sweep", "topology.interval=1s,2s", "--format", "csv"];
-        let short = ["--set", "faults=[]", "--set", "duration=90s", "--replications", "1", "--quiet"];
+        let axes = [
+            "sweep",
+            "first",
+            option,
+            value,
+            "--sweep",
+            "topology.interval=1s,2s",
+            "--format",
+            "csv",
+        ];
+        let short =
+            ["--set", "faults=[]", "--set", "duration=90s", "--replications", "1", "--quiet"];
         hbsim_ok(&[&axes[..], &short].concat()).stdout
     };
     assert_eq!(sweep("--nodes", "70"), sweep("--set", "cluster.nodes=70"));
@@ -69,7 +96,17 @@ fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
         assert!(output.stderr.contains(words), "{name} {nodes}: {}", output.stderr);
     }
     let out = scratch("nodes").join("out");
-    hbsim_ok(&["run", "first", "--nodes", "70", "--replications", "1", "--out", utf8(&out), "--quiet"]);
+    hbsim_ok(&[
+        "run",
+        "first",
+        "--nodes",
+        "70",
+        "--replications",
+        "1",
+        "--out",
+        utf8(&out),
+        "--quiet",
+    ]);
     let manifest = fs::read_to_string(out.join("manifest.toml")).expect("the manifest");
     assert!(manifest.contains("hbsim run first --nodes 70 "), "{manifest}");
 }
@@ -89,21 +126,24 @@ fn show_prints_the_original_file() {
 #[test]
 fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
     let folder = scratch("measured-copy");
-    let run = |name: &str| hbsim_in(&folder, &["run", name, "--replications", "1", "--format", "csv"]);
+    let run =
+        |name: &str| hbsim_in(&folder, &["run", name, "--replications", "1", "--format", "csv"]);
     let expected = run("measured-network");
     assert_eq!(expected.code, Some(0));
     for subfolder in ["measured", "mine"] {
         fs::create_dir(folder.join(subfolder)).expect("the folder can be created");
     }
-    for (name, file) in
-        [("measured-network", "mine/measured-network.toml"), ("measured/ping.log", "measured/ping.log")]
-    {
+    for (name, file) in [
+        ("measured-network", "mine/measured-network.toml"),
+        ("measured/ping.log", "measured/ping.log"),
+    ] {
         fs::write(folder.join(file), hbsim_in(&folder, &["show", name]).stdout)
             .expect("the file can be written");
     }
     assert_eq!(run("mine/measured-network.toml").stdout, expected.stdout);
     // A file that an argument names is in the current folder.
-    fs::write(folder.join("mine.log"), "Reply from 192.0.2.1: bytes=32 time=40ms TTL=57\n").expect("a file");
+    fs::write(folder.join("mine.log"), "Reply from 192.0.2.1: bytes=32 time=40ms TTL=57\n")
+        .expect("a file");
     let set = ["check", "measured-network", "--set", "network.latency.file=mine.log"];
     let report = hbsim_in(&folder, &set).stdout;
     assert!(report.contains("half of 1 round trip from mine.log"), "{report}");
@@ -128,15 +168,20 @@ fn list_contains_every_scenario_and_sweep() {
     for path in &sweeps {
         let name = path.strip_prefix("sweeps/").expect("the folder of sweeps");
         assert!(line_of(name).split_whitespace().count() > 3, "{name} has a description");
-        let text = fs::read_to_string(project().join(format!("scenarios/{path}.toml"))).expect("the sweep");
+        let text = fs::read_to_string(project().join(format!("scenarios/{path}.toml")))
+            .expect("the sweep");
         assert_eq!(
             (hbsim_ok(&["show", name]).stdout, hbsim_ok(&["show", path]).stdout),
             (text.clone(), text)
         );
         assert!(hbsim_ok(&["sweep", name, "--dry-run"]).stdout.contains(" cells in "), "{name}");
-        assert!(hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")), "{name}");
+        assert!(
+            hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")),
+            "{name}"
+        );
     }
-    let described = |list: &str| list.lines().filter(|line| line.trim_start().contains("  ")).count();
+    let described =
+        |list: &str| list.lines().filter(|line| line.trim_start().contains("  ")).count();
     assert_eq!(described(&list), others.len() + sweeps.len(), "{list}");
     assert_eq!(described(&hbsim_ok(&["list", "scenarios"]).stdout), others.len());
     assert!(list.starts_with("Start here:\n  first "), "{list}");
@@ -157,14 +202,27 @@ fn list_systems_gives_the_predictions_of_theory() {
     for row in table.rows() {
         let name = row.text("scenario");
         assert!(project().join(format!("scenarios/systems/{name}.toml")).exists(), "{name}");
-        assert!(report.lines().any(|line| line.split_whitespace().next() == Some(name)), "{name}\n{report}");
-        assert!(row.number("interval_s") > Some(0.0) && row.number("nodes") >= Some(2.0), "{row:?}");
-        for column in ["detection_s_best", "detection_s_mean", "detection_s_worst", "messages_per_s"] {
+        assert!(
+            report.lines().any(|line| line.split_whitespace().next() == Some(name)),
+            "{name}\n{report}"
+        );
+        assert!(
+            row.number("interval_s") > Some(0.0) && row.number("nodes") >= Some(2.0),
+            "{row:?}"
+        );
+        for column in
+            ["detection_s_best", "detection_s_mean", "detection_s_worst", "messages_per_s"]
+        {
             let known = row.text(&format!("{column}_known"));
-            assert!(["exact", "at least", "at most", "unknown"].contains(&known), "{name}: {known}");
+            assert!(
+                ["exact", "at least", "at most", "unknown"].contains(&known),
+                "{name}: {known}"
+            );
             assert!(known != "unknown" || row.number(column).is_none(), "{name} {column}: {row:?}");
         }
-        if let (Some(best), Some(worst)) = (row.number("detection_s_best"), row.number("detection_s_worst")) {
+        if let (Some(best), Some(worst)) =
+            (row.number("detection_s_best"), row.number("detection_s_worst"))
+        {
             assert!(best <= worst, "{name}");
         }
     }
@@ -188,7 +246,8 @@ fn every_command_finds_a_real_system_by_its_short_name() {
         ("sweep", &["--sweep", "topology.interval=1s,2s", "--dry-run"]),
     ] {
         for name in ["haproxy", "systems/haproxy"] {
-            let output = hbsim_in(&folder, &[&[command, name], &short[..], &crash, options].concat());
+            let output =
+                hbsim_in(&folder, &[&[command, name], &short[..], &crash, options].concat());
             assert_eq!(output.code, Some(0), "{command} {name}: {}", output.stderr);
         }
     }
@@ -218,31 +277,52 @@ fn new_writes_a_valid_scenario_and_replaces_no_file() {
 
     fs::write(folder.join("scenario.toml"), "mine").expect("the file can be written");
     let second = new(&["scenario.toml"]);
-    assert!(second.code == Some(2) && second.stderr.contains("already exists"), "{}", second.stderr);
+    assert!(
+        second.code == Some(2) && second.stderr.contains("already exists"),
+        "{}",
+        second.stderr
+    );
     assert_eq!(read(), "mine");
     assert_eq!(new(&["no-such-folder/a.toml"]).code, Some(3));
 }
 
 #[test]
 fn completions_and_the_manual_contain_the_commands() {
-    for (shell, start) in [("bash", "complete -F"), ("zsh", "#compdef hbsim"), ("fish", "complete -c hbsim")]
+    for (shell, start) in
+        [("bash", "complete -F"), ("zsh", "#compdef hbsim"), ("fish", "complete -c hbsim")]
     {
         let script = hbsim_ok(&["completions", shell]).stdout;
-        for word in
-            [start, "run", "compare", "why", "explain", "check", "show", "list", "new", "replications"]
-        {
+        for word in [
+            start,
+            "run",
+            "compare",
+            "why",
+            "explain",
+            "check",
+            "show",
+            "list",
+            "new",
+            "replications",
+        ] {
             assert!(script.contains(word), "{shell}: {word}");
         }
     }
     let manual = hbsim_ok(&["man"]).stdout;
-    assert!(manual.contains(".TH hbsim") && manual.to_lowercase().contains("exit codes"), "{manual}");
+    assert!(
+        manual.contains(".TH hbsim") && manual.to_lowercase().contains("exit codes"),
+        "{manual}"
+    );
 }
 
 #[test]
 fn help_and_version_go_to_standard_output() {
-    for arguments in
-        [&["--help"][..], &["run", "--help"], &["compare", "--help"], &["check", "--help"], &["--version"]]
-    {
+    for arguments in [
+        &["--help"][..],
+        &["run", "--help"],
+        &["compare", "--help"],
+        &["check", "--help"],
+        &["--version"],
+    ] {
         let output = hbsim_ok(arguments);
         assert!(!output.stdout.is_empty() && output.stderr.is_empty(), "{arguments:?}");
     }
@@ -254,12 +334,15 @@ fn help_and_version_go_to_standard_output() {
 #[test]
 fn the_help_begins_with_examples_that_work_and_the_everyday_commands() {
     let help = hbsim_ok(&["--help"]).stdout;
-    let [_, _, examples, everyday, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else { panic!("{help}") };
+    let [_, _, examples, everyday, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else {
+        panic!("{help}")
+    };
     assert!(examples.starts_with("Examples:\n  hbsim run first\n"), "{help}");
     for example in examples.lines().skip(1) {
         hbsim_ok(&example.split_whitespace().skip(1).collect::<Vec<_>>());
     }
-    let commands: Vec<_> = everyday.lines().filter_map(|line| line.split_whitespace().next()).collect();
+    let commands: Vec<_> =
+        everyday.lines().filter_map(|line| line.split_whitespace().next()).collect();
     assert_eq!(commands, ["Simulate:", "run", "sweep", "tune", "compare", "play"]);
 }
 
@@ -278,7 +361,12 @@ fn the_name_of_a_product_lists_its_presets() {
     let folder = scratch("products");
     fs::create_dir(folder.join("etcd")).expect("the folder can be created");
     for (arguments, code, listed, other) in [
-        (["check", "consul"], 2, &["consul-check", "memberlist-lan", "memberlist-wan"][..], "-local"),
+        (
+            ["check", "consul"],
+            2,
+            &["consul-check", "memberlist-lan", "memberlist-wan"][..],
+            "-local",
+        ),
         (["run", "etcd"], 2, &["etcd-lease", "etcd-raft", "etcd election defaults"], "kafka"),
         (["compare", "k8s"], 2, &["kubernetes-node", "kubernetes-liveness"], "etcd"),
         (["show", "Redis"], 2, &["redis-sentinel"], "etcd"),

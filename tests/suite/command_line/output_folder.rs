@@ -1,4 +1,5 @@
-//! `--out`: a results folder is complete or does not exist, and files of the user are never replaced.
+//! `--out`: a results folder is complete or does not exist, and files of the user are never
+//! replaced.
 
 use std::fs;
 use std::path::Path;
@@ -9,14 +10,18 @@ use hbsim::internals::StoredResults;
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
 
 fn run_into(folder: &Path, options: &[&str]) -> ProgramOutput {
-    hbsim(&[&["run", "first", "--replications", "2", "--quiet", "--out", utf8(folder)], options].concat())
+    hbsim(
+        &[&["run", "first", "--replications", "2", "--quiet", "--out", utf8(folder)], options]
+            .concat(),
+    )
 }
 
 /// The names of all files in a folder, including hidden ones.
 fn names_in(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).expect("the folder can be read");
-    let mut names: Vec<String> =
-        entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect();
+    let mut names: Vec<String> = entries
+        .map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned())
+        .collect();
     names.sort_unstable();
     names
 }
@@ -45,15 +50,26 @@ fn two_runs_give_the_same_files_except_for_the_manifest() {
         assert_eq!(names_in(target), FILES);
     }
     for file in FILES {
-        let [first, second] = [&one, &two].map(|folder| fs::read(folder.join(file)).expect("the file"));
+        let [first, second] =
+            [&one, &two].map(|folder| fs::read(folder.join(file)).expect("the file"));
         assert!(!first.is_empty(), "{file}");
         assert!(first == second || file == "manifest.toml", "{file} differs");
     }
     let manifest = read(&one.join("manifest.toml"));
-    for key in
-        ["version", "engine_revision", "command", "seed", "replications", "digest", "wall_s", "threads"]
-    {
-        assert!(manifest.lines().any(|line| line.starts_with(&format!("{key} = "))), "{key}\n{manifest}");
+    for key in [
+        "version",
+        "engine_revision",
+        "command",
+        "seed",
+        "replications",
+        "digest",
+        "wall_s",
+        "threads",
+    ] {
+        assert!(
+            manifest.lines().any(|line| line.starts_with(&format!("{key} = "))),
+            "{key}\n{manifest}"
+        );
     }
     assert_eq!(names_in(&folder), ["one", "two"], "no hidden files are left");
     let again = hbsim_ok(&["run", utf8(&one.join("scenario.toml")), "--format", "csv"]).stdout;
@@ -65,7 +81,17 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
     let folder = scratch("output-records");
     for (name, set) in [("measured-network", "network.loss=0.1"), ("isolated-leader", "seed=9")] {
         let out = folder.join(name);
-        hbsim_ok(&["run", name, "--set", set, "--replications", "3", "--all-columns", "--out", utf8(&out)]);
+        hbsim_ok(&[
+            "run",
+            name,
+            "--set",
+            set,
+            "--replications",
+            "3",
+            "--all-columns",
+            "--out",
+            utf8(&out),
+        ]);
         let summary = read(&out.join("summary.csv"));
         let report = StoredResults::open(&out).and_then(|results| results.report(&Session::new()));
         assert_eq!(report.expect("a report").to_csv(true), summary, "{name}");
@@ -94,7 +120,9 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
     ] {
         fs::write(folder.join(file), text).expect("the file can be written");
     }
-    let run = |scenario: &Path, out: &Path| hbsim(&["run", utf8(scenario), "--quiet", "--out", utf8(out)]);
+    let run = |scenario: &Path, out: &Path| {
+        hbsim(&["run", utf8(scenario), "--quiet", "--out", utf8(out)])
+    };
     let (out, again) = (folder.join("out"), folder.join("again"));
     assert_eq!(run(&folder.join("measured.toml"), &out).code, Some(0));
     // Each file once. The second of two equal names gets a number.
@@ -106,7 +134,10 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
     assert_eq!(run(&stored, &again).code, Some(0), "the folder needs no other files");
     assert_eq!(read(&again.join("summary.csv")), read(&out.join("summary.csv")));
     let text = read(&stored);
-    assert!(text.contains("files/2-PING.log") && text.contains("about = 'file = \"ping.log\"'"), "{text}");
+    assert!(
+        text.contains("files/2-PING.log") && text.contains("about = 'file = \"ping.log\"'"),
+        "{text}"
+    );
 
     let output = run(&stored, &out);
     assert_eq!(output.code, Some(3));
@@ -120,7 +151,11 @@ fn earlier_results_are_replaced_but_no_other_files() {
     let out = folder.join("out");
     assert_eq!(run_into(&out, &["--traffic"]).code, Some(0));
     let before = read(&out.join("summary.csv"));
-    assert_eq!(run_into(&out, &["--traffic"]).code, Some(0), "results of the same experiment are replaced");
+    assert_eq!(
+        run_into(&out, &["--traffic"]).code,
+        Some(0),
+        "results of the same experiment are replaced"
+    );
     let other = run_into(&out, &[]);
     assert_eq!(other.code, Some(3));
     let words = "it holds those of another experiment: --traffic given there, not given here";
@@ -141,7 +176,9 @@ fn earlier_results_are_replaced_but_no_other_files() {
     ] {
         let other = folder.join(name);
         fs::create_dir(&other).expect("the folder can be created");
-        files.iter().for_each(|file| fs::write(other.join(file), "mine").expect("the file can be written"));
+        files
+            .iter()
+            .for_each(|file| fs::write(other.join(file), "mine").expect("the file can be written"));
         let output = run_into(&other, &[]);
         assert_eq!((output.code, output.stdout.as_str()), (Some(3), ""), "{name}");
         assert!(output.stderr.contains("choose an empty folder or a new one"), "{}", output.stderr);
@@ -183,9 +220,18 @@ fn files_that_hbsim_did_not_write_are_never_replaced() {
         &["run", utf8(&out.join("scenario.toml")), "--replace", "--out", utf8(&out)],
     ] {
         let output = hbsim(arguments);
-        assert_eq!((output.code, &output.stdout[..]), (Some(3), ""), "{arguments:?}: {}", output.stderr);
+        assert_eq!(
+            (output.code, &output.stdout[..]),
+            (Some(3), ""),
+            "{arguments:?}: {}",
+            output.stderr
+        );
         assert!(output.stderr.contains("\n  = "), "it says what to do instead: {}", output.stderr);
-        assert_eq!([read(&scenario), read(&notes), read(&out.join("summary.csv"))], before, "{arguments:?}");
+        assert_eq!(
+            [read(&scenario), read(&notes), read(&out.join("summary.csv"))],
+            before,
+            "{arguments:?}"
+        );
     }
     assert_eq!(names_in(&folder).len(), if cfg!(unix) { 4 } else { 3 }, "{:?}", names_in(&folder));
 }
@@ -207,7 +253,12 @@ fn a_folder_that_cannot_be_written_gives_code_3_and_no_files() {
     fs::write(folder.join("file"), "mine").expect("the file can be written");
     for path in ["file", "file/below", "file/far/below", ".."] {
         let output = run_into(&folder.join(path), &[]);
-        assert_eq!((output.code, output.stdout.as_str()), (Some(3), ""), "{path}: {}", output.stderr);
+        assert_eq!(
+            (output.code, output.stdout.as_str()),
+            (Some(3), ""),
+            "{path}: {}",
+            output.stderr
+        );
         assert!(output.stderr.starts_with("error: cannot write results to "), "{}", output.stderr);
         assert_eq!(names_in(&folder), ["file"]);
         assert_eq!(read(&folder.join("file")), "mine");

@@ -17,7 +17,11 @@ fn reports_with_long_names_and_numbers_fit_80_columns() {
             vec!["run", "first", "--all", "--replications", "2", "--set", "cluster.nodes=200"];
         sets.iter().for_each(|set| arguments.extend(["--set", set]));
         for line in hbsim_ok(&arguments).stdout.lines() {
-            assert!(line.chars().count() <= 80, "{sets:?}: {} columns\n{line}", line.chars().count());
+            assert!(
+                line.chars().count() <= 80,
+                "{sets:?}: {} columns\n{line}",
+                line.chars().count()
+            );
         }
     }
 }

@@ -1,11 +1,13 @@
-//! `hbsim play` writes the playground with a link to a scenario. `.ci/web` opens the real page in a browser.
+//! `hbsim play` writes the playground with a link to a scenario. `.ci/web` opens the real page in a
+//! browser.
 
 use std::fs;
 use std::path::Path;
 
 use crate::program::{ProgramOutput, command, run, scratch};
 
-const PAGE: &str = "<meta name=\"generator\" content=\"hbsim playground\"><meta name=\"start\" content=\"\">";
+const PAGE: &str =
+    "<meta name=\"generator\" content=\"hbsim playground\"><meta name=\"start\" content=\"\">";
 
 /// Runs the command in a folder, where the page is `page.html` and no browser can be found.
 fn play(folder: &Path, page: &str, arguments: &str) -> ProgramOutput {
@@ -34,7 +36,10 @@ fn the_page_starts_with_the_scenario_and_its_changes() {
             "#/explore?scenario=first&amp;set=detector.misses%3D2&amp;seed=7\">",
         ),
         ("haproxy --in busy --nodes 4", "#/explore?scenario=haproxy&amp;in=busy&amp;nodes=4\">"),
-        ("first --ping ping.log", "#/explore?scenario=first&amp;in=measured&amp;file=measured&amp;content="),
+        (
+            "first --ping ping.log",
+            "#/explore?scenario=first&amp;in=measured&amp;file=measured&amp;content=",
+        ),
         ("own.toml", "#/explore?text=name%3D%27%22%3E%3Cscript%3E%27%0A"),
     ] {
         let page = play(&folder, PAGE, &format!("{arguments} --out -")).stdout;
@@ -64,7 +69,11 @@ fn errors_say_what_to_do() {
         (PAGE, "--out mine.html", "was not written by hbsim"),
     ] {
         let output = play(&folder, page, arguments);
-        assert!(output.code != Some(0) && output.stderr.contains(error), "{arguments}: {}", output.stderr);
+        assert!(
+            output.code != Some(0) && output.stderr.contains(error),
+            "{arguments}: {}",
+            output.stderr
+        );
     }
     assert_eq!(fs::read_to_string(folder.join("mine.html")).expect("it is still there"), "my own");
 }

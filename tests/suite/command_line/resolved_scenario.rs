@@ -1,4 +1,5 @@
-//! `hbsim show --resolved`: the scenario with all defaults. Reading it again gives the same scenario.
+//! `hbsim show --resolved`: the scenario with all defaults. Reading it again gives the same
+//! scenario.
 
 use std::fs;
 
@@ -9,7 +10,8 @@ use crate::program::{hbsim_ok, project};
 
 /// The files in `tests/data/all-keys`. Together they use all keys and values.
 fn rich_scenarios() -> Vec<String> {
-    let files = fs::read_dir(project().join("tests/data/all-keys")).expect("the folder can be read");
+    let files =
+        fs::read_dir(project().join("tests/data/all-keys")).expect("the folder can be read");
     let names = files.map(|file| file.expect("the folder can be read").file_name());
     let files = names.map(|name| format!("tests/data/all-keys/{}", name.to_string_lossy()));
     files.filter(|file| file.ends_with(".toml")).collect()
@@ -26,10 +28,15 @@ fn a_resolved_scenario_is_read_as_the_same_scenario() {
                 Document::parse(&file, text).and_then(|document| Scenario::read(&document, folder));
             scenario.unwrap_or_else(|error| panic!("{error}"))
         };
-        let original = read(&fs::read_to_string(project().join(&file)).expect("the file can be read"));
+        let original =
+            read(&fs::read_to_string(project().join(&file)).expect("the file can be read"));
         let resolved = original.to_resolved_toml().expect("the scenario can be written");
         let again = read(&resolved);
-        assert_eq!(again.to_resolved_toml().expect("the scenario can be written"), resolved, "{file}");
+        assert_eq!(
+            again.to_resolved_toml().expect("the scenario can be written"),
+            resolved,
+            "{file}"
+        );
         assert_eq!(format!("{again:#?}"), format!("{original:#?}"), "{file}\n{resolved}");
     }
 }
@@ -37,8 +44,10 @@ fn a_resolved_scenario_is_read_as_the_same_scenario() {
 #[test]
 fn the_rich_scenarios_use_all_kinds_and_most_keys() {
     let files = rich_scenarios();
-    let text: String =
-        files.iter().map(|file| fs::read_to_string(project().join(file)).expect("a scenario")).collect();
+    let text: String = files
+        .iter()
+        .map(|file| fs::read_to_string(project().join(file)).expect("a scenario"))
+        .collect();
     let kinds = hbsim::internals::DistributionKind::KINDS
         .iter()
         .chain(hbsim::internals::TopologyConfig::KINDS)
@@ -48,8 +57,8 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
         assert!(text.contains(&format!("kind = \"{kind}\"")), "no scenario has kind = \"{kind}\"");
     }
     for words in [
-        "mtbf", "regions", "every", "bucket", "between", "region:", "random:", "each", "monitors", "unit",
-        "lines", "csv", "tsv", "ping", "jvm-gc", "column",
+        "mtbf", "regions", "every", "bucket", "between", "region:", "random:", "each", "monitors",
+        "unit", "lines", "csv", "tsv", "ping", "jvm-gc", "column",
     ] {
         assert!(text.contains(words), "no scenario has {words}");
     }
@@ -59,7 +68,8 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
 fn the_resolved_scenario_contains_the_changes_of_the_arguments() {
     let arguments = ["--set", "detector.misses=4", "--seed", "9", "--replications", "3"];
     let resolved = hbsim_ok(&[&["show", "--resolved", "first"], &arguments[..]].concat()).stdout;
-    for line in ["misses = 4", "seed = 9", "replications = 3", "successes = 1", "check = \"timer\""] {
+    for line in ["misses = 4", "seed = 9", "replications = 3", "successes = 1", "check = \"timer\""]
+    {
         assert!(resolved.lines().any(|found| found == line), "{line}\n{resolved}");
     }
 }

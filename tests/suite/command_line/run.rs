@@ -21,9 +21,16 @@ fn all_formats_contain_the_same_result() {
     assert_eq!(digest.len(), 32, "{}", csv.stdout);
     assert!(table.stdout.contains(&format!("\ndigest {digest}\n")), "{}", table.stdout);
     assert!(json.stdout.contains(&format!("\"digest\": \"{digest}\"")), "{}", json.stdout);
-    assert!(json.stdout.starts_with("[\n  {\n") && json.stdout.ends_with("\n  }\n]\n"), "{}", json.stdout);
+    assert!(
+        json.stdout.starts_with("[\n  {\n") && json.stdout.ends_with("\n  }\n]\n"),
+        "{}",
+        json.stdout
+    );
     for column in &summary.columns {
-        assert!(json.stdout.contains(&format!("\"{column}\": ")), "{column} is missing in the JSON");
+        assert!(
+            json.stdout.contains(&format!("\"{column}\": ")),
+            "{column} is missing in the JSON"
+        );
     }
     // The table has this note in its last sentence.
     assert_eq!(table.stderr, "");
@@ -45,7 +52,8 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
         "faults=[]",
     ];
     let output = run_first(&sets);
-    for warning in ["warning: a timeout of 1s is too short", "warning: this scenario has no faults"] {
+    for warning in ["warning: a timeout of 1s is too short", "warning: this scenario has no faults"]
+    {
         assert!(output.stderr.contains(warning), "{}", output.stderr);
     }
     for quiet in ["--quiet", "-q"] {
@@ -58,17 +66,25 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
 fn notice_and_try_are_printed_only_for_the_unchanged_scenario() {
     for unchanged in [&[][..], &["--seed", "3"], &["--set", "name=mine", "--set", "seed=3"]] {
         let report = run_first(&[unchanged, &["--all"]].concat()).stdout;
-        assert!(report.contains("\nNotice: ") && report.contains("\nTry: "), "{unchanged:?}\n{report}");
+        assert!(
+            report.contains("\nNotice: ") && report.contains("\nTry: "),
+            "{unchanged:?}\n{report}"
+        );
     }
     let changed = run_first(&["--all", "--set", "detector.misses=2"]).stdout;
     assert!(!changed.contains("Notice: ") && !changed.contains("Try: "), "{changed}");
-    assert!(changed.contains("after 2 missed heartbeats") && !changed.contains("three missed"), "{changed}");
+    assert!(
+        changed.contains("after 2 missed heartbeats") && !changed.contains("three missed"),
+        "{changed}"
+    );
     assert!(!run_first(&[]).stdout.contains("Notice: "), "notes need --all");
 }
 
 #[test]
 fn set_and_seed_change_the_result() {
-    let csv = |options: &[&str]| run_first(&[options, &["--format", "csv", "--all-columns"]].concat()).stdout;
+    let csv = |options: &[&str]| {
+        run_first(&[options, &["--format", "csv", "--all-columns"]].concat()).stdout
+    };
     let cell = |csv: &str, column: &str| CsvTable::parse(csv).first().text(column).to_owned();
     let unchanged = csv(&[]);
     assert_eq!((&cell(&unchanged, "replications")[..], &cell(&unchanged, "seed")[..]), ("2", "1"));
@@ -88,8 +104,16 @@ fn set_and_seed_change_the_result() {
     for (one, other, reason) in [
         (&["--set", "seed=5"][..], &["--seed", "5"][..], "--seed is short for --set seed"),
         (&["--set", "seed=4", "--seed", "5"], &["--seed", "5"], "--seed comes after --set"),
-        (&["--set", "topology.interval=2s"], &["--set", "topology.interval=\"2s\""], "quotes are optional"),
-        (&["--set", "detector.misses=2", "--set", "detector.misses=3"], &[], "the last --set counts"),
+        (
+            &["--set", "topology.interval=2s"],
+            &["--set", "topology.interval=\"2s\""],
+            "quotes are optional",
+        ),
+        (
+            &["--set", "detector.misses=2", "--set", "detector.misses=3"],
+            &[],
+            "the last --set counts",
+        ),
     ] {
         assert_eq!(csv(one), csv(other), "{reason}");
     }
@@ -111,15 +135,29 @@ fn too_little_memory_is_an_error_that_names_the_sizes() {
 
 #[test]
 fn a_budget_ends_a_run_with_the_finished_runs() {
-    let many = ["run", "first", "--replications", "1000000", "--memory", "1TB", "--quiet", "--format", "csv"];
+    let many = [
+        "run",
+        "first",
+        "--replications",
+        "1000000",
+        "--memory",
+        "1TB",
+        "--quiet",
+        "--format",
+        "csv",
+    ];
     // The budget grows until it is enough for a run on this machine.
-    let with_budget =
-        |seconds: u32| (seconds, hbsim(&[&many[..], &["--budget", &format!("{seconds}s")]].concat()));
+    let with_budget = |seconds: u32| {
+        (seconds, hbsim(&[&many[..], &["--budget", &format!("{seconds}s")]].concat()))
+    };
     let (seconds, output) =
         (1..60).map(with_budget).find(|(_, output)| output.code != Some(4)).expect("a run ends");
     assert_eq!(output.code, Some(0), "{}", output.stderr);
     let finished = CsvTable::parse(&output.stdout).first().text("replications").to_owned();
-    assert_eq!(output.stderr, format!("note: stopped after {seconds}s with {finished} of 1000000 runs\n"));
+    assert_eq!(
+        output.stderr,
+        format!("note: stopped after {seconds}s with {finished} of 1000000 runs\n")
+    );
     let output = hbsim(&["run", "first", "--set", "duration=3650d", "--budget", "200ms"]);
     assert_eq!((output.code, &output.stdout[..]), (Some(4), ""), "{}", output.stderr);
     assert!(
@@ -145,7 +183,8 @@ fn traffic_adds_a_table_to_the_output_folder() {
     let report = run_first(&["--traffic", "--out", utf8(&out)]).stdout;
     assert_eq!(report, run_first(&[]).stdout, "the report does not change");
     let traffic = CsvTable::read(&out, "traffic.csv");
-    let columns = ["heartbeat", "reply", "vote", "role", "role_request"].map(|kind| format!("{kind}_sent"));
+    let columns =
+        ["heartbeat", "reply", "vote", "role", "role_request"].map(|kind| format!("{kind}_sent"));
     assert_eq!(traffic.columns, [&["run".to_owned(), "second".to_owned()], &columns[..]].concat());
     // The run lasts 1800 s. The last moment is in a row of its own.
     assert_eq!(traffic.rows().filter(|row| row.text("run") == "0").count(), 1801);
@@ -159,13 +198,16 @@ fn the_message_counts_of_all_tables_agree_for_every_topology() {
         let detector =
             if *kind == "swim" { "" } else { "detector = { kind = 'timeout', timeout = '10s' }\n" };
         let scenario = format!(
-            "duration = '1m'\nwarmup = '5500ms'\nreplications = 2\ncluster = {{ regions = {{ a = 10, b = 10 }} }}\n\
-             topology = {{ kind = '{kind}' }}\n{detector}\
-             network = {{ latency = {{ kind = 'constant', value = '10ms' }}, loss = 0.1 }}\n\
+            "duration = '1m'\nwarmup = '5500ms'\nreplications = 2\n\
+             cluster = {{ regions = {{ a = 10, b = 10 }} }}\n\
+             topology = {{ kind = '{kind}' }}\n{detector}network = {{ latency = {{ kind = \
+             'constant', value = '10ms' }}, loss = 0.1 }}\n\
              faults = [{{ kind = 'crash', nodes = 'random:2', at = '20s' }}]\n"
         );
-        let output =
-            hbsim_with_input(&scenario, &["run", "-", "--all-columns", "--traffic", "--out", utf8(&out)]);
+        let output = hbsim_with_input(
+            &scenario,
+            &["run", "-", "--all-columns", "--traffic", "--out", utf8(&out)],
+        );
         assert_eq!(output.code, Some(0), "{kind}\n{}", output.stderr);
         let [runs, messages, traffic] =
             ["runs.csv", "messages.csv", "traffic.csv"].map(|name| CsvTable::read(&out, name));
@@ -173,8 +215,11 @@ fn the_message_counts_of_all_tables_agree_for_every_topology() {
             assert!(runs.sum(column) > 0.0, "{kind}: {column}");
             assert_eq!(messages.sum(column), runs.sum(column), "{kind}: {column}");
         }
-        let sent =
-            traffic.columns.iter().filter(|name| name.ends_with("_sent")).map(|name| traffic.sum(name));
+        let sent = traffic
+            .columns
+            .iter()
+            .filter(|name| name.ends_with("_sent"))
+            .map(|name| traffic.sum(name));
         assert_eq!(sent.sum::<f64>(), runs.sum("messages_sent"), "{kind}");
     }
 }
@@ -185,15 +230,23 @@ fn a_scenario_is_a_file_a_built_in_name_or_standard_input() {
     let expected = run_first(&[]).stdout;
     let text = fs::read_to_string(project().join("scenarios/first.toml")).expect("the scenario");
     assert_eq!(hbsim_with_input(&text, &["run", "-", "--replications", "2"]).stdout, expected);
-    let run_in_folder =
-        |name: &str| run(command(&["run", name, "--replications", "2"]).current_dir(&folder)).stdout;
+    let run_in_folder = |name: &str| {
+        run(command(&["run", name, "--replications", "2"]).current_dir(&folder)).stdout
+    };
     assert_eq!(run_in_folder("first"), expected, "a built-in name works in any folder");
     fs::create_dir(folder.join("first")).expect("the folder can be created");
     assert_eq!(run_in_folder("first"), expected, "a folder with the same name does not matter");
     fs::write(folder.join("mine.toml"), text.replace("name = \"first\"\n", ""))
         .expect("the file can be written");
-    let report =
-        hbsim_ok(&["run", utf8(&folder.join("mine.toml")), "--replications", "2", "--format", "csv"]).stdout;
+    let report = hbsim_ok(&[
+        "run",
+        utf8(&folder.join("mine.toml")),
+        "--replications",
+        "2",
+        "--format",
+        "csv",
+    ])
+    .stdout;
     assert!(report.contains("\nmine,"), "the file name is the default name: {report}");
 }
 

@@ -63,11 +63,11 @@ fn a_row_has_the_shortest_timeout_of_its_curve_that_meets_the_target() {
         let curve: Vec<_> =
             curves.rows().filter(|point| point.text("scenario") == row.text("scenario")).collect();
         assert!(curve.len() >= 4, "{}", row.text("scenario"));
-        let shorter = curve.iter().rfind(|point| point.number("timeout_s") < row.number("timeout_s"));
-        assert!(
-            shorter
-                .is_none_or(|point| point.number("false_positives") > own.first().number("false_positives"))
-        );
+        let shorter =
+            curve.iter().rfind(|point| point.number("timeout_s") < row.number("timeout_s"));
+        assert!(shorter.is_none_or(
+            |point| point.number("false_positives") > own.first().number("false_positives")
+        ));
     }
     let page = hbsim_ok(&["report", utf8(&folder), "-o", "-"]).stdout;
     assert!(page.contains(first.stdout.lines().next().expect("an answer")));
@@ -91,7 +91,9 @@ fn the_headline_names_only_clear_winners_and_losers() {
     // A monitor is as fast whether it probes or not.
     let text = sentences(&compare(&["--topologies", "centralized,pull"]));
     assert!(
-        text.contains("centralized is best at messages, bytes and spreading the load. pull is worst at"),
+        text.contains(
+            "centralized is best at messages, bytes and spreading the load. pull is worst at"
+        ),
         "{text}"
     );
     let text = sentences(&compare(&["--topologies", "centralized,pull", "--replications", "1"]));
@@ -116,7 +118,8 @@ fn the_crash_of_the_busiest_node_shows_who_depends_on_it() {
 
 #[test]
 fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
-    let two_nodes = ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
+    let two_nodes =
+        ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
     for (arguments, words) in [
         (&two_nodes[..], "1 region"),
         (
@@ -141,8 +144,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
 
 #[test]
 fn the_settings_of_a_real_system_carry_over_into_the_commands() {
-    let faults =
-        "faults=[{kind='crash',nodes='n1',at='2m'},{kind='partition',isolate='n0',at='1m',for='8s'}]";
+    let faults = "faults=[{kind='crash',nodes='n1',at='2m'},{kind='partition',isolate='n0',at='1m',for='8s'}]";
     let changes = [
         "--set",
         "broker.heartbeat.interval.ms=500",
@@ -159,8 +161,12 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
     let command = rows.first().text("command").replacen("hbsim", env!("CARGO_BIN_EXE_hbsim"), 1);
     assert!(command.contains("interval=\"500ms\""), "{command}");
     if cfg!(unix) {
-        let alone = run(Command::new("sh").args(["-c", &format!("{command} {}", as_table.join(" "))]));
-        assert_eq!(CsvTable::parse(&alone.stdout).first().text("digest"), rows.first().text("digest"));
+        let alone =
+            run(Command::new("sh").args(["-c", &format!("{command} {}", as_table.join(" "))]));
+        assert_eq!(
+            CsvTable::parse(&alone.stdout).first().text("digest"),
+            rows.first().text("digest")
+        );
     }
 }
 
@@ -172,12 +178,19 @@ fn errors_say_what_cannot_be_compared() {
             "cannot have the topology gossip",
         ),
         (&["--topologies", "gosip"], "did you mean gossip?"),
-        (&["--set", "faults=[{kind='crash',nodes='m0',at='1m'}]", "--topologies", "pull"], "without a crash"),
+        (
+            &["--set", "faults=[{kind='crash',nodes='m0',at='1m'}]", "--topologies", "pull"],
+            "without a crash",
+        ),
         (&["--set", "faults=[]", "--topologies"], "without a crash"),
         (&["--set", "interval=1m", "--topologies"], "too short for the timeouts"),
     ] {
         let output = compare(arguments);
-        assert!(output.code == Some(2) && shows(&output.stderr, words), "{arguments:?}: {}", output.stderr);
+        assert!(
+            output.code == Some(2) && shows(&output.stderr, words),
+            "{arguments:?}: {}",
+            output.stderr
+        );
     }
     for arguments in
         [&["compare", "first", "pull", "--topologies"][..], &["compare", "--topologies", "first"]]
@@ -188,7 +201,8 @@ fn errors_say_what_cannot_be_compared() {
 
 #[test]
 fn with_a_majority_only_the_side_that_is_cut_off_counts_as_false_positives() {
-    let gossip = ["topology={kind='gossip'}", "timeout=12s", "faults.0={kind='crash',nodes='n9',at='150s'}"];
+    let gossip =
+        ["topology={kind='gossip'}", "timeout=12s", "faults.0={kind='crash',nodes='n9',at='150s'}"];
     let run_with = |by: &str| {
         let sets = gossip.into_iter().chain([by]).flat_map(|set| ["--set", set]);
         let arguments: Vec<&str> =
@@ -197,7 +211,10 @@ fn with_a_majority_only_the_side_that_is_cut_off_counts_as_false_positives() {
     };
     let [first, majority] = ["verdict_by=first", "verdict_by=majority"].map(run_with);
     let (first, majority) = (first.first(), majority.first());
-    assert!(first.number("false_positives_per_run") >= Some(40.0), "the four declare all others dead");
+    assert!(
+        first.number("false_positives_per_run") >= Some(40.0),
+        "the four declare all others dead"
+    );
     assert_eq!(majority.number("false_positives_per_run"), Some(4.0));
     assert_eq!(first.number("detection_s_mean"), first.number("detection_first_s_mean"));
     assert_eq!(majority.number("detection_s_mean"), first.number("detection_majority_s_mean"));
@@ -209,10 +226,15 @@ fn with_a_majority_only_the_side_that_is_cut_off_counts_as_false_positives() {
 #[test]
 fn a_minority_becomes_the_majority_when_the_others_crash() {
     // 24 of the 40 are paused before they can notice the first crash.
-    let faults = "faults=[{kind='crash',nodes='n39',at='60s'},{kind='pause',nodes='n0..n23',at='61s',for='1m'},\
-                  {kind='crash',nodes='n0..n23',at='100s'}]";
-    let changes =
-        ["--set", "topology={kind='gossip',verdict_by='majority'}", "--set", "timeout=20s", "--set", faults];
+    let faults = "faults=[{kind='crash',nodes='n39',at='60s'},{kind='pause',nodes='n0..n23',at='61s',for='1m'},{kind='crash',nodes='n0..n23',at='100s'}]";
+    let changes = [
+        "--set",
+        "topology={kind='gossip',verdict_by='majority'}",
+        "--set",
+        "timeout=20s",
+        "--set",
+        faults,
+    ];
     let output = hbsim_with_input(
         CLUSTER,
         &[&["run", "-", "--format", "csv", "--all-columns"][..], &changes].concat(),

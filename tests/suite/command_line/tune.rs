@@ -26,8 +26,11 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
     let recommendation = &result["recommendation"];
     assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "32s"]);
     assert!(recommendation["settings"].to_string().contains("session.timeout.ms=32000"));
-    for (goal, text, limit) in [("detection", "p99 < 40s", 40.0), ("false_positives", "< 1/month", 1.0)] {
-        let [low, value, high] = ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
+    for (goal, text, limit) in
+        [("detection", "p99 < 40s", 40.0), ("false_positives", "< 1/month", 1.0)]
+    {
+        let [low, value, high] =
+            ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
         assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
         assert_eq!(
             (&recommendation[goal]["goal"], &recommendation[goal]["met"]),
@@ -56,14 +59,24 @@ fn goals_that_are_not_shown_are_not_met() {
             "of the crashes are never detected",
         ),
         (
-            "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over topology.interval=1s",
+            "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over \
+             topology.interval=1s",
             "100 % of the crashes",
         ),
         ("etcd-lease --nodes 3 --survive 60s --keep interval", "within the limits of --keep"),
-        ("patroni --survive 60s --keep retry_timeout", "Option: ttl=150 and retry_timeout=70 would"),
-        ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
+        (
+            "patroni --survive 60s --keep retry_timeout",
+            "Option: ttl=150 and retry_timeout=70 would",
+        ),
+        (
+            "swim --nodes 10 --detect max<1m --over topology.interval=1s",
+            "no simulation shows a maximum",
+        ),
         ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
-        ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),
+        (
+            "kubernetes-node --nodes 20 --detect 2s",
+            "The fastest advisable setting that was found needs",
+        ),
     ]);
 }
 
@@ -76,7 +89,8 @@ fn no_goal_is_met_if_heartbeats_do_not_get_through() {
             "than the monitor can process",
         ),
         (
-            "first --nodes 30 --detect 10s --false-positives 1/day --set network.loss=1.0 --over topology.interval=1s",
+            "first --nodes 30 --detect 10s --false-positives 1/day --set network.loss=1.0 --over \
+             topology.interval=1s",
             "lost or late heartbeats",
         ),
     ]);
@@ -98,8 +112,18 @@ fn assert_not_met(rows: &[(&str, &str)]) {
 #[test]
 fn the_rule_changes_as_little_as_the_goals_require() {
     for (rule, options, interval, timeout) in [
-        ("settings that meet the goals stay", "--detect 20s --false-positives 10/month", "5s", "15s"),
-        ("the interval stays, and 20 % are a margin", "--detect 80s --false-positives 1/month", "5s", "60s"),
+        (
+            "settings that meet the goals stay",
+            "--detect 20s --false-positives 10/month",
+            "5s",
+            "15s",
+        ),
+        (
+            "the interval stays, and 20 % are a margin",
+            "--detect 80s --false-positives 1/month",
+            "5s",
+            "60s",
+        ),
         ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "8s"),
         ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "32s"),
         ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
@@ -110,7 +134,12 @@ fn the_rule_changes_as_little_as_the_goals_require() {
             "4s",
         ),
         ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "8s"),
-        ("a value of --keep stays", "--detect 10s --set detector.misses=4 --keep misses", "1s", "4s"),
+        (
+            "a value of --keep stays",
+            "--detect 10s --set detector.misses=4 --keep misses",
+            "1s",
+            "4s",
+        ),
         (
             "--over limits the values",
             "--detect 10s --over topology.interval=1s..2s,detector.misses=3,4,9",
@@ -126,7 +155,8 @@ fn the_rule_changes_as_little_as_the_goals_require() {
 /// Seven questions from public threads.
 #[test]
 fn questions_of_operators_get_the_change_that_solved_their_problem() {
-    let worker = "first --nodes 30 --set interval=20s --set detector={kind='timeout',timeout='60s',check={every='30s'}}";
+    let worker = "first --nodes 30 --set interval=20s --set \
+        detector={kind='timeout',timeout='60s',check={every='30s'}}";
     for (thread, question, answer) in [
         (
             "mitodl/ol-infrastructure#5449",
@@ -141,7 +171,8 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         ("docling-project/docling-jobkit#102", worker, "A dead machine is detected within 8"),
         (
             "aio-libs/aiokafka#848",
-            "kafka-consumer --nodes 2 --survive 7m --set max_poll_records=500 --set request_timeout_ms=40000",
+            "kafka-consumer --nodes 2 --survive 7m --set max_poll_records=500 --set \
+             request_timeout_ms=40000",
             "If only the application stalls, use max.poll.interval.ms=600000.",
         ),
         (
@@ -149,11 +180,16 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
             "kubernetes-eviction --nodes 6 --detect 180s",
             "Use tolerationSeconds=80.",
         ),
-        ("daydreamlive/DEMON#248", "websocket --nodes 10 --survive stall=60s", "Use ping_timeout=65."),
+        (
+            "daydreamlive/DEMON#248",
+            "websocket --nodes 10 --survive stall=60s",
+            "Use ping_timeout=65.",
+        ),
         ("pika/pika#930", "rabbitmq --nodes 3 --survive stall=10m", "Use heartbeat=450."),
     ] {
         let ProgramOutput { code, stdout, stderr } = tune(question);
-        let is_expected = code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22;
+        let is_expected =
+            code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22;
         assert!(is_expected, "{thread}\n{stdout}{stderr}");
     }
 }
@@ -198,20 +234,33 @@ fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
     for (question, changes, line) in [
-        ("kubernetes-liveness --nodes 3 --survive stall=21s", "timeoutSeconds=7", "timeoutSeconds: 7"),
+        (
+            "kubernetes-liveness --nodes 3 --survive stall=21s",
+            "timeoutSeconds=7",
+            "timeoutSeconds: 7",
+        ),
         (
             "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
             "failureThreshold=4",
             "failureThreshold: 4",
         ),
         (
-            "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive 30s",
+            "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive \
+             30s",
             "failureThreshold=8",
             "failureThreshold: 8",
         ),
-        ("kubernetes-eviction --nodes 6 --survive 10m", "tolerationSeconds=750", "tolerationSeconds: 750"),
+        (
+            "kubernetes-eviction --nodes 6 --survive 10m",
+            "tolerationSeconds=750",
+            "tolerationSeconds: 750",
+        ),
         ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
-        ("haproxy-http --nodes 4 --survive stall=20s", "timeout check=6000ms", "timeout check 6000ms"),
+        (
+            "haproxy-http --nodes 4 --survive stall=20s",
+            "timeout check=6000ms",
+            "timeout check 6000ms",
+        ),
         (
             "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
             "session.timeout.ms=30000",
@@ -243,7 +292,8 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
 #[test]
 fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
     let result = result(
-        "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s --keep session.timeout.ms",
+        "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s --keep \
+         session.timeout.ms",
     );
     assert!(
         result["answer"]
@@ -273,7 +323,8 @@ fn without_goals_the_current_settings_are_reviewed() {
     }
 }
 
-/// After an outage of 1.7 s, TCP sends again only 3.3 s after its start. The followers then often elect another leader.
+/// After an outage of 1.7 s, TCP sends again only 3.3 s after its start. The followers then often
+/// elect another leader.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn an_outage_that_causes_an_election_is_not_survived() {
@@ -300,35 +351,53 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "leaves out the partition in faults.0, which occurs only once",
         ),
-        ("bfd --nodes 2 --survive stall=1m".to_owned(), 0, "assumes that heartbeats go on during a stall"),
-        ("bfd --nodes 2 --survive 2s".to_owned(), 0, "A stall of the application needs no change if"),
+        (
+            "bfd --nodes 2 --survive stall=1m".to_owned(),
+            0,
+            "assumes that heartbeats go on during a stall",
+        ),
+        (
+            "bfd --nodes 2 --survive 2s".to_owned(),
+            0,
+            "A stall of the application needs no change if",
+        ),
         (
             "cockroachdb --nodes 3 --detect 5s".to_owned(),
             0,
             "margin of 20 %, because the preset is from documentation",
         ),
         ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "Test that"),
-        ("patroni --set failsafe_mode=true --detect 1m".to_owned(), 0, "as far as they are simulated"),
+        (
+            "patroni --set failsafe_mode=true --detect 1m".to_owned(),
+            0,
+            "as far as they are simulated",
+        ),
         ("haproxy --nodes 2 --set downinter=500ms".to_owned(), 0, "downinter is not simulated"),
         ("haproxy --keep inter,fall --detect 1s".to_owned(), 1, "Your settings are not shown"),
     ] {
         let output = tune(&arguments);
         let answer = output.stdout.split("\n\n").next().unwrap_or_default().replace('\n', " ");
-        assert!(output.code == Some(code) && answer.contains(part), "{arguments}\n{answer}{}", output.stderr);
+        assert!(
+            output.code == Some(code) && answer.contains(part),
+            "{arguments}\n{answer}{}",
+            output.stderr
+        );
     }
 }
 
 #[test]
 fn other_conditions_keep_the_faults_of_the_user() {
     let output =
-        tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]").stdout;
+        tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]")
+            .stdout;
     assert!(output.replace('\n', " ").contains("rack, busy and wan 300/month"), "{output}");
 }
 
 #[test]
 fn the_current_setting_counts_undetected_crashes() {
-    let result =
-        result("monitor-dies --nodes 50 --replications 4 --detect p99<16s --over detector.misses=2..3");
+    let result = result(
+        "monitor-dies --nodes 50 --replications 4 --detect p99<16s --over detector.misses=2..3",
+    );
     assert_eq!(result["current"]["detection"]["value"], Value::Null);
     assert_eq!(result["current"]["detection"]["met"], false);
 }
@@ -336,8 +405,16 @@ fn the_current_setting_counts_undetected_crashes() {
 #[test]
 fn the_recommended_scenario_can_be_run() {
     let out = scratch("tune-out").join("found");
-    let output =
-        hbsim_ok(&["tune", "kafka-consumer", "--detect", "40s", "--format", "json", "--out", utf8(&out)]);
+    let output = hbsim_ok(&[
+        "tune",
+        "kafka-consumer",
+        "--detect",
+        "40s",
+        "--format",
+        "json",
+        "--out",
+        utf8(&out),
+    ]);
     assert_eq!(fs::read_to_string(out.join("result.json")).expect("the result"), output.stdout);
     let goal = "expect=[{metric='detection_s_p50',above='30s',below='38s'}]";
     hbsim_ok(&["run", utf8(&out.join("recommended.toml")), "--set", goal]);
@@ -346,8 +423,8 @@ fn the_recommended_scenario_can_be_run() {
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn simulated_results_do_not_depend_on_the_threads() {
-    let [one, two] =
-        [1, 2].map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));
+    let [one, two] = [1, 2]
+        .map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));
     assert_eq!(one, two);
 }
 
@@ -363,7 +440,10 @@ fn invalid_searches_are_rejected() {
         ("haproxy --detect 9s --keep fall --over fall=2,3", "--keep says that it must not change"),
         ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
-        ("first --detect 9s --over topology.interval=1s..soon", "`soon` is not a value of topology.interval"),
+        (
+            "first --detect 9s --over topology.interval=1s..soon",
+            "`soon` is not a value of topology.interval",
+        ),
         ("first --detect 9s --over detector.mises=2,3", "did you mean `misses`?"),
         (
             "first --detect 9s --over detector.misses=2,3 --over detector.margin=1s",
@@ -371,7 +451,11 @@ fn invalid_searches_are_rejected() {
         ),
     ] {
         let output = tune(arguments);
-        assert!(output.code == Some(2) && output.stderr.contains(message), "{arguments}\n{}", output.stderr);
+        assert!(
+            output.code == Some(2) && output.stderr.contains(message),
+            "{arguments}\n{}",
+            output.stderr
+        );
     }
 }
 
@@ -388,9 +472,16 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
     };
     let pauses = |distance: f64| -> String {
         let pause = |end: f64| {
-            format!("[{end:.3}s][info][gc] GC(1) Pause Full (Allocation Failure) 9M->8M(9M) 4000.000ms\n")
+            format!(
+                "[{end:.3}s][info][gc] GC(1) Pause Full (Allocation Failure) 9M->8M(9M) \
+                 4000.000ms\n"
+            )
         };
-        (0..6).map(|number| 100.0 + distance * f64::from(number)).chain([40_000.0]).map(pause).collect()
+        (0..6)
+            .map(|number| 100.0 + distance * f64::from(number))
+            .chain([40_000.0])
+            .map(pause)
+            .collect()
     };
     let file = scratch("tune-close-events").join("log");
     for (arguments, spread, close) in [
@@ -419,26 +510,36 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
 /// Each log has a silence of 12 s or more.
 #[test]
 fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
-    let reply = |number: u32| format!("64 bytes from 10.0.0.2: icmp_seq={number} ttl=62 time=0.4 ms\n");
-    let frozen =
-        |number| format!("[{}.000000] {}", 1_793_672_045 + number + 60 * (number / 1800), reply(number));
+    let reply =
+        |number: u32| format!("64 bytes from 10.0.0.2: icmp_seq={number} ttl=62 time=0.4 ms\n");
+    let frozen = |number| {
+        format!("[{}.000000] {}", 1_793_672_045 + number + 60 * (number / 1800), reply(number))
+    };
     let pause = |second| format!("[{second}.000s][info][gc] GC(1) Pause Mark Start 0.015ms\n");
     let stall = "[3600.000s][info][gc] Allocation Stall (heartbeat) 12000.123ms\n";
     let file = scratch("tune-silences").join("log");
     for (option, log, cause) in [
-        ("--ping", (1..3600).chain(36_600..40_000).map(reply).collect::<String>(), "the outage of 9.17 h"),
+        (
+            "--ping",
+            (1..3600).chain(36_600..40_000).map(reply).collect::<String>(),
+            "the outage of 9.17 h",
+        ),
         ("--ping", (1..3600).map(frozen).collect(), "the pause of 61 s"),
         ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "the pause of 12 s"),
     ] {
         fs::write(&file, log).expect("the log can be written");
         let goals = "--detect 10s --false-positives 1/month --over session.timeout.ms=9500";
-        let result = result(&format!("kafka-consumer --nodes 5 --in quiet {goals} {option} {}", utf8(&file)));
+        let result = result(&format!(
+            "kafka-consumer --nodes 5 --in quiet {goals} {option} {}",
+            utf8(&file)
+        ));
         let name = result["best"]["causes"][0]["name"].as_str();
         assert!(name.is_some_and(|name| name.starts_with(cause)), "{result}");
     }
 }
 
-/// Late heartbeats withdraw verdicts, so 400 crashes leave the upper limit of the p99 far above the goal.
+/// Late heartbeats withdraw verdicts, so 400 crashes leave the upper limit of the p99 far above the
+/// goal.
 #[test]
 fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
     let reply = |number: u32| {
@@ -448,7 +549,9 @@ fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
     };
     let file = scratch("tune-jitter").join("log");
     fs::write(&file, (1..=3600).map(reply).collect::<String>()).expect("the log can be written");
-    let result =
-        result(&format!("measured-network --nodes 20 --in quiet --detect 3s --ping {}", utf8(&file)));
+    let result = result(&format!(
+        "measured-network --nodes 20 --in quiet --detect 3s --ping {}",
+        utf8(&file)
+    ));
     assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
 }

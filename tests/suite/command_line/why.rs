@@ -1,4 +1,5 @@
-//! `hbsim why`: the explanation of a wrong opinion or a crash, and settings that would have prevented it.
+//! `hbsim why`: the explanation of a wrong opinion or a crash, and settings that would have
+//! prevented it.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -21,9 +22,15 @@ fn explanations_are_as_stored_in_tests_why() {
         ("partition", &["tests/data/why/partition.toml", "--wrong-opinion", "2"]),
         ("partition-quorum", &["split-brain"]),
         ("partition-leader", &["isolated-leader"]),
-        ("partition-outvoted", &["one-way", "--set", "faults.0.direction=in", "--set", "topology.quorum=2"]),
+        (
+            "partition-outvoted",
+            &["one-way", "--set", "faults.0.direction=in", "--set", "topology.quorum=2"],
+        ),
         ("crash-without-monitor", &["monitor-dies", "--crash", "40"]),
-        ("crash-before-restart-of-monitor", &["monitor-dies", "--set", "faults.0.for=5s", "--crash", "1"]),
+        (
+            "crash-before-restart-of-monitor",
+            &["monitor-dies", "--set", "faults.0.for=5s", "--crash", "1"],
+        ),
         ("tcp", &["tests/data/why/tcp.toml"]),
         ("fast-clock", &["tests/data/why/fast-clock.toml"]),
         ("standby", &["tests/data/why/standby.toml"]),
@@ -38,15 +45,24 @@ fn explanations_are_as_stored_in_tests_why() {
         ("crash-leader", &["leader"]),
         ("crash-receive-queue", &["tests/data/why/crash-receive-queue.toml", "--crash", "5"]),
         ("crash-during-pause", &["tests/data/why/crash-during-pause.toml", "--crash", "1"]),
-        ("crash-reported-twice", &["tests/data/why/crash-reported-twice.toml", "--crash", "1", "--run", "1"]),
-        ("crash-after-wrong-opinion", &["tests/data/why/crash-reported-twice.toml", "--crash", "1"]),
+        (
+            "crash-reported-twice",
+            &["tests/data/why/crash-reported-twice.toml", "--crash", "1", "--run", "1"],
+        ),
+        (
+            "crash-after-wrong-opinion",
+            &["tests/data/why/crash-reported-twice.toml", "--crash", "1"],
+        ),
     ] {
         let output = hbsim_ok(&[&["why"], arguments].concat());
         assert_eq!(output.stderr, "", "{name}");
         let lines: Vec<&str> = output.stdout.lines().collect();
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{name}\n{}", output.stdout);
         assert!(lines.len() <= 150, "{name} has {} lines", lines.len());
-        differences.extend(difference(&project().join(format!("tests/data/why/{name}.txt")), &output.stdout));
+        differences.extend(difference(
+            &project().join(format!("tests/data/why/{name}.txt")),
+            &output.stdout,
+        ));
     }
     must_all_agree(&differences);
 }
@@ -56,7 +72,10 @@ fn wrong_opinions(out: &Path, arguments: &[&str]) -> Vec<[String; 3]> {
     let options = ["--replications", "1", "--quiet", "--out", utf8(out)];
     hbsim_ok(&[&["run"], arguments, &options].concat());
     let table = CsvTable::read(out, "wrong_opinions.csv");
-    table.rows().map(|row| ["observer", "subject", "start_s"].map(|name| row.text(name).to_owned())).collect()
+    table
+        .rows()
+        .map(|row| ["observer", "subject", "start_s"].map(|name| row.text(name).to_owned()))
+        .collect()
 }
 
 #[test]
@@ -115,7 +134,8 @@ fn each_suggested_setting_prevents_the_wrong_opinion() {
 fn the_number_of_a_wrong_opinion_is_its_row_in_the_table() {
     let rows = wrong_opinions(&scratch("why-rows").join("out"), &["lossy-network"]);
     for number in [1, rows.len()] {
-        let report = hbsim_ok(&["why", "lossy-network", "--wrong-opinion", &number.to_string()]).stdout;
+        let report =
+            hbsim_ok(&["why", "lossy-network", "--wrong-opinion", &number.to_string()]).stdout;
         let title = report.lines().next().expect("the answer");
         let [observer, subject, _] = &rows[number - 1];
         assert!(
@@ -153,7 +173,12 @@ fn what_does_not_exist_is_rejected_with_the_valid_numbers() {
         (&["firts"], "there is no scenario firts", "first"),
     ] {
         let output = hbsim(&[&["why"], arguments].concat());
-        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}\n{}", output.stderr);
+        assert_eq!(
+            (output.code, output.stdout.as_str()),
+            (Some(2), ""),
+            "{arguments:?}\n{}",
+            output.stderr
+        );
         for words in [reason, help] {
             assert!(output.stderr.contains(words), "{arguments:?}\n{}", output.stderr);
         }
@@ -193,7 +218,8 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "default-server fall",
         ),
         (
-            "worker-ttl --set faults.0={kind='pause',scope='application',nodes='n0',at='2m',for='1m'}",
+            "worker-ttl --set \
+             faults.0={kind='pause',scope='application',nodes='n0',at='2m',for='1m'}",
             "because the application of n0",
             "\nttl=",
         ),
@@ -209,7 +235,11 @@ fn a_real_system_gets_advice_in_its_own_names() {
         ),
         ("kubernetes-node", "In this system", "node-monitor-grace-period=50s sets the timeout"),
     ] {
-        let text = hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;
-        assert!(text.contains(advice) && text.contains(line) && !text.contains("detector."), "{text}");
+        let text =
+            hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;
+        assert!(
+            text.contains(advice) && text.contains(line) && !text.contains("detector."),
+            "{text}"
+        );
     }
 }

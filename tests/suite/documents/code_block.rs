@@ -24,13 +24,15 @@ pub(super) struct Command {
 impl Command {
     fn new(line: usize, text: &str) -> Command {
         let (text, comment) = text.split_once(" #").unwrap_or((text, ""));
-        let exit_code = comment.split_once("exits with ").map(|(_, code)| code.trim_end_matches('.'));
+        let exit_code =
+            comment.split_once("exits with ").map(|(_, code)| code.trim_end_matches('.'));
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let text = text.replacen("cargo run --release -- ", "hbsim ", 1);
         Command {
             line,
             text,
-            exit_code: exit_code.map_or(0, |code| code.parse().expect("the comment contains an exit code")),
+            exit_code: exit_code
+                .map_or(0, |code| code.parse().expect("the comment contains an exit code")),
             is_in_text: false,
             written: Vec::new(),
             output: Vec::new(),
@@ -67,21 +69,28 @@ pub(super) struct Page {
 impl Page {
     pub(super) fn read(path: &Path) -> Page {
         let text = fs::read_to_string(path).expect("the document can be read");
-        let name = path.strip_prefix(project()).expect("a file of the project").display().to_string();
+        let name =
+            path.strip_prefix(project()).expect("a file of the project").display().to_string();
         let lines: Vec<String> = text.lines().map(str::to_owned).collect();
-        let mut page = Page { path: path.to_owned(), name, lines, blocks: Vec::new(), errors: Vec::new() };
+        let mut page =
+            Page { path: path.to_owned(), name, lines, blocks: Vec::new(), errors: Vec::new() };
         page.find_blocks();
         page
     }
 
     /// Writes the current output of the sessions into the document.
-    pub(super) fn rewrite<'a>(&self, sessions: impl Iterator<Item = (&'a CodeBlock, &'a Vec<String>)>) {
+    pub(super) fn rewrite<'a>(
+        &self,
+        sessions: impl Iterator<Item = (&'a CodeBlock, &'a Vec<String>)>,
+    ) {
         let mut lines = self.lines.clone();
         // Start at the end, so that the line numbers of earlier sessions do not change.
-        let mut sessions: Vec<_> = sessions.filter_map(|(block, now)| Some((block.session?, now))).collect();
+        let mut sessions: Vec<_> =
+            sessions.filter_map(|(block, now)| Some((block.session?, now))).collect();
         sessions.sort_unstable_by_key(|(at, _)| std::cmp::Reverse(*at));
         for ((from, to, indent), now) in sessions {
-            let indented = now.iter().map(|line| format!("{:indent$}{line}", "").trim_end().to_owned());
+            let indented =
+                now.iter().map(|line| format!("{:indent$}{line}", "").trim_end().to_owned());
             lines.splice(from..to, indented);
         }
         if lines != self.lines {
@@ -99,8 +108,10 @@ impl Page {
                 self.add_text(&std::mem::take(&mut paragraph));
                 let indent = line.len() - content.len();
                 let length = lines[at + 1..].iter().take_while(|line| line.trim() != "```").count();
-                let inner: Vec<&str> =
-                    lines[at + 1..][..length].iter().map(|line| line.get(indent..).unwrap_or("")).collect();
+                let inner: Vec<&str> = lines[at + 1..][..length]
+                    .iter()
+                    .map(|line| line.get(indent..).unwrap_or(""))
+                    .collect();
                 self.add_block(language.trim(), at + 1, indent, &inner);
                 at += length + 1;
             } else if content.is_empty() {
@@ -119,17 +130,27 @@ impl Page {
         match language {
             "" if lines.first().is_some_and(|line| command_in(line).is_some()) => {
                 let commands = session(from, lines);
-                self.blocks.push(CodeBlock { commands, session: Some((from, from + lines.len(), indent)) });
+                self.blocks.push(CodeBlock {
+                    commands,
+                    session: Some((from, from + lines.len(), indent)),
+                });
             }
             "" => self.errors.push(format!(
-                "{position}: a session starts with `$ `; use the language `sh` for other commands and `text` for drawings"
+                "{position}: a session starts with `$ `; use the language `sh` for other commands \
+                 and `text` for drawings"
             )),
             "sh" => self.blocks.push(CodeBlock { commands: list(from, lines), session: None }),
             "text" if lines.iter().any(|line| line.starts_with("$ ")) => {
-                self.errors.push(format!("{position}: a block with the language `text` has commands: remove `text`, or use `sh`"));
+                self.errors.push(format!(
+                    "{position}: a block with the language `text` has \
+                    commands: remove `text`, or use `sh`"
+                ));
             }
             "text" | "toml" | "rust" | "json" | "python" => {}
-            other => self.errors.push(format!("{position}: unknown language {other}: see tests/suite/documents.rs")),
+            other => self.errors.push(format!(
+                "{position}: unknown language {other}: see \
+                tests/suite/documents.rs"
+            )),
         }
     }
 

@@ -28,7 +28,10 @@ const FILES: [(&str, Source); 13] = [
     ("mine.toml", Source::Command("hbsim show kubernetes-node > mine.toml")),
     ("folder", Source::Command("mkdir folder && hbsim show ties > folder/ties.toml")),
     ("quiet", Source::Command("hbsim run --replications 3 ties --out quiet")),
-    ("lossy", Source::Command("hbsim run --replications 3 ties --set network.loss=0.1 --out lossy")),
+    (
+        "lossy",
+        Source::Command("hbsim run --replications 3 ties --set network.loss=0.1 --out lossy"),
+    ),
     ("results", Source::Command("hbsim run --replications 3 ties --out results")),
     ("gc.log", Source::Project("scenarios/measured/gc.log")),
     ("ping.log", Source::Project("scenarios/measured/ping.log")),
@@ -67,10 +70,14 @@ impl<'a> CommandFolder<'a> {
     }
 
     fn run_in_shell(&self, command: &str) -> ProgramOutput {
-        let program = Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
+        let program =
+            Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
         let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
         let mut shell = Command::new("sh");
-        shell.args(["-c", &format!("exec 2>&1\n{command}")]).env("PATH", path).env_remove("COLUMNS");
+        shell
+            .args(["-c", &format!("exec 2>&1\n{command}")])
+            .env("PATH", path)
+            .env_remove("COLUMNS");
         run(shell.current_dir(&self.folder).stdin(Stdio::null()))
     }
 
@@ -80,8 +87,9 @@ impl<'a> CommandFolder<'a> {
             let mut previous = "";
             let mut is_read = false;
             for word in words(command) {
-                let is_name =
-                    word.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+                let is_name = word
+                    .strip_prefix(name)
+                    .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
                 is_read |= is_name && !["new", ">", "--out", "-o", "--report"].contains(&previous);
                 previous = word;
             }
@@ -97,8 +105,10 @@ impl<'a> CommandFolder<'a> {
                 Source::Project(path) => copy(&project().join(path), &target),
                 Source::Page(path) => {
                     let page = fs::read_to_string(project().join(path)).expect("it can be read");
-                    let scenario: String =
-                        page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
+                    let scenario: String = page
+                        .split("```")
+                        .filter_map(|block| block.strip_prefix("toml\n"))
+                        .collect();
                     fs::write(target, scenario).expect("it can be written");
                 }
             }

@@ -17,13 +17,15 @@ fn matches(shown: &str, line: &str) -> bool {
 
 /// The first difference between the document and the output, if any.
 pub(super) fn first_difference(shown: &[String], lines: &[&str]) -> Option<String> {
-    // The possible numbers of output lines that the document has covered so far. Omitted lines allow several.
+    // The possible numbers of output lines that the document has covered so far. Omitted lines
+    // allow several.
     let mut reached = vec![0];
     for (at, one) in shown.iter().enumerate() {
         reached = match one == OMITTED {
             true => (reached[0]..=lines.len()).collect(),
             false => {
-                let next = |so_far: &usize| lines.get(*so_far).is_some_and(|line| matches(one, line));
+                let next =
+                    |so_far: &usize| lines.get(*so_far).is_some_and(|line| matches(one, line));
                 reached.iter().filter(|so_far| next(so_far)).map(|so_far| so_far + 1).collect()
             }
         };
@@ -35,8 +37,8 @@ pub(super) fn first_difference(shown: &[String], lines: &[&str]) -> Option<Strin
     (!is_all).then(|| format!("the output continues with: {}", lines[reached[reached.len() - 1]]))
 }
 
-/// The text for the document: the current versions of its lines, with the same lines omitted. If no line is similar, the
-/// whole output.
+/// The text for the document: the current versions of its lines, with the same lines omitted. If no
+/// line is similar, the whole output.
 pub(super) fn update(shown: &[String], lines: &[&str]) -> Vec<String> {
     let mut now: Vec<String> = Vec::new();
     let mut from = 0;
@@ -92,7 +94,8 @@ fn similar_lines(shown: &[String], lines: &[&str]) -> Vec<(usize, usize)> {
                 paired[at + 1][to + 1] =
                     alike + best[at][to].max(if before > 0 { before + NEIGHBOUR_BONUS } else { 0 });
             }
-            best[at + 1][to + 1] = best[at + 1][to].max(best[at][to + 1]).max(paired[at + 1][to + 1]);
+            best[at + 1][to + 1] =
+                best[at + 1][to].max(best[at][to + 1]).max(paired[at + 1][to + 1]);
         }
     }
     let mut pairs = Vec::new();
@@ -113,7 +116,8 @@ fn similar_lines(shown: &[String], lines: &[&str]) -> Vec<(usize, usize)> {
     pairs
 }
 
-/// The similarity of two lines in percent; 0 if it is too small. Two different numbers are half similar.
+/// The similarity of two lines in percent; 0 if it is too small. Two different numbers are half
+/// similar.
 fn similarity(shown: &str, line: &str) -> u32 {
     let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
     let (mut one, mut other) = (words(shown), words(line));
@@ -129,7 +133,8 @@ fn similarity(shown: &str, line: &str) -> u32 {
     for (i, a) in one.iter().enumerate() {
         for (k, b) in other.iter().enumerate() {
             let alike = if a == b { 2 } else { u32::from(has_digit(a) && has_digit(b)) };
-            common[i + 1][k + 1] = (common[i][k] + alike).max(common[i + 1][k]).max(common[i][k + 1]);
+            common[i + 1][k + 1] =
+                (common[i][k] + alike).max(common[i + 1][k]).max(common[i][k + 1]);
         }
     }
     let share = 100 * common[one.len()][other.len()] / (2 * one.len().max(other.len()) as u32);
@@ -175,12 +180,20 @@ mod tests {
     #[test]
     fn an_update_omits_the_same_lines() {
         let output: Vec<&str> =
-            "name     time\nfirst   2.5 s\nsecond   3 s\nthird   4 s\n\ndigest 77".lines().collect();
+            "name     time\nfirst   2.5 s\nsecond   3 s\nthird   4 s\n\ndigest 77"
+                .lines()
+                .collect();
         for (shown, now) in [
             // Numbers changed.
-            ("name  time\n…\nsecond 9 s\n…\ndigest 1", "name     time\n…\nsecond   3 s\n…\ndigest 77"),
+            (
+                "name  time\n…\nsecond 9 s\n…\ndigest 1",
+                "name     time\n…\nsecond   3 s\n…\ndigest 77",
+            ),
             // A new line between neighbours is added.
-            ("first 1 s\nthird 9 s\n…", "name     time\nfirst   2.5 s\nsecond   3 s\nthird   4 s\n…"),
+            (
+                "first 1 s\nthird 9 s\n…",
+                "name     time\nfirst   2.5 s\nsecond   3 s\nthird   4 s\n…",
+            ),
             // A line that no longer exists is deleted.
             ("…\nsecond 1 s\nnowhere to be found\n…", "…\nsecond   3 s\n…"),
             // A shortened line stays short.

@@ -33,7 +33,8 @@ fn every_link_has_a_target() {
         for link in links.filter(|link| !link.contains("://")) {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
-            let has_heading = || prose(&target).lines().filter_map(anchor).any(|found| found == heading);
+            let has_heading =
+                || prose(&target).lines().filter_map(anchor).any(|found| found == heading);
             if !target.exists() || !heading.is_empty() && !has_heading() {
                 broken.push(format!("{}: {link}", page.name));
             }

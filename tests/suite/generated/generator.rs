@@ -1,9 +1,11 @@
 //! Makes a valid random scenario from a seed.
 //!
-//! It begins with a topology and a detector, and tries to add random settings one by one. A setting stays if hbsim still
-//! accepts the scenario. So the generator need not know which keys go together, and a new key is one line here.
+//! It begins with a topology and a detector, and tries to add random settings one by one. A setting
+//! stays if hbsim still accepts the scenario. So the generator need not know which keys go
+//! together, and a new key is one line here.
 //!
-//! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of [`WORDS`].
+//! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of
+//! [`WORDS`].
 
 use hbsim::internals::{Document, Random, RandomPurpose, RandomStreams, Scenario};
 use toml::{Table, Value};
@@ -43,7 +45,8 @@ const DETECTORS: &[&str] = &[
 
 /// Settings of failure detection. They do not change the messages of most topologies.
 const DETECTION: &[&str] = &[
-    "detector.check = <'timer'|{ every = '700ms' }|{ every = '1s', phase = PHASE }|{ bucket = '1500ms' }>",
+    "detector.check = <'timer'|{ every = '700ms' }|{ every = '1s', phase = PHASE }|{ bucket = \
+     '1500ms' }>",
     "detector = { check = { every = '1s' }, timestamp = 'noticed' }",
     "detector.at_deadline = <'in-time'|'late'>",
     "detector.timestamp = <'arrival'|'sent'>",
@@ -67,10 +70,12 @@ const DETECTION: &[&str] = &[
     "verdict.probation = <'1s'|'4s'>",
     "verdict.successes = <2|3>",
     "verdict.local_pause_guard = <'off'|'1s'|{ over = '500ms', hold = '2s' }>",
-    "verdict.limit = <{ rate = '6/m', burst = 2 }|{ alarm = 0.4, alarm_rate = '2/m' }|{ alarm = 0.5, alarm_min = 2 }>",
+    "verdict.limit = <{ rate = '6/m', burst = 2 }|{ alarm = 0.4, alarm_rate = '2/m' }|{ alarm = \
+     0.5, alarm_min = 2 }>",
 ];
 
-/// All other settings. Several lines can name the same key, with values or company that suit different topologies.
+/// All other settings. Several lines can name the same key, with values or company that suit
+/// different topologies.
 const SETTINGS: &[&str] = &[
     "topology.phase = <'random'|'aligned'>",
     "topology.schedule = <'fixed-rate'|'fixed-delay'|'fixed-delay'>",
@@ -78,13 +83,16 @@ const SETTINGS: &[&str] = &[
     "topology.catch_up = <'one'|'none'|'all'>",
     "topology.on_resume = <'timers'|'messages'>",
     "topology = { monitors = <2|3>, quorum = <1|2>, redundancy = 'all' }",
-    "topology = { monitors = <2|3>, redundancy = 'standby'<|, takeover_timeout = '2s', election_delay = '1s'> }",
+    "topology = { monitors = <2|3>, redundancy = 'standby'<|, takeover_timeout = '2s', \
+     election_delay = '1s'> }",
     "topology.watch_monitors = true",
     "topology.<replaced_after|exits_after> = '2500ms'",
     "topology.capacity = { per_message = <'30ms'|'80ms'><|, queue = 8> }",
-    "topology = { schedule = 'fixed-delay', <ack_timeout = '300ms'|ack_timeout = '3s'|retry_interval = '300ms'> }",
+    "topology = { schedule = 'fixed-delay', <ack_timeout = '300ms'|ack_timeout = \
+     '3s'|retry_interval = '300ms'> }",
     "topology = { announce = true, schedule = 'fixed-delay', jitter = [-0.1, 0.1] }",
-    "topology.<expiry_is_final = true|stall_limit = '2500ms'|stall_limit = '6s'|sent_by = 'application'|sent_by = 'process'|connection_check = '2s'>",
+    "topology.<expiry_is_final = true|stall_limit = '2500ms'|stall_limit = '6s'|sent_by = \
+     'application'|sent_by = 'process'|connection_check = '2s'>",
     "topology.probe_timeout = <'200ms'|'400ms'|'1700ms'>",
     "topology.answered_by = <'host'|'process'|'application'>",
     "topology.observers = <2|'all'>",
@@ -111,7 +119,8 @@ const SETTINGS: &[&str] = &[
     "topology = { coordinators = 2<|, takeover_timeout = '2s', election_delay = '1s'> }",
     "topology = { globals = <2|3>, quorum = <1|2> }",
     "topology.uplink = { interval = <'2s'|'5s'>, report = <'event'|'periodic'> }",
-    "topology.uplink.detector = <{ kind = 'misses', misses = 2, margin = '1s' }|{ kind = 'timeout', timeout = '12s' }>",
+    "topology.uplink.detector = <{ kind = 'misses', misses = 2, margin = '1s' }|{ kind = \
+     'timeout', timeout = '12s' }>",
     "topology.pre_vote = true",
     "topology.check_quorum = true",
     "topology.heartbeats = <'leader'|'all'>",
@@ -131,14 +140,18 @@ const SETTINGS: &[&str] = &[
     "network.bursts = BURSTS",
     "network.transport = <'udp'|'tcp'>",
     "network = { transport = 'tcp', rto = '700ms' }",
-    "network = { transport = 'tcp', connection = <'lasting' }|'per-request' }|'per-request' }\ntopology.connect_within = '600ms'>",
-    "network = { reconnect_after = '1s', connect_timeout = '2s'<|, reconnect_delay = ['0s', '1s']> }",
+    "network = { transport = 'tcp', connection = <'lasting' }|'per-request' }|'per-request' }\n\
+     topology.connect_within = '600ms'>",
+    "network = { reconnect_after = '1s', connect_timeout = '2s'<|, reconnect_delay = ['0s', '1s']> \
+     }",
     "network = { transport = 'tcp', on_disconnect = <'ignore'|'suspect'|'probe'> }",
     "network.links = [{ from = <'n0'|'n0..n1'>, to = <'all'|'m0'>, LINK }]",
     "network.links = [{ from = 'all', to = 'n1', LINK }]",
-    "network = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK }, { name = 'c' }] }",
+    "network = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK \
+     }, { name = 'c' }] }",
     "conditions = <'quiet'|'rack'|'zone'|'busy'|'wan'><||\ncluster.one_host = true>",
-    "conditions = { name = 'mine', loss = 0.01, latency = LATENCY, faults = [{ name = 'own', FAULT }] }",
+    "conditions = { name = 'mine', loss = 0.01, latency = LATENCY, faults = [{ name = 'own', FAULT \
+     }] }",
     "clients.rate = '100/s'",
     "clients.rate = '3/s'",
     "clients.target = <'all'|'leader'>",
@@ -155,23 +168,28 @@ const SETTINGS: &[&str] = &[
     "clients.<async_replication|fencing_tokens> = true",
 ];
 
-/// Deployments and load. Few topologies accept them, so they are tried more often than other settings.
+/// Deployments and load. Few topologies accept them, so they are tried more often than other
+/// settings.
 const OF_OPERATIONS: &[&str] = &[
     "faults = [{ LEAVE }]",
-    "faults = [{ kind = 'join', nodes = NODES, at = <'0s'|'30s'|{ between = ['1s', '2m'] }><|, stagger = '9s'> }]",
+    "faults = [{ kind = 'join', nodes = NODES, at = <'0s'|'30s'|{ between = ['1s', '2m'] }><|, \
+     stagger = '9s'> }]",
     "faults = [{ FAULT, stagger = <'500ms'|'13s'> }]",
     "cluster.startup = <'300ms'|'4s'|'20s'>",
     "verdict.initial_delay = <'1s'|'15s'>",
-    "topology.<leave_by = 'reply'|leave_by = 'message'|leave_by = 'message'|answered_by = 'machine'>",
-    "clients = { rate = '100/s', capacity = <'26/s'|'40/s'|'60/s'>, backlog = <0|20|5000><|, retries = 2> }\
-     <|\ntopology.answered_by = 'application'|\ntopology.answered_by = 'application'>",
+    "topology.<leave_by = 'reply'|leave_by = 'message'|leave_by = 'message'|answered_by = \
+     'machine'>",
+    "clients = { rate = '100/s', capacity = <'26/s'|'40/s'|'60/s'>, backlog = <0|20|5000><|, \
+     retries = 2> }<|\ntopology.answered_by = 'application'|\n\
+     topology.answered_by = 'application'>",
 ];
 const CHANCE_OF_OPERATIONS: f64 = 0.2;
 
 const WORDS: &[(&str, &[&str])] = &[
     (
         "LEAVE",
-        &["kind = 'leave', nodes = NODES<|, drain = '50ms'|, drain = '3s'><||, stagger = '11s'>, TIMING"],
+        &["kind = 'leave', nodes = NODES<|, drain = '50ms'|, drain = '3s'><||, stagger = '11s'>, \
+             TIMING"],
     ),
     (
         "FAULT",
@@ -179,28 +197,35 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'crash', nodes = NODES, TIMING",
             "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
             "kind = 'hang', nodes = NODES, TIMING",
-            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|, receive_buffer = 2>, TIMING",
+            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|, \
+             receive_buffer = 2>, TIMING",
             "kind = 'pause', nodes = NODES, scope = <'process'|'application'|'io'|'io'>, TIMING",
-            "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = '300ms' }>, TIMING",
-            "kind = 'partition', isolate = NODES<|, direction = 'both'|, direction = 'in'|, direction = 'out'>, TIMING",
+            "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = \
+             '300ms' }>, TIMING",
+            "kind = 'partition', isolate = NODES<|, direction = 'both'|, direction = 'in'|, \
+             direction = 'out'>, TIMING",
             "kind = 'partition', <isolate = NODES|groups = ['n0', 'n1..n2']>, TIMING",
-            "kind = 'degrade', <nodes = NODES|links = { from = 'n0', to = 'all' }>, <loss = 0.3|latency_factor = 4>, TIMING",
+            "kind = 'degrade', <nodes = NODES|links = { from = 'n0', to = 'all' }>, <loss = \
+             0.3|latency_factor = 4>, TIMING",
             "kind = 'clock', nodes = NODES, drift = <-500000|-90000|900|70000|3000000>, TIMING",
-            "kind = 'replay', nodes = NODES, period = '1m'<|, offset = '5s'>, events = [EVENT, EVENT]",
+            "kind = 'replay', nodes = NODES, period = '1m'<|, offset = '5s'>, events = [EVENT, \
+             EVENT]",
         ],
     ),
     (
         "EVENT",
         &[
             "{ kind = <'outage'|'pause'>, at = <'3s'|'8s'|'40s'>, for = <'1s'|'4s'> }",
-            "{ <kind = 'latency', latency = '2s'|kind = 'loss', loss = 0.4>, at = '20s', for = '10s' }",
+            "{ <kind = 'latency', latency = '2s'|kind = 'loss', loss = 0.4>, at = '20s', for = \
+             '10s' }",
         ],
     ),
     (
         "TIMING",
         &[
-            "<at = '20s'|at = '23s'|at = '50.1s'|at = { between = ['0s', '2m'] }|mtbf = '1m'|every = '31s'>, \
-             for = <'100ms'|'2s'|'2.9s'|'7s'|'25s'|{ kind = 'exponential', mean = '4s' }>",
+            "<at = '20s'|at = '23s'|at = '50.1s'|at = { between = ['0s', '2m'] }|mtbf = \
+             '1m'|every = '31s'>, for = <'100ms'|'2s'|'2.9s'|'7s'|'25s'|{ kind = 'exponential', \
+             mean = '4s' }>",
             "<at = '21s'|mtbf = '30s'|at = '5s', every = '40s'>, for = <'1s'|'4s'|'12s'>",
             "at = <'0s'|'25s'|{ between = ['20s', '90s'] }>",
         ],
@@ -219,14 +244,18 @@ const WORDS: &[(&str, &[&str])] = &[
             "<latency = LATENCY|bursts = BURSTS|duplicate = 0.2>",
         ],
     ),
-    ("BURSTS", &["{ good_to_bad = <0.01|0.05>, bad_to_good = 0.3<|, loss_good = 0.01, loss_bad = 0.7> }"]),
+    (
+        "BURSTS",
+        &["{ good_to_bad = <0.01|0.05>, bad_to_good = 0.3<|, loss_good = 0.01, loss_bad = 0.7> }"],
+    ),
     (
         "LATENCY",
         &[
             // Constant latencies make many events simultaneous.
             "{ kind = 'constant', value = <'0s'|'1ms'|'100ms'|'500ms'|'1s'> }",
             "{ kind = 'constant', value = '100ms' }",
-            "{ kind = 'log-normal', median = '20ms', <p99 = '50ms'|p99 = '3s'|sigma = 1.0><|, floor = '30ms'>, cap = '9s' }",
+            "{ kind = 'log-normal', median = '20ms', <p99 = '50ms'|p99 = '3s'|sigma = 1.0><|, \
+             floor = '30ms'>, cap = '9s' }",
             "{ kind = <'normal'|'log-normal'>, mean = '50ms', deviation = '15ms' }",
             "{ <kind = 'exponential'|kind = 'gamma', shape = 2>, mean = <'10ms'|'250ms'> }",
             "{ kind = <'pareto'|'weibull'>, scale = '5ms', shape = 1.2, cap = '2s' }",
@@ -243,9 +272,11 @@ const WORDS: &[(&str, &[&str])] = &[
 /// The timings of faults that have a rate. A rare one is sampled, and a frequent one is counted.
 const LASTING_TIMINGS: &[&str] = &[
     "mtbf = <'1m'|'10m'|'2h'|'1d'>, for = <'100ms'|'900ms'|'2s'|'7s'|'25s'>",
-    "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }\
-     |{ kind = 'uniform', min = '300ms', max = '1400ms' }|{ kind = 'log-normal', median = '500ms', p99 = '10s' }>",
-    "<every = '35s'|at = { between = ['0s', '70s'] }, every = '70s'|at = '4m', every = '350s'>, for = <'900ms'|'2s'|'7s'>",
+    "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }|{ kind = \
+     'uniform', min = '300ms', max = '1400ms' }|{ kind = 'log-normal', median = '500ms', p99 = \
+     '10s' }>",
+    "<every = '35s'|at = { between = ['0s', '70s'] }, every = '70s'|at = '4m', every = '350s'>, \
+     for = <'900ms'|'2s'|'7s'>",
 ];
 
 /// Settings with which false positives are too rare for a few runs, and networks that cause some.
@@ -257,8 +288,9 @@ const FOR_LONG_TERM: &[&str] = &[
     "network.loss = <0.002|0.02|0.05|0.1>",
     "network.bursts = { good_to_bad = <0.0001|0.002>, bad_to_good = <0.3|0.6> }",
     "conditions = <'rack'|'zone'|'busy'|'wan'>",
-    "faults = [{ <kind = 'clock', drift = -300000|kind = 'clock', drift = 200000|kind = 'slow', added_delay = '20ms'\
-     |kind = 'degrade', loss = 0.05|kind = 'degrade', latency_factor = 8>, nodes = NODES, at = '0s' }]",
+    "faults = [{ <kind = 'clock', drift = -300000|kind = 'clock', drift = 200000|kind = 'slow', \
+     added_delay = '20ms'|kind = 'degrade', loss = 0.05|kind = 'degrade', latency_factor = 8>, \
+     nodes = NODES, at = '0s' }]",
 ];
 const CHANCE_FOR_LONG_TERM: f64 = 0.3;
 const MAX_LASTING_FAULTS: u32 = 3;
@@ -266,11 +298,13 @@ const MAX_LASTING_FAULTS: u32 = 3;
 const LONG_TERM_STREAM: u64 = 1000;
 const OPERATIONS_STREAM: u64 = 1001;
 
-/// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not hide the common ones.
+/// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not
+/// hide the common ones.
 const CHANCES: [f64; 3] = [0.08, 0.2, 0.35];
 const MAX_FAULTS: u32 = 6;
 
-/// The settings that a user has, as multiples of the defaults, and the changes to them that are tried.
+/// The settings that a user has, as multiples of the defaults, and the changes to them that are
+/// tried.
 const CURRENT_FACTORS: [f64; 6] = [1.0, 1.0, 1.0, 0.6, 1.5, 2.0];
 const CHANGED_FACTORS: [f64; 2] = [0.5, 3.0];
 
@@ -289,45 +323,58 @@ impl Generated {
         merge(&mut table, choices.one_of("cluster", CLUSTERS));
         let topology = TOPOLOGIES[seed as usize % TOPOLOGIES.len()];
         merge(&mut table, choices.one_of("topology", &[topology]));
-        let mut generated = Generated::read(table.clone()).unwrap_or_else(|| choices.add_detector(&table));
+        let mut generated =
+            Generated::read(table.clone()).unwrap_or_else(|| choices.add_detector(&table));
         choices.add_some(&mut generated, SETTINGS, chance);
         choices.add_some(&mut generated, DETECTION, chance);
         for _ in 0..=choices.0.below(MAX_FAULTS) {
             generated.try_to_add(choices.table("faults = [{ FAULT }]"));
         }
-        Choices::new(seed, OPERATIONS_STREAM).add_some(&mut generated, OF_OPERATIONS, CHANCE_OF_OPERATIONS);
+        Choices::new(seed, OPERATIONS_STREAM).add_some(
+            &mut generated,
+            OF_OPERATIONS,
+            CHANCE_OF_OPERATIONS,
+        );
         generated
     }
 
-    /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of these rates are low.
+    /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of
+    /// these rates are low.
     pub(crate) fn for_long_term(seed: u64) -> Generated {
-        let mut generated =
-            Generated::new(seed).changed(&["faults", "conditions"], "").expect("it needs no faults");
+        let mut generated = Generated::new(seed)
+            .changed(&["faults", "conditions"], "")
+            .expect("it needs no faults");
         let mut choices = Choices::new(seed, LONG_TERM_STREAM);
         choices.add_some(&mut generated, FOR_LONG_TERM, CHANCE_FOR_LONG_TERM);
         for _ in 0..choices.0.below(MAX_LASTING_FAULTS + 1) {
             let fault = choices.table_with("faults = [{ FAULT }]", &[("TIMING", LASTING_TIMINGS)]);
             // Failures at fixed times are only examples, and no part of a rate.
             let keys = &fault["faults"][0];
-            if !matches!(keys["kind"].as_str(), Some("crash" | "hang")) || keys.get("mtbf").is_some() {
+            if !matches!(keys["kind"].as_str(), Some("crash" | "hang"))
+                || keys.get("mtbf").is_some()
+            {
                 generated.try_to_add(fault);
             }
         }
         if choices.0.fraction() < CHANCE_OF_OPERATIONS {
-            generated
-                .try_to_add(choices.table_with("faults = [{ LEAVE }]", &[("TIMING", &LASTING_TIMINGS[..1])]));
+            generated.try_to_add(
+                choices.table_with("faults = [{ LEAVE }]", &[("TIMING", &LASTING_TIMINGS[..1])]),
+            );
         }
         generated
     }
 
-    /// A small cluster of a real system on a quiet network, with random values for about half of its parameters.
+    /// A small cluster of a real system on a quiet network, with random values for about half of
+    /// its parameters.
     pub(crate) fn of_preset(text: &str, seed: u64) -> Generated {
         let mut table: Table = text.parse().expect("it is TOML");
         table.remove("faults");
         let mut choices = Choices::new(seed, 0);
         merge(
             &mut table,
-            choices.table(&format!("seed = {seed}\ncluster.nodes = 5\nconditions = {{ name = 'own' }}")),
+            choices.table(&format!(
+                "seed = {seed}\ncluster.nodes = 5\nconditions = {{ name = 'own' }}"
+            )),
         );
         let mut generated = Generated::read(table).expect("it needs no faults");
         for position in 0..generated.parameters().len() {
@@ -337,9 +384,11 @@ impl Generated {
         generated
     }
 
-    /// For each parameter of a real system: the same scenario with a smaller and with a larger value, if the system allows.
+    /// For each parameter of a real system: the same scenario with a smaller and with a larger
+    /// value, if the system allows.
     pub(crate) fn with_each_parameter_changed(&self) -> Vec<Generated> {
-        let changed = |position| CHANGED_FACTORS.map(|factor| self.with_parameter(position, factor));
+        let changed =
+            |position| CHANGED_FACTORS.map(|factor| self.with_parameter(position, factor));
         (0..self.parameters().len()).flat_map(changed).flatten().collect()
     }
 
@@ -353,7 +402,8 @@ impl Generated {
         let name = parameter["name"].as_str().expect("a name");
         let table = Value::Table(self.table.clone());
         let written = name.split('.').try_fold(&table, |table, step| table.get(step));
-        let number = |value: &Value| value.as_float().or(value.as_integer().map(|whole| whole as f64));
+        let number =
+            |value: &Value| value.as_float().or(value.as_integer().map(|whole| whole as f64));
         let value = number(written.unwrap_or(&parameter["default"])).expect("a number");
         let value = if value == 0.0 && factor > 1.0 { 1000.0 } else { value };
         self.changed(&[], &format!("'{}' = {}", name.replace('.', "'.'"), (factor * value).ceil()))
@@ -363,15 +413,19 @@ impl Generated {
     pub(crate) fn for_plain_runs(&self) -> Generated {
         /// No other scenario has a seed from here on.
         const OTHER_SEEDS: u64 = 1 << 32;
-        // The warm-up lets a detector learn. `percentile` changes its timeout only every five minutes.
+        // The warm-up lets a detector learn. `percentile` changes its timeout only every five
+        // minutes.
         let detector = self.table.get("detector");
         let has_default = |key| detector.is_some_and(|detector| detector.get(key).is_none());
         // `phi` remembers its first estimate for a thousand heartbeats.
-        let is_slow = self.text().contains("percentile") && (has_default("hold") || has_default("window"))
+        let is_slow = self.text().contains("percentile")
+            && (has_default("hold") || has_default("window"))
             || self.text().contains("first_estimate") && has_default("window");
         let (warmup, duration) = if is_slow { ("25m", "1h") } else { ("150s", "20m") };
-        let keys =
-            format!("seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'", self.seed() + OTHER_SEEDS);
+        let keys = format!(
+            "seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'",
+            self.seed() + OTHER_SEEDS
+        );
         self.changed(&[], &keys).expect("any scenario can be longer")
     }
 
@@ -384,7 +438,8 @@ impl Generated {
         Generated::read(table).expect("it needs no faults")
     }
 
-    /// The same scenario without packet loss. Its links and channels stay, because they have latencies, too.
+    /// The same scenario without packet loss. Its links and channels stay, because they have
+    /// latencies, too.
     pub(crate) fn without_loss(&self) -> Generated {
         let mut table = self.table.clone();
         let network = table.entry("network").or_insert(Table::new().into());
@@ -394,7 +449,12 @@ impl Generated {
             keys.insert("loss".to_owned(), 0.into());
         };
         for name in ["links", "channels"] {
-            network.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten().for_each(remove_loss);
+            network
+                .get_mut(name)
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten()
+                .for_each(remove_loss);
         }
         remove_loss(network);
         Generated::read(table).expect("it needs no loss")
@@ -403,7 +463,9 @@ impl Generated {
     /// The scenario with arguments of `--set`.
     pub(crate) fn with_settings<'a>(&self, settings: impl Iterator<Item = &'a str>) -> Scenario {
         let mut document = Document::parse("generated.toml", &self.text()).expect("it is TOML");
-        settings.into_iter().for_each(|setting| document.set(setting).expect("it is an assignment"));
+        settings
+            .into_iter()
+            .for_each(|setting| document.set(setting).expect("it is an assignment"));
         Scenario::read(&document, project()).expect("the settings are valid")
     }
 
@@ -411,7 +473,8 @@ impl Generated {
         self.table["seed"].as_integer().expect("it has one") as u64
     }
 
-    /// The same scenario with another detector, which the number selects. `None` if its topology has none.
+    /// The same scenario with another detector, which the number selects. `None` if its topology
+    /// has none.
     pub(crate) fn with_other_detector(&self, number: u64) -> Option<Generated> {
         let mut choices = Choices::new(self.seed(), 1 + number);
         let mut table = self.table.clone();
@@ -423,12 +486,15 @@ impl Generated {
         Some(other)
     }
 
-    /// The same scenario without some keys, such as `topology.capacity`, and with further settings. `None` if that is invalid.
+    /// The same scenario without some keys, such as `topology.capacity`, and with further settings.
+    /// `None` if that is invalid.
     pub(crate) fn changed(&self, removed: &[&str], added: &str) -> Option<Generated> {
         let mut table = self.table.clone();
         for path in removed {
             match path.split_once('.') {
-                Some((name, key)) => table.get_mut(name).and_then(|inner| inner.as_table_mut()?.remove(key)),
+                Some((name, key)) => {
+                    table.get_mut(name).and_then(|inner| inner.as_table_mut()?.remove(key))
+                }
                 None => table.remove(*path),
             };
         }
@@ -460,11 +526,14 @@ fn text_of(table: &Table) -> String {
     table.to_string().replace("measured/", &folder)
 }
 
-/// Adds the keys of `new`. Faults are appended, and a table with another `kind` replaces the old one.
+/// Adds the keys of `new`. Faults are appended, and a table with another `kind` replaces the old
+/// one.
 fn merge(table: &mut Table, new: Table) {
     for (key, value) in new {
         match (table.get_mut(&key), value) {
-            (Some(Value::Array(faults)), Value::Array(more)) if key == "faults" => faults.extend(more),
+            (Some(Value::Array(faults)), Value::Array(more)) if key == "faults" => {
+                faults.extend(more)
+            }
             (Some(Value::Table(old)), Value::Table(new))
                 if !(old.contains_key("kind") && new.contains_key("kind")) =>
             {
@@ -494,7 +563,9 @@ impl Choices {
     /// The same with other meanings of some words.
     fn table_with(&mut self, setting: &str, words: &[(&str, &[&str])]) -> Table {
         let mut text = self.choose(setting);
-        while let Some((word, meanings)) = words.iter().chain(WORDS).find(|(word, _)| text.contains(word)) {
+        while let Some((word, meanings)) =
+            words.iter().chain(WORDS).find(|(word, _)| text.contains(word))
+        {
             let meaning = self.pick(meanings);
             text = text.replacen(word, &self.choose(meaning), 1);
         }
@@ -519,14 +590,17 @@ impl Choices {
     }
 
     fn add_detector(&mut self, table: &Table) -> Generated {
-        /// Every topology accepts a timeout, so this many failures mean that something else is wrong.
+        /// Every topology accepts a timeout, so this many failures mean that something else is
+        /// wrong.
         const ATTEMPTS: usize = 100;
         let attempt = |_| {
             let mut table = table.clone();
             merge(&mut table, self.one_of("detector", DETECTORS));
             Generated::read(table)
         };
-        (0..ATTEMPTS).find_map(attempt).unwrap_or_else(|| panic!("no detector is valid in\n{table}"))
+        (0..ATTEMPTS)
+            .find_map(attempt)
+            .unwrap_or_else(|| panic!("no detector is valid in\n{table}"))
     }
 
     fn add_some(&mut self, generated: &mut Generated, settings: &[&str], chance: f64) {

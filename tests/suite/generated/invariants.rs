@@ -1,10 +1,11 @@
-//! What is true of every run. The engine asserts some of it while it runs, and the rest is checked here.
+//! What is true of every run. The engine asserts some of it while it runs, and the rest is checked
+//! here.
 
 use std::ops::Range;
 
 use hbsim::internals::{
-    Authority, Cause, CrashRecord, Estimates, MissingCounts, RunControl, RunRecord, Scenario, Status,
-    is_plausible, run_alone, run_in_detail,
+    Authority, Cause, CrashRecord, Estimates, MissingCounts, RunControl, RunRecord, Scenario,
+    Status, is_plausible, run_alone, run_in_detail,
 };
 use hbsim::{Metric, Span, Time};
 
@@ -18,8 +19,9 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
-/// Duplicates multiplied the requests for a lease without end. And a write may wait for nodes that restart.
-/// Verdicts came after a join or a restart. Requests waited through two troubles in a row, or for a process that ended.
+/// Duplicates multiplied the requests for a lease without end. And a write may wait for nodes that
+/// restart. Verdicts came after a join or a restart. Requests waited through two troubles in a row,
+/// or for a process that ended.
 #[test]
 fn all_invariants_hold_where_they_once_failed() {
     for seed in [1611, 1769, 2068, 2599, 3855, 4806, 6516, 8430, 12_356, 14_802] {
@@ -35,7 +37,9 @@ fn all_invariants_hold_in_many_more_scenarios() {
 
 fn check(seeds: Range<u64>) {
     let were_counted = for_each_scenario(seeds, Generated::new, check_scenario);
-    assert!(2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len());
+    assert!(
+        2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len()
+    );
 }
 
 /// Returns whether its messages could be counted.
@@ -59,18 +63,23 @@ fn simulate(scenario: &Scenario) -> RunRecord {
 
 /// Each message was delivered, lost, blocked or dropped. A duplicated message counts once or twice.
 ///
-/// No message may be on its way at the end. So all nodes crash long before, and nothing replaces them. `None` if the
-/// scenario cannot be changed like that.
+/// No message may be on its way at the end. So all nodes crash long before, and nothing replaces
+/// them. `None` if the scenario cannot be changed like that.
 fn assert_all_messages_are_counted(generated: &Generated) -> Option<()> {
-    let ending =
-        "warmup = '0s'\nduration = '1h'\nfaults = [{ kind = 'crash', nodes = 'everybody', at = '150s' }]";
-    let quiet_at_end = generated.changed(&["topology.replaced_after", "actions", "clients"], ending)?;
+    let ending = "warmup = '0s'\nduration = '1h'\n\
+        faults = [{ kind = 'crash', nodes = 'everybody', at = '150s' }]";
+    let quiet_at_end =
+        generated.changed(&["topology.replaced_after", "actions", "clients"], ending)?;
     let copies = if generated.text().contains("duplicate") { 2 } else { 1 };
     let traffic = simulate(&quiet_at_end.scenario).traffic;
     for (kind, name) in traffic.kinds.iter().enumerate() {
         let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];
-        let (sent, ended) = (traffic.sent[kind], ends.iter().map(|counts| counts[kind]).sum::<u64>());
-        assert!((sent..=copies * sent).contains(&ended), "{name}: {sent} sent, {ended} counted: {traffic:?}");
+        let (sent, ended) =
+            (traffic.sent[kind], ends.iter().map(|counts| counts[kind]).sum::<u64>());
+        assert!(
+            (sent..=copies * sent).contains(&ended),
+            "{name}: {sent} sent, {ended} counted: {traffic:?}"
+        );
     }
     Some(())
 }
@@ -85,32 +94,39 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
             cause => opinion.missing.cause().is_none_or(|missing| missing == cause),
         };
         assert!(is_explained, "{opinion:?}");
-        assert!(opinion.start <= opinion.end && opinion.last_heartbeat <= Some(opinion.start), "{opinion:?}");
+        assert!(
+            opinion.start <= opinion.end && opinion.last_heartbeat <= Some(opinion.start),
+            "{opinion:?}"
+        );
         assert!(opinion.late.is_none_or(|late| late <= opinion.end - opinion.start), "{opinion:?}");
     }
     assert_eq!(causes, outcome.wrong_opinions_by_cause);
     assert!(outcome.wrong_opinion_nanos <= outcome.pair_nanos, "{outcome:?}");
     let estimates = Estimates::of(std::slice::from_ref(run));
-    let value =
-        |name: &str| estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value);
+    let value = |name: &str| {
+        estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value)
+    };
     for (total, sum) in [
         ("wrong_opinions", outcome.wrong_opinions_total()),
         ("false_suspicions", outcome.false_suspicions_total()),
     ] {
         // A cause that is impossible in the scenario has no column.
-        let by_cause = Cause::ALL
-            .map(|cause| value(&format!("{total}_{}", cause.name().replace('-', "_"))).unwrap_or(0.0));
+        let by_cause = Cause::ALL.map(|cause| {
+            value(&format!("{total}_{}", cause.name().replace('-', "_"))).unwrap_or(0.0)
+        });
         assert_eq!(value(total), Some(sum as f64), "{total}");
         assert_eq!(by_cause.iter().sum::<f64>(), sum as f64, "{total}: {by_cause:?}");
     }
 }
 
-/// Except that the holder of a lease gives up by itself, and that an opinion can begin in the warm-up.
+/// Except that the holder of a lease gives up by itself, and that an opinion can begin in the
+/// warm-up.
 fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &RunRecord) {
     if scenario.topology.kind() != "lease" && scenario.warmup == Span::ZERO {
-        let (false_positives, opinions) = (run.outcome.false_positives, run.outcome.wrong_opinions_total());
-        // Votes expire at an overloaded monitor, and count again when the next ones get through. So with a quorum, the same
-        // wrong opinions can cause several false positives.
+        let (false_positives, opinions) =
+            (run.outcome.false_positives, run.outcome.wrong_opinions_total());
+        // Votes expire at an overloaded monitor, and count again when the next ones get through. So
+        // with a quorum, the same wrong opinions can cause several false positives.
         let has_late_votes = run.traffic.wait_times.is_some()
             && scenario.topology.kind() != "leader"
             && run
@@ -119,11 +135,13 @@ fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &Run
                 .iter()
                 .zip(&run.traffic.sent)
                 .any(|(kind, sent)| *kind == "vote" && *sent > 0);
-        // A verdict that needs several opinions can come after the node is back, although each of them was right.
+        // A verdict that needs several opinions can come after the node is back, although each of
+        // them was right.
         let needs_several = scenario.topology_properties().authority != Authority::FirstObserver;
-        let was_seen_and_ended = |crash: &&CrashRecord| crash.first_detected.and(crash.restarted).is_some();
-        let returns =
-            run.outcome.crashes.iter().filter(was_seen_and_ended).count() as u64 + run.restarts().count;
+        let was_seen_and_ended =
+            |crash: &&CrashRecord| crash.first_detected.and(crash.restarted).is_some();
+        let returns = run.outcome.crashes.iter().filter(was_seen_and_ended).count() as u64
+            + run.restarts().count;
         let late_verdicts = if needs_several { returns } else { 0 };
         assert!(
             false_positives <= opinions + late_verdicts || has_late_votes && opinions > 0,
@@ -149,7 +167,8 @@ fn assert_no_more_failures_than_requests(run: &RunRecord) {
 }
 
 fn assert_leaves_and_joins_are_no_crashes(generated: &Generated) {
-    let planned = generated.without_faults(|fault| !matches!(fault["kind"].as_str(), Some("leave" | "join")));
+    let planned =
+        generated.without_faults(|fault| !matches!(fault["kind"].as_str(), Some("leave" | "join")));
     if let Some(planned) =
         planned.changed(&["conditions"], "").filter(|planned| !planned.scenario.faults.is_empty())
     {
@@ -162,18 +181,22 @@ fn assert_a_backlog_only_matters_beyond_the_capacity(generated: &Generated) {
     /// A step is 49 ms long, and each begin or end of a status can be wrong by one.
     const REQUESTS_OF_STEP: f64 = 4.9;
     const CLIENTS: &str = "rate = '100/s', capacity = '1000000/s'";
-    let [plain, with_backlog] = ["", ", backlog = 1000000"]
-        .map(|backlog| generated.changed(&["clients"], &format!("clients = {{ {CLIENTS}{backlog} }}")));
+    let [plain, with_backlog] = ["", ", backlog = 1000000"].map(|backlog| {
+        generated.changed(&["clients"], &format!("clients = {{ {CLIENTS}{backlog} }}"))
+    });
     let Some((plain, with_backlog)) = plain.zip(with_backlog) else { return };
     // Even a wait of a millisecond can change the run.
     if with_backlog.scenario.topology_properties().application_message.is_some() {
         return;
     }
-    let output = run_in_detail(&plain.scenario, 0, None, &RunControl::default()).expect("nothing stops it");
+    let output =
+        run_in_detail(&plain.scenario, 0, None, &RunControl::default()).expect("nothing stops it");
     let history = output.history.expect("there are clients");
     let periods: usize = history.nodes().map(|(_, periods)| periods.len()).sum();
-    let tolerance = REQUESTS_OF_STEP * (periods as f64 / f64::from(plain.scenario.cluster().members) + 1.0);
-    let [expected, found] = [plain, with_backlog].map(|one| simulate(&one.scenario).clients().failed_total());
+    let tolerance =
+        REQUESTS_OF_STEP * (periods as f64 / f64::from(plain.scenario.cluster().members) + 1.0);
+    let [expected, found] =
+        [plain, with_backlog].map(|one| simulate(&one.scenario).clients().failed_total());
     assert!(
         (expected - found).abs() <= tolerance,
         "{found} requests fail with a backlog, {expected} without"
@@ -184,22 +207,27 @@ fn assert_a_backlog_only_matters_beyond_the_capacity(generated: &Generated) {
 fn assert_only_the_ratio_of_rate_and_capacity_matters(generated: &Generated, run: &RunRecord) {
     /// A power of two changes no rounding.
     const FACTOR: i64 = 1024;
-    let Some(clients) = generated.table.get("clients").filter(|clients| clients.get("backlog").is_some())
+    let Some(clients) =
+        generated.table.get("clients").filter(|clients| clients.get("backlog").is_some())
     else {
         return;
     };
     let [rate, capacity] = ["rate", "capacity"].map(|key| {
-        let per_second = clients[key].as_str().and_then(|rate| rate.strip_suffix("/s")?.parse::<i64>().ok());
+        let per_second =
+            clients[key].as_str().and_then(|rate| rate.strip_suffix("/s")?.parse::<i64>().ok());
         FACTOR * per_second.expect("a rate")
     });
     let backlog = FACTOR * clients["backlog"].as_integer().expect("a number");
-    let keys = format!("clients = {{ rate = '{rate}/s', capacity = '{capacity}/s', backlog = {backlog} }}");
+    let keys = format!(
+        "clients = {{ rate = '{rate}/s', capacity = '{capacity}/s', backlog = {backlog} }}"
+    );
     let larger = simulate(&generated.changed(&[], &keys).expect("it is as valid").scenario);
     assert_eq!((larger.digest, larger.collapse()), (run.digest, run.collapse()));
     assert_eq!(larger.clients().failed_total(), FACTOR as f64 * run.clients().failed_total());
 }
 
-/// While most nodes of an elected leader are down, every write fails. And no two leaders commit writes at once.
+/// While most nodes of an elected leader are down, every write fails. And no two leaders commit
+/// writes at once.
 fn assert_only_a_majority_commits(generated: &Generated) {
     let replaced = ["clients", "actions.remove", "actions.fail_over", "actions.fence"];
     // A patient client would succeed with a write that waits until the majority is back.
@@ -210,12 +238,13 @@ fn assert_only_a_majority_commits(generated: &Generated) {
     else {
         return;
     };
-    let output = run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
+    let output =
+        run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
     let history = output.history.expect("there are clients");
     let is_down = |periods: &[(Status, Range<Time>)], time: Time| {
-        periods
-            .iter()
-            .any(|(status, period)| matches!(status, Status::Crashed { .. }) && period.contains(&time))
+        periods.iter().any(|(status, period)| {
+            matches!(status, Status::Crashed { .. }) && period.contains(&time)
+        })
     };
     let lacks_majority = |time: &Time| {
         2 * history.nodes().filter(|(_, periods)| is_down(periods, *time)).count()
@@ -223,8 +252,8 @@ fn assert_only_a_majority_commits(generated: &Generated) {
     };
     /// The history is sampled in steps of this many nanoseconds.
     const STEP: u64 = 10_000_000;
-    let times =
-        (0..(output.outcome.end - Time::ZERO).nanos() / STEP).map(|step| Time::from_nanos(step * STEP));
+    let times = (0..(output.outcome.end - Time::ZERO).nanos() / STEP)
+        .map(|step| Time::from_nanos(step * STEP));
     let seconds = times.filter(lacks_majority).count() as f64 * STEP as f64 / 1e9;
     // Sampling can miss a step at both ends of each period.
     let periods: usize = history.nodes().map(|(_, periods)| periods.len()).sum();

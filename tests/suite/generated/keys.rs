@@ -1,4 +1,5 @@
-//! The generator sets every key that affects the simulation, and uses every word that a key accepts.
+//! The generator sets every key that affects the simulation, and uses every word that a key
+//! accepts.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +42,8 @@ const SAME_KEYS: [(&str, &str); 4] = [
     ("ChannelConfig", "NetworkConfig"),
 ];
 
-/// Collects names such as `TopologyConfig(gossip).fanout` and `NetworkConfig.transport=tcp` with the JSON schema.
+/// Collects names such as `TopologyConfig(gossip).fanout` and `NetworkConfig.transport=tcp` with
+/// the JSON schema.
 struct Keys<'a> {
     schema: &'a Value,
     found: BTreeSet<String>,
@@ -50,7 +52,8 @@ struct Keys<'a> {
 impl<'a> Keys<'a> {
     /// Adds the keys of a table that a value sets, or without a value all that it can have.
     fn add_table(&mut self, name: &str, table: &'a Value, value: Option<&toml::Value>) {
-        let name = SAME_KEYS.iter().find(|(same, _)| *same == name).map_or(name, |(_, other)| other);
+        let name =
+            SAME_KEYS.iter().find(|(same, _)| *same == name).map_or(name, |(_, other)| other);
         self.add_keys(name, table, value);
         // The keys of each kind are in a chain of `if` and `else`.
         let mut branch = table;
@@ -64,10 +67,12 @@ impl<'a> Keys<'a> {
 
     fn add_keys(&mut self, table_name: &str, table: &'a Value, value: Option<&toml::Value>) {
         for (key, allowed) in table["properties"].as_object().into_iter().flatten() {
-            let (name, inner) = (format!("{table_name}.{key}"), value.and_then(|value| value.get(key)));
+            let (name, inner) =
+                (format!("{table_name}.{key}"), value.and_then(|value| value.get(key)));
             // Beside `kind`, the keys of all kinds are listed without a type.
-            let has_type =
-                ["type", "enum", "anyOf", "allOf", "$ref"].iter().any(|word| allowed.get(word).is_some());
+            let has_type = ["type", "enum", "anyOf", "allOf", "$ref"]
+                .iter()
+                .any(|word| allowed.get(word).is_some());
             if has_type && !WITHOUT_EFFECT.contains(&&*name) && value.is_some() == inner.is_some() {
                 let is_new = self.found.insert(name.clone());
                 if (is_new || value.is_some()) && !FILE_FORMATS.contains(&&**key) {
@@ -82,7 +87,9 @@ impl<'a> Keys<'a> {
         for word in words.filter(|word| value.is_none_or(|value| value.as_str() == Some(word))) {
             self.found.insert(format!("{name}={word}"));
         }
-        for alternative in ["anyOf", "allOf"].iter().filter_map(|word| allowed[word].as_array()).flatten() {
+        for alternative in
+            ["anyOf", "allOf"].iter().filter_map(|word| allowed[word].as_array()).flatten()
+        {
             self.add_value(name, alternative, value);
         }
         if let Some(item) = allowed.get("items") {
@@ -105,7 +112,8 @@ impl<'a> Keys<'a> {
 #[test]
 fn the_generator_sets_every_key_that_affects_the_simulation() {
     let schema: Value = serde_json::from_str(&hbsim_ok(&["schema"]).stdout).expect("JSON");
-    let [mut declared, mut set] = [(); 2].map(|()| Keys { schema: &schema, found: BTreeSet::new() });
+    let [mut declared, mut set] =
+        [(); 2].map(|()| Keys { schema: &schema, found: BTreeSet::new() });
     declared.add_keys("Scenario", &schema, None);
     assert!(declared.found.len() > 300, "{:#?}", declared.found);
     for seed in 0..SEEDS {

@@ -1,5 +1,5 @@
-//! From random settings of a real system, `hbsim tune` finds a change whenever a single parameter meets the goal. Its answer
-//! is short, and plain runs confirm it.
+//! From random settings of a real system, `hbsim tune` finds a change whenever a single parameter
+//! meets the goal. Its answer is short, and plain runs confirm it.
 
 use std::fs;
 
@@ -10,7 +10,8 @@ use super::Generated;
 use super::promises::Recommendation;
 use crate::program::{hbsim_with_input, scratch, utf8};
 
-/// A goal is this much easier than what the changed setting delivers, because `tune` only tries round values.
+/// A goal is this much easier than what the changed setting delivers, because `tune` only tries
+/// round values.
 const SLACK: f64 = 1.15;
 const MAX_LINES: usize = 22;
 
@@ -28,15 +29,18 @@ fn the_same_holds_for_all_other_systems() {
 /// The answer as text and as JSON.
 fn tune(generated: &Generated, goal: &[&str]) -> (String, Value) {
     let out = scratch(&format!("tune-preset-{}", generated.seed())).join("out");
-    let output = hbsim_with_input(&generated.text(), &[&["tune", "-", "--out", utf8(&out)], goal].concat());
+    let output =
+        hbsim_with_input(&generated.text(), &[&["tune", "-", "--out", utf8(&out)], goal].concat());
     let result = fs::read_to_string(out.join("result.json")).expect(&output.stderr);
     (output.stdout, serde_json::from_str(&result).expect("JSON"))
 }
 
-/// A review does not warn of too few heartbeats, but a search does. Then it offers its setting as an option.
+/// A review does not warn of too few heartbeats, but a search does. Then it offers its setting as
+/// an option.
 fn found_setting(result: &Value) -> Option<Value> {
     let option = &result["excluded"];
-    let lacks_only_heartbeats = option["warnings"] == json!(["the timeout covers fewer than 3 heartbeats"]);
+    let lacks_only_heartbeats =
+        option["warnings"] == json!(["the timeout covers fewer than 3 heartbeats"]);
     let option = (lacks_only_heartbeats && option["misses"] == json!([])).then_some(option);
     Some(&result["recommendation"]).filter(|found| found.is_object()).or(option).cloned()
 }
@@ -47,23 +51,28 @@ fn goals_between(current: &Value, changed: &Value) -> Vec<String> {
         return Vec::new();
     }
     let seconds = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
-    let [before, after] = [current, changed].map(|review| seconds(&review["current"]["detection"]["high"]));
+    let [before, after] =
+        [current, changed].map(|review| seconds(&review["current"]["detection"]["high"]));
     let mut goals =
         Vec::from_iter((SLACK * after < before).then(|| format!("--detect={:.3}s", SLACK * after)));
     for (goal, kinds) in [("", &["stall", "pause", "outage"][..]), ("stall ", &["stall"])] {
         let survived = |review: &Value| {
-            let of_kinds = kinds.iter().map(|kind| seconds(&review["current"][format!("survives_{kind}_s")]));
+            let of_kinds =
+                kinds.iter().map(|kind| seconds(&review["current"][format!("survives_{kind}_s")]));
             of_kinds.fold(f64::INFINITY, f64::min)
         };
         let (before, after) = (survived(current), survived(changed) / SLACK);
-        goals.extend((after > before && after.is_finite()).then(|| format!("--survive={goal}{after:.3}s")));
+        goals.extend(
+            (after > before && after.is_finite()).then(|| format!("--survive={goal}{after:.3}s")),
+        );
     }
     goals
 }
 
 fn check(is_checked: fn(&str) -> bool) {
     let (mut goals, mut failures) = (0, Vec::new());
-    let systems = (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")));
+    let systems =
+        (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")));
     for (seed, system) in systems.filter(|(_, system)| is_checked(system.name())) {
         let generated = Generated::of_preset(system.text, seed);
         let (_, review) = tune(&generated, &[]);
@@ -71,21 +80,22 @@ fn check(is_checked: fn(&str) -> bool) {
             for goal in goals_between(&review, &tune(&changed, &[]).1) {
                 goals += 1;
                 let (text, result) = tune(&generated, &[&goal]);
-                let recommendation =
-                    found_setting(&result).map(|json| Recommendation { generated: generated.clone(), json });
+                let recommendation = found_setting(&result)
+                    .map(|json| Recommendation { generated: generated.clone(), json });
                 let problem = match recommendation.map(|found| found.try_times()) {
                     None => Some("has no recommendation".to_owned()),
-                    Some(_) if text.lines().count() > MAX_LINES => Some("has too many lines".to_owned()),
+                    Some(_) if text.lines().count() > MAX_LINES => {
+                        Some("has too many lines".to_owned())
+                    }
                     Some(promises) => {
                         promises.into_iter().find(|(_, is_kept)| !is_kept).map(|(what, _)| what)
                     }
                 };
                 let [now, better] =
                     [&generated, &changed].map(|one| one.scenario.lines_to_paste().join("; "));
-                failures.extend(
-                    problem
-                        .map(|problem| format!("{goal}: {problem}\nfrom: {now}\nmet by: {better}\n{text}")),
-                );
+                failures.extend(problem.map(|problem| {
+                    format!("{goal}: {problem}\nfrom: {now}\nmet by: {better}\n{text}")
+                }));
             }
         }
     }

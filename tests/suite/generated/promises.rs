@@ -1,4 +1,5 @@
-//! Plain runs keep what `tune` promises: the detection time, the faults that a node survives, and the false positives.
+//! Plain runs keep what `tune` promises: the detection time, the faults that a node survives, and
+//! the false positives.
 
 use std::ops::Range;
 
@@ -11,12 +12,15 @@ use super::{Generated, are_rare, for_each_scenario};
 use crate::program::hbsim_with_input;
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--false-positives", "1/hour"]];
-/// So many scenarios share these goals. The number has no divisor in common with that of the topologies.
+const GOALS: [&[&str]; 3] =
+    [&["--detect", "12s"], &["--survive", "6s"], &["--false-positives", "1/hour"]];
+/// So many scenarios share these goals. The number has no divisor in common with that of the
+/// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
 /// Enough for an interval of the 99th percentile.
 const CRASHES: u32 = 400;
-/// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a percentile that is far off.
+/// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a
+/// percentile that is far off.
 const LONG_WARMUP: f64 = 600.0;
 const CRASHES_AFTER_LONG_WARMUP: u32 = 80;
 /// A length is survived unless more than this share of these trials causes a false positive.
@@ -28,7 +32,8 @@ const WINDOW: f64 = 140.0;
 const LONG_FAULT: f64 = 120.0;
 /// The plain runs for a rate send about this many messages.
 const MESSAGES: f64 = 5e5;
-/// At most this share of the promises may fail. No time may be wrong by more than a tenth, and no rate by a factor of 3.
+/// At most this share of the promises may fail. No time may be wrong by more than a tenth, and no
+/// rate by a factor of 3.
 const MAX_SHARE_BROKEN: f64 = 0.05;
 const TIME_TOLERANCE: f64 = 0.1;
 const FAR_TOO_LOW: f64 = 3.0;
@@ -47,8 +52,11 @@ fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
 fn check_promises(seeds: Range<u64>) {
     let by_scenario = for_each_scenario(seeds, Generated::for_long_term, try_promises);
     let promises: Vec<&Promise> = by_scenario.iter().flatten().collect();
-    let broken: Vec<_> =
-        promises.iter().filter(|one| !one.is_kept).map(|one| (one.seed, one.what.clone())).collect();
+    let broken: Vec<_> = promises
+        .iter()
+        .filter(|one| !one.is_kept)
+        .map(|one| (one.seed, one.what.clone()))
+        .collect();
     assert!(are_rare("broken promises", &broken, promises.len(), MAX_SHARE_BROKEN));
     // Each scenario can have four. Caution is no way to keep them.
     assert!(2 * promises.len() >= 4 * by_scenario.len(), "only {} promises", promises.len());
@@ -71,10 +79,14 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
     // With conditions of its own, `tune` adds no built-in ones.
     let generated = match generated.table.contains_key("conditions") {
         true => generated.clone(),
-        false => generated.changed(&[], "conditions.name = 'own'").expect("any scenario can have conditions"),
+        false => generated
+            .changed(&[], "conditions.name = 'own'")
+            .expect("any scenario can have conditions"),
     };
-    let goal = GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
-    let output = hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
+    let goal =
+        GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
+    let output =
+        hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
     let answer: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
     let recommendation = Recommendation { generated, json: answer["recommendation"].clone() };
     if recommendation.json.is_null() {
@@ -88,7 +100,9 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
 impl Recommendation {
     /// Each promised time in words, and whether plain runs keep it.
     pub(super) fn try_times(&self) -> Vec<(String, bool)> {
-        let stall = || self.try_survival("survives_stall_s", "kind = 'pause', scope = 'application', nodes");
+        let stall = || {
+            self.try_survival("survives_stall_s", "kind = 'pause', scope = 'application', nodes")
+        };
         let promises = [
             self.try_detection(),
             self.json["survives_stall_s"].is_number().then(stall).flatten(),
@@ -100,7 +114,8 @@ impl Recommendation {
 
     /// A scenario with the recommended settings and another seed, and with further settings.
     fn scenario(&self, generated: &Generated, added: &str) -> Option<Scenario> {
-        let settings = self.json["set"].as_array().expect("a list").iter().filter_map(Value::as_str);
+        let settings =
+            self.json["set"].as_array().expect("a list").iter().filter_map(Value::as_str);
         Some(generated.for_plain_runs().changed(&[], added)?.with_settings(settings))
     }
 
@@ -109,7 +124,8 @@ impl Recommendation {
         let start = self.generated.for_plain_runs().scenario.warmup.seconds();
         let (end, duration) = (start + WINDOW, (start + WINDOW + rest).ceil());
         format!(
-            "duration = '{duration}s'\nfaults = [{{ {keys}, at = {{ between = ['{start}s', '{end}s'] }} }}]"
+            "duration = '{duration}s'\n\
+             faults = [{{ {keys}, at = {{ between = ['{start}s', '{end}s'] }} }}]"
         )
     }
 
@@ -117,18 +133,22 @@ impl Recommendation {
         self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
     }
 
-    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless its runs have crashes, it gets
-    /// a failure that lasts.
+    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless its
+    /// runs have crashes, it gets a failure that lasts.
     fn try_detection(&self) -> Option<(String, bool)> {
         let promised = self.json["detection"]["high"].as_f64()?;
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
         let kind = if self.has_fault("hang") { "hang" } else { "crash" };
-        let crash = format!("kind = '{kind}', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
+        let crash = format!(
+            "kind = '{kind}', nodes = '{}'",
+            if has_leader { "leader" } else { "random:1" }
+        );
         let (own, failure) = (&self.generated.scenario, self.with_fault(&crash, 3.0 * promised));
         let has_crashes =
             || simulate(own, own.replications).iter().any(|run| !run.outcome.crashes.is_empty());
         let scenario = match self.has_fault("crash") && has_crashes() {
-            true => self.scenario(&self.generated.without_faults(|fault| is_of_kind(fault, &["hang"])), ""),
+            true => self
+                .scenario(&self.generated.without_faults(|fault| is_of_kind(fault, &["hang"])), ""),
             false => self.scenario(
                 &self.generated.without_faults(|fault| is_of_kind(fault, &["hang", "crash"])),
                 &failure,
@@ -145,7 +165,8 @@ impl Recommendation {
     }
 
     fn try_survival(&self, name: &str, fault: &str) -> Option<(String, bool)> {
-        let promised = Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
+        let promised =
+            Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
         let harmful_share = |length: f64| {
             let roles = ["random:1", "leader", "m0", "g0"].into_iter();
             roles
@@ -156,13 +177,15 @@ impl Recommendation {
         let share = harmful_share(promised);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
         assert!(
-            share <= HARMLESS_SHARE || harmful_share((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE,
+            share <= HARMLESS_SHARE
+                || harmful_share((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE,
             "{what}"
         );
         Some((what, share <= HARMLESS_SHARE))
     }
 
-    /// The promise is for a single fault, without chance losses. `None` if the cluster has no such node.
+    /// The promise is for a single fault, without chance losses. `None` if the cluster has no such
+    /// node.
     fn harmful_share(&self, fault: &str, length: f64) -> Option<f64> {
         // A fault that lasts can lose packets by chance, too.
         let is_left_out = |fault: &toml::Value| {
@@ -170,11 +193,13 @@ impl Recommendation {
         };
         let alone = self.generated.without_faults(is_left_out).without_loss();
         let with_length = |seconds: f64| {
-            let keys = self.with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
+            let keys = self
+                .with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
             Some(simulate(&self.scenario(&alone, &keys)?, TRIALS))
         };
-        let harmed =
-            |runs: &[RunRecord]| runs.iter().filter(|run| run.outcome.false_positives > 0).count() as f64;
+        let harmed = |runs: &[RunRecord]| {
+            runs.iter().filter(|run| run.outcome.false_positives > 0).count() as f64
+        };
         let with = harmed(&with_length(length)?);
         // Late packets can cause false positives without the fault, too.
         let without = if with > 0.0 { harmed(&with_length(1e-4)?) } else { 0.0 };
@@ -185,10 +210,12 @@ impl Recommendation {
         let rate = &self.json["false_positives"];
         let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
         let promised = rate["high"].as_f64()?;
-        let counted =
-            count_false_positives(&self.scenario(&self.generated, "").expect("nothing is changed"), MESSAGES)
-                .per_s
-                .times(seconds);
+        let counted = count_false_positives(
+            &self.scenario(&self.generated, "").expect("nothing is changed"),
+            MESSAGES,
+        )
+        .per_s
+        .times(seconds);
         let what = format!("at most {promised} false positives, but {counted:?}");
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
         Some((what, counted.low <= promised))
@@ -196,7 +223,9 @@ impl Recommendation {
 }
 
 fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
-    (0..runs).map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")).collect()
+    (0..runs)
+        .map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it"))
+        .collect()
 }
 
 fn is_of_kind(fault: &toml::Value, kinds: &[&str]) -> bool {

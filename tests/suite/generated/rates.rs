@@ -13,7 +13,8 @@ const ENOUGH_TO_JUDGE: f64 = 200.0;
 const PLENTY: u64 = 2000;
 /// Their interval only allows for bursts from ten runs on.
 const MIN_RUNS: u32 = 20;
-/// No upper limit may be too low by this factor, and an estimate should be right within the next one.
+/// No upper limit may be too low by this factor, and an estimate should be right within the next
+/// one.
 const FAR_TOO_LOW: f64 = 3.0;
 const CLOSE: f64 = 2.0;
 
@@ -55,34 +56,51 @@ impl Comparison {
 
 /// The plain runs of a scenario send up to about this many messages.
 fn compare_rates(seeds: Range<u64>, messages: f64) -> Vec<Comparison> {
-    let comparisons =
-        for_each_scenario(seeds, Generated::for_long_term, |generated| compare(generated, messages));
+    let comparisons = for_each_scenario(seeds, Generated::for_long_term, |generated| {
+        compare(generated, messages)
+    });
     let all: Vec<&Comparison> = comparisons.iter().collect();
-    let with_false_positives: Vec<&Comparison> = comparisons.iter().filter(|one| one.count > 0.0).collect();
+    let with_false_positives: Vec<&Comparison> =
+        comparisons.iter().filter(|one| one.count > 0.0).collect();
     let judged: Vec<&Comparison> = comparisons.iter().filter(|one| one.can_judge()).collect();
     let verdicts = [
         is_rare("no rate", &all, 0.05, |one| one.sampled.high.is_infinite()),
-        is_rare("an upper limit below the count", &with_false_positives, 0.05, Comparison::is_too_low),
+        is_rare(
+            "an upper limit below the count",
+            &with_false_positives,
+            0.05,
+            Comparison::is_too_low,
+        ),
         is_rare("an estimate far from the count", &judged, 0.1, Comparison::is_far_off),
     ];
     assert_eq!(verdicts, [true; 3]);
     comparisons
 }
 
-fn is_rare(what: &str, among: &[&Comparison], max_share: f64, is_bad: fn(&Comparison) -> bool) -> bool {
-    let describe =
-        |one: &&Comparison| (one.seed, format!("sampled {:?}, counted {:?}", one.sampled, one.counted));
+fn is_rare(
+    what: &str,
+    among: &[&Comparison],
+    max_share: f64,
+    is_bad: fn(&Comparison) -> bool,
+) -> bool {
+    let describe = |one: &&Comparison| {
+        (one.seed, format!("sampled {:?}, counted {:?}", one.sampled, one.counted))
+    };
     let bad: Vec<_> = among.iter().filter(|one| is_bad(one)).map(describe).collect();
     are_rare(what, &bad, among.len(), max_share)
 }
 
 fn compare(generated: &Generated, messages: f64) -> Comparison {
     let (scenario, control) = (&generated.scenario, RunControl::default());
-    let rates = sample_together(&[scenario], Metric::FalsePositives, &control).expect("nothing stops it");
+    let rates =
+        sample_together(&[scenario], Metric::FalsePositives, &control).expect("nothing stops it");
     let sampled = rates[0].per_s;
     let Count { count, per_s: counted } =
         count_false_positives(&generated.for_plain_runs().scenario, messages);
-    assert!(counted.low <= FAR_TOO_LOW * sampled.high, "sampled {sampled:?}, but counted {counted:?}");
+    assert!(
+        counted.low <= FAR_TOO_LOW * sampled.high,
+        "sampled {sampled:?}, but counted {counted:?}"
+    );
     Comparison { seed: generated.seed(), sampled, counted, count }
 }
 
@@ -99,7 +117,8 @@ pub(super) fn count_false_positives(scenario: &Scenario, messages: f64) -> Count
         if number >= MIN_RUNS && (false_positives >= PLENTY || sent as f64 >= messages) {
             break;
         }
-        let mut run = run_alone(scenario, number, &RunControl::default()).expect("nothing stops it");
+        let mut run =
+            run_alone(scenario, number, &RunControl::default()).expect("nothing stops it");
         // A cluster that has switched itself off still takes some time.
         sent += run.sent().max(run.counted_s as u64);
         false_positives += run.outcome.false_positives;
@@ -107,5 +126,8 @@ pub(super) fn count_false_positives(scenario: &Scenario, messages: f64) -> Count
         runs.push(run);
     }
     let count = Bounds::from(Estimates::of(&runs).get(Metric::FalsePositives));
-    Count { count: count.value, per_s: count.times(1.0 / runs.iter().map(|run| run.counted_s).sum::<f64>()) }
+    Count {
+        count: count.value,
+        per_s: count.times(1.0 / runs.iter().map(|run| run.counted_s).sum::<f64>()),
+    }
 }

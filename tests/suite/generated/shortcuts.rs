@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use hbsim::Metric;
-use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone, run_together};
+use hbsim::internals::{
+    Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone, run_together,
+};
 
 use super::{FEW, Generated, MANY, for_each_scenario};
 use crate::fast_path::compare_both_ways;
@@ -45,14 +47,19 @@ struct Work {
 fn compare_exact_shortcuts(seeds: Range<u64>) {
     let results = for_each_scenario(seeds, Generated::new, |generated| {
         let mut output = compare_both_ways(&generated.scenario, "the fast path");
-        // A slow start turns the fast path off, but the rest of the scenario should be tried with it.
+        // A slow start turns the fast path off, but the rest of the scenario should be tried with
+        // it.
         if generated.text().contains("startup") {
             let without = generated.changed(&["cluster.startup"], "").expect("nothing needs it");
             output = compare_both_ways(&without.scenario, "the fast path");
         }
         let (counted_messages, wrong_opinions) =
             (output.counted_messages, output.outcome.wrong_opinions_total());
-        let work = Work { counted_messages, shared_runs: compare_shared_traffic(generated), wrong_opinions };
+        let work = Work {
+            counted_messages,
+            shared_runs: compare_shared_traffic(generated),
+            wrong_opinions,
+        };
         (generated.scenario.topology.kind(), work)
     });
     let mut totals: BTreeMap<&str, Work> = BTreeMap::new();
@@ -82,10 +89,16 @@ fn compare_shared_traffic(generated: &Generated) -> usize {
     others.retain(|other| generated.scenario.shares_traffic_with(&other.scenario));
     let all: Vec<&Generated> = [generated].into_iter().chain(&others).collect();
     let scenarios: Vec<&Scenario> = all.iter().map(|one| &one.scenario).collect();
-    let shared = run_together(&scenarios, None, false, 0, &RunControl::default()).expect("nothing stops it");
+    let shared =
+        run_together(&scenarios, None, false, 0, &RunControl::default()).expect("nothing stops it");
     for (one, shared) in all.iter().zip(shared) {
         let alone = simulate(&one.scenario, 0);
-        assert_eq!(format!("{shared:?}"), format!("{alone:?}"), "shared traffic changes\n{}", one.text());
+        assert_eq!(
+            format!("{shared:?}"),
+            format!("{alone:?}"),
+            "shared traffic changes\n{}",
+            one.text()
+        );
     }
     others.len()
 }
@@ -108,7 +121,8 @@ fn compare_followed_samples(seeds: Range<u64>) {
     );
 }
 
-/// Returns whether the upper limit of the false positives is too low; `None` if the scenario cannot follow a sample.
+/// Returns whether the upper limit of the false positives is too low; `None` if the scenario cannot
+/// follow a sample.
 fn compare_followed_sample(generated: &Generated) -> Option<bool> {
     /// A sample has about 32 nodes, so that each stands for two or three here.
     const NODES: u32 = 80;
@@ -116,8 +130,8 @@ fn compare_followed_sample(generated: &Generated) -> Option<bool> {
     // Opinions about the other nodes are missing, so nothing may depend on them.
     let removed = ["cluster", "topology.avoid", "verdict.limit", "clients", "actions"];
     let [sample, all] = ["sample", "all"].map(|follow| {
-        let larger =
-            generated.changed(&removed, &format!("cluster.nodes = {NODES}\ntopology.follow = '{follow}'"))?;
+        let larger = generated
+            .changed(&removed, &format!("cluster.nodes = {NODES}\ntopology.follow = '{follow}'"))?;
         Some(simulate(&larger.scenario, 0))
     });
     let (sample, all) = (sample?, all?);

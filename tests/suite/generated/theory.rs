@@ -21,14 +21,16 @@ fn theory_agrees_in_many_more_scenarios() {
 }
 
 fn check(seeds: Range<u64>) {
-    let agreeing = for_each_scenario(seeds, with_crashes, |generated| agreeing_claims([generated.text()]));
+    let agreeing =
+        for_each_scenario(seeds, with_crashes, |generated| agreeing_claims([generated.text()]));
     let total: usize = agreeing.iter().sum();
     assert!(5 * total >= 3 * agreeing.len(), "only {total} claims could be decided");
 }
 
 fn with_crashes(seed: u64) -> Generated {
     let nodes = CRASHING[seed as usize % CRASHING.len()];
-    let crash = format!("{{ kind = 'crash', nodes = '{nodes}', at = {{ between = ['40s', '100s'] }} }}");
+    let crash =
+        format!("{{ kind = 'crash', nodes = '{nodes}', at = {{ between = ['40s', '100s'] }} }}");
     let keys = format!("warmup = '20s'\nreplications = 30\nfaults = [{crash}]");
     Generated::new(seed).changed(&ONLY_CRASHES, &keys).expect("every cluster has two nodes")
 }

@@ -29,13 +29,18 @@ fn plain_runs_repeat_each_row_in_many_more_scenarios() {
 fn check(seeds: Range<u64>) {
     let were_compared = for_each_scenario(seeds, Generated::new, compare);
     let compared = were_compared.iter().filter(|was_compared| **was_compared).count();
-    assert!(5 * compared >= were_compared.len(), "only {compared} of {} were compared", were_compared.len());
+    assert!(
+        5 * compared >= were_compared.len(),
+        "only {compared} of {} were compared",
+        were_compared.len()
+    );
 }
 
 /// Returns whether the scenario could be compared.
 fn compare(generated: &Generated) -> bool {
     let text = generated.text();
-    let output = hbsim_with_input(&text, &[&["compare", "-", "--topologies"][..], &AS_TABLE].concat());
+    let output =
+        hbsim_with_input(&text, &[&["compare", "-", "--topologies"][..], &AS_TABLE].concat());
     if output.code == Some(2) {
         let reasons = ["without a crash", "cannot have the topology", "too short for the timeouts"];
         assert!(reasons.iter().any(|reason| output.stderr.contains(reason)), "{}", output.stderr);
@@ -44,7 +49,8 @@ fn compare(generated: &Generated) -> bool {
     assert_eq!(output.code, Some(0), "{}", output.stderr);
     for row in CsvTable::parse(&output.stdout).rows() {
         let words = shell_words(row.text("command"));
-        let arguments: Vec<&str> = words.iter().skip(1).map(String::as_str).chain(AS_TABLE).collect();
+        let arguments: Vec<&str> =
+            words.iter().skip(1).map(String::as_str).chain(AS_TABLE).collect();
         let alone = hbsim_with_input(&text, &arguments);
         assert_eq!(
             CsvTable::parse(&alone.stdout).first().text("digest"),

@@ -1,8 +1,11 @@
-//! Detectors that learn from arrivals. What they calculate from given arrivals is tested in `src/model/detectors/`.
+//! Detectors that learn from arrivals. What they calculate from given arrivals is tested in
+//! `src/model/detectors/`.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Exponential, LogNormal};
-use super::experiment::{Experiment, crash, detection_times, push_aligned, runs, s, timeout_detector};
+use super::experiment::{
+    Experiment, crash, detection_times, push_aligned, runs, s, timeout_detector,
+};
 
 fn chen(margin: f64, window: u32) -> String {
     format!("kind = 'chen', margin = {}, window = {window}", s(margin))
@@ -21,8 +24,8 @@ const CHEN: [(f64, u32, f64, Distribution, Estimate, Estimate); 6] = [
     (0.1, 32, 0.05, Exponential(0.05), (10.754_48, 0.016), (0.512_104_7, 0.000_76)),
 ];
 
-/// The detector NFD-E of Chen, Toueg and Aguilera. There is no formula, so the known answers come from
-/// another simulation, with their standard errors.
+/// The detector NFD-E of Chen, Toueg and Aguilera. There is no formula, so the known answers come
+/// from another simulation, with their standard errors.
 #[test]
 fn wrong_opinions_of_chens_detector() {
     let mut answers = AnswerTable::new("chen");
@@ -30,7 +33,8 @@ fn wrong_opinions_of_chens_detector() {
         let detector = chen(margin, window);
         let experiment = Experiment { seed, detector, latency, loss, ..Experiment::default() };
         let warmup = f64::from(window) * (1.0 + 2.0 * loss) + 20.0;
-        let sample = experiment.wrong_opinions("", warmup, f64::min(1000.0 * recurrence.0, 40_000.0));
+        let sample =
+            experiment.wrong_opinions("", warmup, f64::min(1000.0 * recurrence.0, 40_000.0));
         answers.case(parameters!(margin, window, loss, latency));
         let found = 1.0 / sample.rate;
         for (quantity, (known, error), found, sd) in [
@@ -44,15 +48,16 @@ fn wrong_opinions_of_chens_detector() {
     answers.close();
 }
 
-/// Without packet loss, mean detection time = margin + E D + η/2, whatever the window W. Variance η²/12 + Var
-/// D / W.
+/// Without packet loss, mean detection time = margin + E D + η/2, whatever the window W. Variance
+/// η²/12 + Var D / W.
 #[test]
 fn detection_time_of_chens_detector() {
     const LATENCY: f64 = 0.02;
     let mut answers = AnswerTable::new("chen-detection");
     for (seed, (margin, window)) in (8751..).zip([(1.03, 1), (1.03, 4), (0.98, 32)]) {
         let (detector, latency) = (chen(margin, window), Exponential(LATENCY));
-        let crashes = Experiment { seed, detector, latency, ..Experiment::default() }.crashes(40, 10.0);
+        let crashes =
+            Experiment { seed, detector, latency, ..Experiment::default() }.crashes(40, 10.0);
         answers.case(parameters!(margin, window, latency));
         let sd = (1.0 / 12.0 + LATENCY * LATENCY / f64::from(window)).sqrt();
         crashes.compare_mean(&mut answers, margin + LATENCY + 0.5, sd);
@@ -60,8 +65,8 @@ fn detection_time_of_chens_detector() {
     answers.close();
 }
 
-/// The detection times of crashes between the heartbeat at 60 s, when the percentile detector adapts its
-/// timeout for the first time, and the next heartbeat.
+/// The detection times of crashes between the heartbeat at 60 s, when the percentile detector
+/// adapts its timeout for the first time, and the next heartbeat.
 fn detected_after_the_first_change(detector: &str) -> Vec<f64> {
     let experiment = Experiment {
         seed: 8801,
@@ -75,14 +80,15 @@ fn detected_after_the_first_change(detector: &str) -> Vec<f64> {
     detection_times(&experiment.run(2000, &(runs(10, 0.0, 90.0) + &crashes)))
 }
 
-/// The detector raises its timeout if p95 > 2 · p50 of the last 30 latencies, and lowers it if p95 < 1.5 ·
-/// p50. The joint distribution of two order statistics gives the probability of both. The detection time
-/// shows which happened: the timeout of 6 s becomes 9 s or 3 s.
+/// The detector raises its timeout if p95 > 2 · p50 of the last 30 latencies, and lowers it if p95
+/// < 1.5 · p50. The joint distribution of two order statistics gives the probability of both. The
+/// detection time shows which happened: the timeout of 6 s becomes 9 s or 3 s.
 #[test]
 fn the_percentile_detector_changes_its_timeout_by_chance() {
     let (raised, lowered) = (0.334_538_5, 0.044_216_59);
     let times = detected_after_the_first_change(
-        "kind = 'percentile', timeout = '6s', min = '1s', max = '30s', lower_by = 0.5, window = '59s', hold = '60s'",
+        "kind = 'percentile', timeout = '6s', min = '1s', max = '30s', lower_by = 0.5, window = \
+         '59s', hold = '60s'",
     );
     let count = |from: f64, to: f64| times.iter().filter(|time| (from..to).contains(time)).count();
     let mut answers = AnswerTable::new("percentile");
@@ -96,6 +102,7 @@ fn the_percentile_detector_changes_its_timeout_by_chance() {
 #[test]
 fn a_percentile_detector_with_equal_limits_is_a_fixed_timeout() {
     let fixed = "kind = 'percentile', timeout = '6s', min = '6s', max = '6s', window = '59s'";
-    let [percentile, timeout] = [fixed, &timeout_detector(6.0)].map(detected_after_the_first_change);
+    let [percentile, timeout] =
+        [fixed, &timeout_detector(6.0)].map(detected_after_the_first_change);
     assert_eq!(percentile, timeout);
 }

@@ -13,7 +13,8 @@ const ERRORS: f64 = 4.0;
 /// The probability of a deviation by more than four standard errors, on each side.
 pub(super) const TAIL: f64 = 3.167e-5;
 
-/// The comparisons of one table. They are checked together, so that one failure shows all disagreements.
+/// The comparisons of one table. They are checked together, so that one failure shows all
+/// disagreements.
 #[derive(Debug)]
 pub(super) struct AnswerTable {
     table: &'static str,
@@ -55,7 +56,14 @@ impl AnswerTable {
     }
 
     /// Compares the mean of `count` observations with standard deviation `sd`.
-    pub(super) fn estimate(&mut self, quantity: &str, known: f64, simulated: f64, sd: f64, count: usize) {
+    pub(super) fn estimate(
+        &mut self,
+        quantity: &str,
+        known: f64,
+        simulated: f64,
+        sd: f64,
+        count: usize,
+    ) {
         let allowed = ERRORS * sd / (count as f64).sqrt() + DIGITS * known.abs();
         self.within(quantity, known, simulated, (simulated - allowed, simulated + allowed), count);
     }
@@ -71,7 +79,12 @@ impl AnswerTable {
     }
 
     /// The same if the known answer has a standard error, too.
-    pub(super) fn two_means(&mut self, quantity: &str, (known, error): (f64, f64), observations: &[f64]) {
+    pub(super) fn two_means(
+        &mut self,
+        quantity: &str,
+        (known, error): (f64, f64),
+        observations: &[f64],
+    ) {
         let (simulated, own_error) = mean_and_error(observations);
         let sd = libm::hypot(error, own_error) * (observations.len() as f64).sqrt();
         self.estimate(quantity, known, simulated, sd, observations.len());
@@ -82,27 +95,41 @@ impl AnswerTable {
         self.estimate(quantity, known, simulated, simulated, events);
     }
 
-    /// Compares a share: `hits` of `count` independent observations. Small counts get exact binomial limits.
+    /// Compares a share: `hits` of `count` independent observations. Small counts get exact
+    /// binomial limits.
     pub(super) fn share(&mut self, quantity: &str, known: f64, hits: usize, count: usize) {
         let (all, simulated) = (count as f64, hits as f64 / count as f64);
         if all * known.min(1.0 - known) >= 25.0 {
-            return self.estimate(quantity, known, simulated, (known * (1.0 - known)).sqrt(), count);
+            return self.estimate(
+                quantity,
+                known,
+                simulated,
+                (known * (1.0 - known)).sqrt(),
+                count,
+            );
         }
         let limits = clopper_pearson(hits as f64, all, TAIL);
         self.within(quantity, known, simulated, (limits.low, limits.high), count);
     }
 
-    /// Compares a quantile of observations in ascending order. The limits are the observations whose ranks
-    /// are four standard errors of a binomial count away.
+    /// Compares a quantile of observations in ascending order. The limits are the observations
+    /// whose ranks are four standard errors of a binomial count away.
     pub(super) fn quantile(&mut self, level: f64, known: f64, ascending: &[f64]) {
         let count = ascending.len() as f64;
         let (rank, allowed) = (count * level, ERRORS * (count * level * (1.0 - level)).sqrt());
         let at = |rank: f64| ascending[rank.ceil().clamp(1.0, count) as usize - 1];
         let limits = (at((rank - allowed).floor()), at(rank + allowed + 1.0));
-        self.within(&format!("{}% quantile (s)", level * 100.0), known, at(rank), limits, ascending.len());
+        self.within(
+            &format!("{}% quantile (s)", level * 100.0),
+            known,
+            at(rank),
+            limits,
+            ascending.len(),
+        );
     }
 
-    /// Compares a ratio of two sums over independent runs. Its error follows from how much the runs differ.
+    /// Compares a ratio of two sums over independent runs. Its error follows from how much the runs
+    /// differ.
     pub(super) fn ratio<T>(
         &mut self,
         quantity: &str,
@@ -111,7 +138,8 @@ impl AnswerTable {
         parts: impl Fn(&T) -> (f64, f64),
     ) {
         let parts: Vec<(f64, f64)> = runs.iter().map(parts).collect();
-        let (above, below) = parts.iter().fold((0.0, 0.0), |(a, b), (above, below)| (a + above, b + below));
+        let (above, below) =
+            parts.iter().fold((0.0, 0.0), |(a, b), (above, below)| (a + above, b + below));
         let (value, count) = (above / below, parts.len() as f64);
         let squares: f64 = parts.iter().map(|(a, b)| (a - value * b) * (a - value * b)).sum();
         let sd = (squares / (count - 1.0)).sqrt() / (below / count);
@@ -124,8 +152,8 @@ impl AnswerTable {
         self.within(quantity, known, simulated, (simulated - allowed, simulated + allowed), 1);
     }
 
-    /// Compares the minimum and the maximum of observations with bounds that none may exceed. A detector acts
-    /// one nanosecond after a deadline.
+    /// Compares the minimum and the maximum of observations with bounds that none may exceed. A
+    /// detector acts one nanosecond after a deadline.
     pub(super) fn bounds(&mut self, quantity: &str, (min, max): (f64, f64), observations: &[f64]) {
         const ROUNDING: f64 = 2e-9;
         let count = observations.len();
@@ -143,12 +171,19 @@ impl AnswerTable {
     /// `SNAPSHOTS=overwrite` writes the table.
     pub(super) fn close(self) {
         self.must_agree();
-        assert_stored(&project().join(format!("tests/data/known-answers/{}.csv", self.table)), &self.lines);
+        assert_stored(
+            &project().join(format!("tests/data/known-answers/{}.csv", self.table)),
+            &self.lines,
+        );
     }
 
     fn must_agree(&self) {
         let wrong = self.disagreements.concat();
-        assert!(wrong.is_empty(), "{}: the known answer is not between low and high:\n{wrong}", self.table);
+        assert!(
+            wrong.is_empty(),
+            "{}: the known answer is not between low and high:\n{wrong}",
+            self.table
+        );
     }
 }
 

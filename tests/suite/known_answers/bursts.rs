@@ -1,12 +1,12 @@
-//! Losses in bursts (Gilbert-Elliott model). How often several messages in a row are lost is tested in
-//! `src/engine/network/burst_loss.rs`.
+//! Losses in bursts (Gilbert-Elliott model). How often several messages in a row are lost is tested
+//! in `src/engine/network/burst_loss.rs`.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, timeout_detector};
 
-/// good_to_bad, bad_to_good, loss_good, loss_bad, heartbeats that must be lost in a row; wrong opinions per
-/// second, their mean duration
+/// good_to_bad, bad_to_good, loss_good, loss_bad, heartbeats that must be lost in a row; wrong
+/// opinions per second, their mean duration
 const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
     (0.01, 0.3, 0.0, 1.0, 3, 0.004741935, 2.833333),
     (0.01, 0.3, 0.001, 0.5, 3, 0.001286491, 1.038471),
@@ -15,9 +15,9 @@ const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
     (0.005, 0.1, 0.0, 0.9, 5, 0.003505233, 4.763158),
 ];
 
-/// With π the shares of the link's two states, P their transitions, L the diagonal matrix of losses, A = P L,
-/// k losses in a row and v = π (I − L) Aᵏ: wrong opinions per second = v1/η, their mean duration = η (k + 1)
-/// − T + η v A (I − A)⁻¹ 1 / (v1).
+/// With π the shares of the link's two states, P their transitions, L the diagonal matrix of
+/// losses, A = P L, k losses in a row and v = π (I − L) Aᵏ: wrong opinions per second = v1/η, their
+/// mean duration = η (k + 1) − T + η v A (I − A)⁻¹ 1 / (v1).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_with_bursts_of_loss() {

@@ -8,7 +8,8 @@ use super::experiment::{Experiment, between, crash, detection_times, runs, timeo
 
 /// Three channels with these losses and latencies.
 fn channels(each: [(f64, f64); 3], required_channels: u32) -> String {
-    let table = |(loss, latency): (f64, f64)| format!("loss = {loss:?}, latency = {}", Constant(latency));
+    let table =
+        |(loss, latency): (f64, f64)| format!("loss = {loss:?}, latency = {}", Constant(latency));
     let [a, b, c] = each.map(table);
     format!(
         "network.required_channels = {required_channels}\n\
@@ -16,8 +17,8 @@ fn channels(each: [(f64, f64); 3], required_channels: u32) -> String {
     )
 }
 
-/// Share of time in which each of three channels is silent for too long, required channels; share of time
-/// with a wrong opinion; nodes
+/// Share of time in which each of three channels is silent for too long, required channels; share
+/// of time with a wrong opinion; nodes
 const SILENT: [([f64; 3], u32, f64, u32); 8] = [
     ([0.1, 0.1, 0.1], 2, 0.028, 10),
     ([0.3, 0.3, 0.3], 1, 0.027, 5),
@@ -29,15 +30,17 @@ const SILENT: [([f64; 3], u32, f64, u32); 8] = [
     ([0.01, 0.001, 0.02], 2, 0.0002296, 50),
 ];
 
-/// With qᵢ the share of time in which channel i is silent for too long: if two of three channels are
-/// required, the share of time with a wrong opinion is q₁q₂ + q₁q₃ + q₂q₃ − 2q₁q₂q₃; if one is, q₁q₂q₃. The
-/// timeout is two intervals, so two losses in a row are needed, and qᵢ is the square of the loss.
+/// With qᵢ the share of time in which channel i is silent for too long: if two of three channels
+/// are required, the share of time with a wrong opinion is q₁q₂ + q₁q₃ + q₂q₃ − 2q₁q₂q₃; if one is,
+/// q₁q₂q₃. The timeout is two intervals, so two losses in a row are needed, and qᵢ is the square of
+/// the loss.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_with_three_channels() {
     let mut answers = AnswerTable::new("channels");
     for (seed, (silent, required_channels, known, nodes)) in (5701..).zip(SILENT) {
-        let experiment = Experiment { seed, detector: timeout_detector(2.0), ..Experiment::default() };
+        let experiment =
+            Experiment { seed, detector: timeout_detector(2.0), ..Experiment::default() };
         let channels = channels(silent.map(|share| (share.sqrt(), 0.01)), required_channels);
         let records = experiment.run(nodes, &(runs(40, 10.0, 1000.0) + &channels));
         answers.case(parameters!(silent, required_channels));
@@ -55,8 +58,9 @@ const DETECTION: [(f64, f64, [f64; 3], f64); 3] = [
     (2.0, 5.0, [0.0, 5.0, 22.0], 9.0),
 ];
 
-/// Channel i is silent for too long from T + Lᵢ − U on. With two of three channels required, the second of
-/// these times is the detection time. All channels carry the same heartbeats, so U is the same.
+/// Channel i is silent for too long from T + Lᵢ − U on. With two of three channels required, the
+/// second of these times is the detection time. All channels carry the same heartbeats, so U is the
+/// same.
 #[test]
 fn detection_time_with_three_channels() {
     let mut answers = AnswerTable::new("channels-detection");
@@ -69,7 +73,11 @@ fn detection_time_with_three_channels() {
         let times = detection_times(&experiment.run(1000, &lines));
         answers.case(parameters!(interval, timeout, latencies));
         answers.mean("mean detection time (s)", mean, interval / 12f64.sqrt(), &times);
-        answers.bounds("detection time (s)", (mean - interval / 2.0, mean + interval / 2.0), &times);
+        answers.bounds(
+            "detection time (s)",
+            (mean - interval / 2.0, mean + interval / 2.0),
+            &times,
+        );
     }
     answers.close();
 }

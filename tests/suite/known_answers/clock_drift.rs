@@ -1,4 +1,5 @@
-//! Clocks that run fast or slow. If a clock is fast by a share d, its second lasts 1 / (1 + d) seconds.
+//! Clocks that run fast or slow. If a clock is fast by a share d, its second lasts 1 / (1 + d)
+//! seconds.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
@@ -8,7 +9,8 @@ const TIMEOUT: f64 = 3.0;
 const LATENCY: f64 = 0.01;
 
 /// drift of the nodes' clocks and of the monitor's clock, in parts per million
-const DRIFTS: [(i32, i32); 5] = [(0, 0), (100_000, 0), (0, -100_000), (-250_000, 300_000), (900_000, 200)];
+const DRIFTS: [(i32, i32); 5] =
+    [(0, 0), (100_000, 0), (0, -100_000), (-250_000, 300_000), (900_000, 200)];
 
 fn clocks(nodes: i32, monitor: i32) -> String {
     let clock = |(nodes, drift)| match drift {
@@ -23,7 +25,8 @@ fn second_of(drift: i32) -> f64 {
     1.0 / (1.0 + f64::from(drift) / 1e6)
 }
 
-/// Detection time = time of the last heartbeat + L + T / (1 + drift of the monitor) − time of the crash.
+/// Detection time = time of the last heartbeat + L + T / (1 + drift of the monitor) − time of the
+/// crash.
 #[test]
 fn a_fast_clock_sends_more_heartbeats_and_a_slow_monitor_detects_later() {
     const CRASH: f64 = 1000.4;
@@ -32,7 +35,8 @@ fn a_fast_clock_sends_more_heartbeats_and_a_slow_monitor_detects_later() {
     for (node_drift, monitor_drift) in DRIFTS {
         let (topology, latency) = (push_aligned(), Constant(LATENCY));
         let experiment = Experiment { topology, latency, ..Experiment::default() };
-        let lines = runs(1, 0.0, 1020.0) + &clocks(node_drift, monitor_drift) + &crash("n0", &s(CRASH));
+        let lines =
+            runs(1, 0.0, 1020.0) + &clocks(node_drift, monitor_drift) + &crash("n0", &s(CRASH));
         let records = experiment.run(1, &lines);
         let second = nanos(second_of(node_drift)) / 1e9;
         let heartbeats = (CRASH / second).floor();

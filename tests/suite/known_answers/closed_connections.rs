@@ -1,19 +1,21 @@
-//! Detection by closed connections: a process dies, its host closes the connections, and the observer is told
-//! after one latency, or later if the message is lost and sent again.
+//! Detection by closed connections: a process dies, its host closes the connections, and the
+//! observer is told after one latency, or later if the message is lost and sent again.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Experiment, between, crash, detection_times, runs, s, timeout_detector};
 
 const LATENCY: f64 = 0.01;
-const TCP: &str = "network.transport = 'tcp'\nnetwork.rto = '100ms'\nnetwork.on_disconnect = 'suspect'\n";
+const TCP: &str =
+    "network.transport = 'tcp'\nnetwork.rto = '100ms'\nnetwork.on_disconnect = 'suspect'\n";
 const CLOSES_CONNECTIONS: &str = "connections = 'refused'\n";
 
 /// The detection times of 8000 processes that crash on live hosts.
 fn times(seed: u64, loss: f64, lines: &str) -> Vec<f64> {
     let latency = Constant(LATENCY);
     let detector = timeout_detector(30.0);
-    let experiment = Experiment { seed, interval: 10.0, detector, latency, loss, ..Experiment::default() };
+    let experiment =
+        Experiment { seed, interval: 10.0, detector, latency, loss, ..Experiment::default() };
     let crashes = crash("each", &between(20.0, 60.0)) + CLOSES_CONNECTIONS;
     detection_times(&experiment.run(200, &(runs(40, 0.0, 120.0) + TCP + lines + &crashes)))
 }
@@ -50,7 +52,8 @@ fn a_paused_monitor_detects_closed_connections_when_it_resumes() {
     let partition = "[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '32s'\n";
     for (verdict, fault, known) in [("", "", 5.0), ("", partition, 5.0), (guard, "", 25.0)] {
         let (detector, latency) = (timeout_detector(60.0), Constant(LATENCY));
-        let experiment = Experiment { seed: 5, interval: 10.0, detector, latency, ..Experiment::default() };
+        let experiment =
+            Experiment { seed: 5, interval: 10.0, detector, latency, ..Experiment::default() };
         let pause = "[[faults]]\nkind = 'pause'\nnodes = 'm0'\nat = '25s'\nfor = '10s'\n";
         let crash = crash("n0", &s(30.0)) + CLOSES_CONNECTIONS;
         let lines = runs(1, 0.0, 120.0) + TCP + verdict + &crash + pause + fault;
@@ -63,7 +66,8 @@ fn heartbeats_sent_before_the_crash_do_not_revoke_it() {
     for late_heartbeats in ["ignore", "count"] {
         let detector = format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(10.0));
         let latency = Uniform(0.001, 0.9);
-        let experiment = Experiment { seed: 6, interval: 0.1, detector, latency, ..Experiment::default() };
+        let experiment =
+            Experiment { seed: 6, interval: 0.1, detector, latency, ..Experiment::default() };
         let crashes = crash("each", &between(10.0, 20.0)) + CLOSES_CONNECTIONS;
         let times = detection_times(&experiment.run(100, &(runs(10, 0.0, 40.0) + TCP + &crashes)));
         assert!(times.iter().all(|time| *time <= 0.9), "{late_heartbeats}: {times:?}");

@@ -1,5 +1,5 @@
-//! Comparisons of two scenarios with the same seed, which use common random numbers, against comparisons with
-//! different seeds.
+//! Comparisons of two scenarios with the same seed, which use common random numbers, against
+//! comparisons with different seeds.
 
 use hbsim::internals::{ComparedScenario, ComparisonEstimate, IntervalMethod};
 
@@ -61,7 +61,8 @@ fn variance_ratio_of_paired_comparisons() {
             RUNS as usize,
         );
         // Half the width of an interval is two standard errors, so the width is four.
-        let (difference, allowed) = (paired.estimate.value, libm::hypot(width(paired), width(unpaired)));
+        let (difference, allowed) =
+            (paired.estimate.value, libm::hypot(width(paired), width(unpaired)));
         let limits = (difference - allowed, difference + allowed);
         answers.within("difference", unpaired.estimate.value, difference, limits, RUNS as usize);
     }

@@ -11,7 +11,8 @@ use super::experiment::{Experiment, between, crash, detection_times, runs};
 
 const NODES: u32 = 2000;
 const RUNS: u32 = 25;
-/// Nodes crash within this number of intervals. It is a whole number, so all phases are equally likely.
+/// Nodes crash within this number of intervals. It is a whole number, so all phases are equally
+/// likely.
 const WINDOW: f64 = 4.0;
 
 /// The detection times of all crashes in seconds.
@@ -25,8 +26,8 @@ pub(super) struct Crashes {
 }
 
 impl Experiment {
-    /// Crashes 50,000 nodes, each after at least `history` intervals. Runs end `wait` seconds after the last
-    /// possible crash.
+    /// Crashes 50,000 nodes, each after at least `history` intervals. Runs end `wait` seconds after
+    /// the last possible crash.
     pub(super) fn crashes(&self, history: u32, wait: f64) -> Crashes {
         self.crashes_by_cycle(history, self.interval, wait)
     }
@@ -35,8 +36,10 @@ impl Experiment {
     pub(super) fn crashes_by_cycle(&self, history: u32, cycle: f64, wait: f64) -> Crashes {
         let from = f64::from(history) * cycle;
         let to = from + WINDOW * cycle;
-        let records = self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
-        let mean = Estimates::of(&records).get(Metric::DetectedMean).expect("crashes were detected");
+        let records =
+            self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
+        let mean =
+            Estimates::of(&records).get(Metric::DetectedMean).expect("crashes were detected");
         let mut times = detection_times(&records);
         times.sort_unstable_by(f64::total_cmp);
         Crashes { mean: mean.value, times, signed: records.iter().flat_map(signed_times).collect() }
@@ -44,9 +47,13 @@ impl Experiment {
 }
 
 fn signed_times(run: &RunRecord) -> Vec<f64> {
-    let already_declared =
-        run.outcome.wrong_opinions.iter().filter(|wrong| wrong.ending == WrongOpinionEnd::SubjectCrashed);
-    let declared: BTreeMap<_, _> = already_declared.map(|wrong| (wrong.pair.subject, wrong.start)).collect();
+    let already_declared = run
+        .outcome
+        .wrong_opinions
+        .iter()
+        .filter(|wrong| wrong.ending == WrongOpinionEnd::SubjectCrashed);
+    let declared: BTreeMap<_, _> =
+        already_declared.map(|wrong| (wrong.pair.subject, wrong.start)).collect();
     let signed = |crash: &hbsim::internals::CrashRecord| {
         let time = crash.detection(crash.declared).expect("every crash is detected");
         match declared.get(&crash.node) {
@@ -59,7 +66,8 @@ fn signed_times(run: &RunRecord) -> Vec<f64> {
 }
 
 impl Crashes {
-    /// Compares the mean with the known one. `sd` is the known standard deviation of a detection time.
+    /// Compares the mean with the known one. `sd` is the known standard deviation of a detection
+    /// time.
     pub(super) fn compare_mean(&self, answers: &mut AnswerTable, known: f64, sd: f64) {
         answers.estimate("mean detection time (s)", known, self.mean, sd, self.times.len());
     }
@@ -76,14 +84,19 @@ impl Crashes {
         answers.share("share not already declared dead", known, hits, self.times.len());
     }
 
-    pub(super) fn compare_quantiles(&self, answers: &mut AnswerTable, levels: &[f64], known: &[f64]) {
+    pub(super) fn compare_quantiles(
+        &self,
+        answers: &mut AnswerTable,
+        levels: &[f64],
+        known: &[f64],
+    ) {
         for (level, known) in levels.iter().zip(known) {
             answers.quantile(*level, *known, &self.times);
         }
     }
 
-    /// Compares the longest time with a bound that none may exceed. Times are uniform over a `cycle`, so some
-    /// must be close to the bound.
+    /// Compares the longest time with a bound that none may exceed. Times are uniform over a
+    /// `cycle`, so some must be close to the bound.
     pub(super) fn compare_max(&self, answers: &mut AnswerTable, bound: f64, cycle: f64) {
         let (longest, count) = (self.longest(), self.times.len());
         // The known answers have seven digits. The distance to the bound is exponential.

@@ -24,10 +24,17 @@ impl fmt::Display for Distribution {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Constant(value) => write!(f, "{{ kind = 'constant', value = {} }}", s(value)),
-            Uniform(min, max) => write!(f, "{{ kind = 'uniform', min = {}, max = {} }}", s(min), s(max)),
+            Uniform(min, max) => {
+                write!(f, "{{ kind = 'uniform', min = {}, max = {} }}", s(min), s(max))
+            }
             Exponential(mean) => write!(f, "{{ kind = 'exponential', mean = {} }}", s(mean)),
             LogNormal(mean, deviation) => {
-                write!(f, "{{ kind = 'log-normal', mean = {}, deviation = {} }}", s(mean), s(deviation))
+                write!(
+                    f,
+                    "{{ kind = 'log-normal', mean = {}, deviation = {} }}",
+                    s(mean),
+                    s(deviation)
+                )
             }
             Toml(text) => f.write_str(text),
         }
@@ -60,9 +67,11 @@ impl Experiment {
     /// The scenario with this number of nodes and more lines, such as `[[faults]]`.
     pub(super) fn scenario(&self, nodes: u32, lines: &str) -> Scenario {
         let Experiment { seed, interval, topology, detector, latency, loss } = self;
-        let detector = if detector.is_empty() { "" } else { &format!("detector = {{ {detector} }}") };
+        let detector =
+            if detector.is_empty() { "" } else { &format!("detector = {{ {detector} }}") };
         read(&format!(
-            "seed = {seed}\ncluster.nodes = {nodes}\ntopology = {{ interval = {}, {topology} }}\n{detector}\n\
+            "seed = {seed}\ncluster.nodes = {nodes}\ntopology = {{ interval = {}, {topology} }}\n\
+             {detector}\n\
              network.latency = {latency}\nnetwork.loss = {loss:?}\n{lines}",
             s(*interval)
         ))
@@ -96,7 +105,11 @@ pub(super) fn s(seconds: f64) -> String {
 
 /// Lines for this number of runs, each `horizon` seconds long after a warm-up.
 pub(super) fn runs(replications: u32, warmup: f64, horizon: f64) -> String {
-    format!("replications = {replications}\nwarmup = {}\nduration = {}\n", s(warmup), s(warmup + horizon))
+    format!(
+        "replications = {replications}\nwarmup = {}\nduration = {}\n",
+        s(warmup),
+        s(warmup + horizon)
+    )
 }
 
 /// `[[faults]]`: these nodes crash at this time. More keys may follow.
@@ -112,7 +125,9 @@ pub(super) fn between(from: f64, to: f64) -> String {
 /// The detection times of all crashes, in seconds.
 pub(super) fn detection_times(records: &[RunRecord]) -> Vec<f64> {
     let crashes = records.iter().flat_map(|run| &run.outcome.crashes);
-    crashes.map(|crash| crash.detection(crash.declared).expect("every crash is detected").seconds()).collect()
+    crashes
+        .map(|crash| crash.detection(crash.declared).expect("every crash is detected").seconds())
+        .collect()
 }
 
 /// `[topology]`: nodes send heartbeats to a monitor, each with a random phase.

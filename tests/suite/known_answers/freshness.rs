@@ -1,6 +1,6 @@
-//! The detector NFD-S of Chen, Toueg and Aguilera: heartbeat i counts until its freshness point, a fixed
-//! shift δ after heartbeat i + 1 is sent. In a scenario this is a timeout of δ + η since the newest heartbeat
-//! was sent.
+//! The detector NFD-S of Chen, Toueg and Aguilera: heartbeat i counts until its freshness point, a
+//! fixed shift δ after heartbeat i + 1 is sent. In a scenario this is a timeout of δ + η since the
+//! newest heartbeat was sent.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal};
@@ -11,7 +11,8 @@ fn freshness(interval: f64, shift: f64) -> String {
     format!("{}, timestamp = 'sent'", timeout_detector(shift + interval))
 }
 
-/// interval, shift, loss, latency; mean seconds between wrong opinions, their mean duration, accuracy
+/// interval, shift, loss, latency; mean seconds between wrong opinions, their mean duration,
+/// accuracy
 const WRONG_OPINIONS: [(f64, f64, f64, Distribution, f64, f64, f64); 16] = [
     (1.0, 1.5, 0.1, Exponential(0.02), 111.1111, 0.631_111_1, 0.994_32),
     (0.5, 1.2, 0.05, Exponential(0.1), 1158.753, 0.187_412, 0.999_838_264),
@@ -36,17 +37,19 @@ fn horizon(interval: f64, recurrence: f64) -> f64 {
     f64::min(250.0 * recurrence, 25_000.0 * interval)
 }
 
-/// With pⱼ(x) = p + (1 − p) P(D > δ + x − jη), u(x) = Π pⱼ(x) over j = 0 … ⌈δ/η⌉ and q = (1 − p) P(D < δ +
-/// η): time between wrong opinions = η / (q u(0)), duration = ∫ u(x) dx / (q u(0)), accuracy = 1 − ∫ u(x) dx
-/// / η, with x from 0 to η.
+/// With pⱼ(x) = p + (1 − p) P(D > δ + x − jη), u(x) = Π pⱼ(x) over j = 0 … ⌈δ/η⌉ and q = (1 − p)
+/// P(D < δ + η): time between wrong opinions = η / (q u(0)), duration = ∫ u(x) dx / (q u(0)),
+/// accuracy = 1 − ∫ u(x) dx / η, with x from 0 to η.
 #[test]
 fn wrong_opinions() {
     let mut answers = AnswerTable::new("freshness");
     for (seed, row) in (8101..).zip(WRONG_OPINIONS) {
         let (interval, shift, loss, latency, recurrence, duration, accuracy) = row;
         let detector = freshness(interval, shift);
-        let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
-        let sample = experiment.wrong_opinions("", shift + 20.0 * interval, horizon(interval, recurrence));
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let sample =
+            experiment.wrong_opinions("", shift + 20.0 * interval, horizon(interval, recurrence));
         answers.case(parameters!(interval, shift, loss, latency));
         let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
         sample.compare(&mut answers, &Expected { rate, duration, accuracy, ..Expected::default() });
@@ -62,14 +65,16 @@ const DETECTION: [(f64, f64, f64, Distribution, f64, f64); 4] = [
     (1.0, 0.7, 0.05, Exponential(0.6), 1.096_142, 0.414_617_1),
 ];
 
-/// Detection time ≤ δ + η; on average Σ q (1 − q)ᵏ (cₖ² − max(0, cₖ − η)²) / 2η, over cₖ = δ + η − kη > 0.
+/// Detection time ≤ δ + η; on average Σ q (1 − q)ᵏ (cₖ² − max(0, cₖ − η)²) / 2η, over cₖ = δ + η −
+/// kη > 0.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn detection_time() {
     let mut answers = AnswerTable::new("freshness-detection");
     for (seed, (interval, shift, loss, latency, mean, sd)) in (8301..).zip(DETECTION) {
         let detector = freshness(interval, shift);
-        let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let crashes = experiment.crashes(20, shift + 10.0);
         answers.case(parameters!(interval, shift, loss, latency));
         crashes.compare_mean(&mut answers, mean, sd);
@@ -96,8 +101,9 @@ const CUTOFF: [(f64, f64, f64, f64, f64); 14] = [
     (0.16, 1.94, 100.234, 0.072_667_18, 0.999_275_024_5),
 ];
 
-/// A heartbeat that took longer than the cutoff c is ignored. So the formulas of [`super::packet_loss`] hold
-/// with the loss p + (1 − p) P(D > c) and the distribution of latencies up to c.
+/// A heartbeat that took longer than the cutoff c is ignored. So the formulas of
+/// [`super::packet_loss`] hold with the loss p + (1 − p) P(D > c) and the distribution of latencies
+/// up to c.
 #[test]
 fn timeout_with_a_cutoff() {
     let mut answers = AnswerTable::new("freshness-cutoff");
@@ -108,25 +114,30 @@ fn timeout_with_a_cutoff() {
         answers.case(parameters!(cutoff, timeout, loss, latency));
         let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
         let expected = Expected { rate, duration, accuracy, ..Expected::default() };
-        experiment.wrong_opinions("", 20.0, horizon(1.0, recurrence)).compare(&mut answers, &expected);
+        experiment
+            .wrong_opinions("", 20.0, horizon(1.0, recurrence))
+            .compare(&mut answers, &expected);
     }
     answers.close();
 }
 
-/// The configuration procedure of the paper gives the longest interval that meets three requirements. For a
-/// detection time of at most 5 s, an hour between wrong opinions, a loss of 5 % and a mean latency of 50 ms
-/// it is 1.634897 s.
+/// The configuration procedure of the paper gives the longest interval that meets three
+/// requirements. For a detection time of at most 5 s, an hour between wrong opinions, a loss of 5 %
+/// and a mean latency of 50 ms it is 1.634897 s.
 #[test]
 fn the_calculated_interval_meets_the_requirements() {
     const DETECTION: f64 = 5.0;
     const RECURRENCE: f64 = 3600.0;
     let (interval, loss, latency) = (1.634897, 0.05, Exponential(0.05));
     let detector = freshness(interval, DETECTION - interval);
-    let experiment = Experiment { seed: 8501, interval, detector, latency, loss, ..Experiment::default() };
+    let experiment =
+        Experiment { seed: 8501, interval, detector, latency, loss, ..Experiment::default() };
     let mut answers = AnswerTable::new("freshness-configuration");
     answers.case(parameters!(interval, loss, latency));
     let expected = Expected { rate: 1.0 / RECURRENCE, duration: 0.475_078, ..Expected::default() };
-    experiment.wrong_opinions("", 20.0 * interval, 25.0 * RECURRENCE).compare(&mut answers, &expected);
+    experiment
+        .wrong_opinions("", 20.0 * interval, 25.0 * RECURRENCE)
+        .compare(&mut answers, &expected);
     experiment.crashes(20, DETECTION + 10.0).compare_bound(&mut answers, DETECTION);
     answers.close();
 }

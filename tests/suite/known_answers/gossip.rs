@@ -1,7 +1,8 @@
 //! How the last heartbeat of a crashed member spreads by gossip.
 //!
-//! An observer declares a member dead one timeout after it received its last heartbeat. So the time of the
-//! verdict less the timeout shows when that heartbeat arrived: at half of the observers and at all.
+//! An observer declares a member dead one timeout after it received its last heartbeat. So the time
+//! of the verdict less the timeout shows when that heartbeat arrived: at half of the observers and
+//! at all.
 
 use hbsim::internals::{Document, FileLoader, RunControl, RunRecord, Scenario, run_alone};
 
@@ -24,8 +25,8 @@ fn experiment(seed: u64, topology: &str, latency: f64, loss: f64) -> Experiment 
     Experiment { seed, interval: 1.0, topology, detector, latency, loss }
 }
 
-/// For each run in which a member crashes `at` this time: when half and when all of the others had received
-/// its last heartbeat, in seconds after the crash.
+/// For each run in which a member crashes `at` this time: when half and when all of the others had
+/// received its last heartbeat, in seconds after the crash.
 fn received(experiment: &Experiment, members: usize, replications: u32, at: &str) -> Vec<[f64; 2]> {
     let lines = runs(replications, 0.0, LAST_ROUND + 2.0 * TIMEOUT + 1.0) + &crash("random:1", at);
     let times = |run: &RunRecord| {
@@ -49,8 +50,8 @@ const ALIGNED: [(usize, usize, f64); 9] = [
     (128, 1, 0.0),
 ];
 
-/// All nodes gossip at whole seconds, and the member crashes half a second after its last round. The number
-/// of nodes that have received its last heartbeat is a Markov chain, see [`PushRounds`].
+/// All nodes gossip at whole seconds, and the member crashes half a second after its last round.
+/// The number of nodes that have received its last heartbeat is a Markov chain, see [`PushRounds`].
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn gossip_with_aligned_rounds() {
@@ -68,7 +69,12 @@ fn gossip_with_aligned_rounds() {
         for (which, enough) in [(0, others / 2 + 1), (1, others)] {
             let (mean, sd) = chain.rounds_until(&last_round, enough);
             let found: Vec<f64> = times.iter().map(|times| rounds(times[which])).collect();
-            answers.mean(&format!("mean rounds until {enough} have received it"), mean + 1.0, sd, &found);
+            answers.mean(
+                &format!("mean rounds until {enough} have received it"),
+                mean + 1.0,
+                sd,
+                &found,
+            );
         }
     }
     answers.close();
@@ -97,20 +103,26 @@ fn gossip_with_random_phases() {
         let mut random = SplitMix(seed);
         let known: Vec<f64> = (0..4000).map(|_| reference.time_until_all(&mut random)).collect();
         answers.case(parameters!(members, exchange, fanout, latency));
-        answers.two_means("mean time until all have received it (s)", mean_and_error(&known), &found);
+        answers.two_means(
+            "mean time until all have received it (s)",
+            mean_and_error(&known),
+            &found,
+        );
     }
     answers.close();
 }
 
-/// Tables store 16 bits of each counter and of each arrival's number. Both run out after 65,536 rounds.
+/// Tables store 16 bits of each counter and of each arrival's number. Both run out after 65,536
+/// rounds.
 #[test]
 fn crashes_are_detected_as_fast_after_many_rounds() {
     for exchange in ["push", "digests"] {
         let text = format!(
-            "duration = '70100s'\ncluster.nodes = 4\ndetector = {{ kind = 'timeout', timeout = '5s' }}\n\
+            "duration = '70100s'\ncluster.nodes = 4\n\
+             detector = {{ kind = 'timeout', timeout = '5s' }}\n\
              topology = {{ kind = 'gossip', exchange = '{exchange}' }}\n\
-             faults = [{{ kind = 'crash', nodes = 'n0', at = '70000s', for = '10s' }}, \
-             {{ kind = 'crash', nodes = 'n1', at = '70020s' }}]"
+             faults = [{{ kind = 'crash', nodes = 'n0', at = '70000s', for = '10s' }}, {{ kind = \
+             'crash', nodes = 'n1', at = '70020s' }}]"
         );
         let document = Document::parse("long.toml", &text).expect("it is TOML");
         let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");

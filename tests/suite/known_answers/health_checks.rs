@@ -1,8 +1,8 @@
 //! Health checks: a node is marked down after `fall` failures and up again after `rise` successes.
 //!
-//! A check fails if its probe or its reply is lost, each with probability p, so it fails with probability f =
-//! 1 − (1 − p)². Probe and reply together take exactly the probe timeout. So failed and successful checks end
-//! at the same point of their interval.
+//! A check fails if its probe or its reply is lost, each with probability p, so it fails with
+//! probability f = 1 − (1 − p)². Probe and reply together take exactly the probe timeout. So failed
+//! and successful checks end at the same point of their interval.
 
 use std::collections::BTreeMap;
 
@@ -85,11 +85,13 @@ struct Periods {
 }
 
 impl Periods {
-    /// The last period counts although no change ends it. Otherwise long periods would be underrepresented.
+    /// The last period counts although no change ends it. Otherwise long periods would be
+    /// underrepresented.
     fn of(changes: &[u64], checks: u64) -> Periods {
         let (mut periods, mut from) = (Periods::default(), 0);
         for (index, change) in changes.iter().map(|change| change + 1).chain([checks]).enumerate() {
-            let (length, ends) = ((change - from) as f64, f64::from(u8::from(index < changes.len())));
+            let (length, ends) =
+                ((change - from) as f64, f64::from(u8::from(index < changes.len())));
             let Periods { up, falls, down, rises } = &mut periods;
             let (sum, count) = if index % 2 == 0 { (up, falls) } else { (down, rises) };
             (*sum, *count) = (*sum + length, *count + ends);
@@ -99,8 +101,8 @@ impl Periods {
     }
 }
 
-/// probability that a check fails, fall, rise; checks until a node is marked down with on_success = reset and
-/// with decrement; checks of each node
+/// probability that a check fails, fall, rise; checks until a node is marked down with on_success =
+/// reset and with decrement; checks of each node
 const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
     (0.5, 3, 3, 14.0, 12.0, 5_000),
     (0.2, 2, 3, 30.0, 30.0, 5_000),
@@ -110,32 +112,36 @@ const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
     (0.3, 5, 4, 586.4609, 285.7202, 15_000),
 ];
 
-/// With k = `fall`, r = `rise`, s = 1 − f: checks until down = (1 − fᵏ) / ((1 − f) fᵏ) if a success resets
-/// the counter. If it decrements it: the mean hitting time of k by a walk that goes up with probability f,
-/// and otherwise down, but not below 0. Checks until up = (1 − sʳ) / ((1 − s) sʳ).
+/// With k = `fall`, r = `rise`, s = 1 − f: checks until down = (1 − fᵏ) / ((1 − f) fᵏ) if a success
+/// resets the counter. If it decrements it: the mean hitting time of k by a walk that goes up with
+/// probability f, and otherwise down, but not below 0. Checks until up = (1 − sʳ) / ((1 − s) sʳ).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn checks_until_marked_down_and_up() {
     let mut answers = AnswerTable::new("health-checks");
     for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(&COUNTERS) {
-        for (offset, on_success, until_down) in [(0, "reset", reset), (50, "decrement", decrement)] {
-            let records = Counter { fall, rise, on_success }.simulate(seed + offset, failure, checks, 40);
+        for (offset, on_success, until_down) in [(0, "reset", reset), (50, "decrement", decrement)]
+        {
+            let records =
+                Counter { fall, rise, on_success }.simulate(seed + offset, failure, checks, 40);
             let nodes = records.iter().flat_map(changes);
-            let nodes: Vec<Periods> = nodes.map(|(_, changes)| Periods::of(&changes, checks)).collect();
+            let nodes: Vec<Periods> =
+                nodes.map(|(_, changes)| Periods::of(&changes, checks)).collect();
             answers.case(parameters!(failure, fall, rise, on_success));
             answers.ratio("checks until down", until_down, &nodes, |node| (node.up, node.falls));
             let all = libm::pow(1.0 - failure, f64::from(rise));
             let until_up = (1.0 - all) / (failure * all);
             answers.ratio("checks until up", until_up, &nodes, |node| (node.down, node.rises));
             let share = until_up / (until_down + until_up);
-            answers.ratio("share of time down", share, &records, |run| (run.wrong_s(), run.pair_s()));
+            answers
+                .ratio("share of time down", share, &records, |run| (run.wrong_s(), run.pair_s()));
         }
     }
     answers.close();
 }
 
-/// Whether a message is lost depends on its link and its time only, so the same checks fail under all
-/// counters. A counter with `fall` = `rise` = 1 shows which ones.
+/// Whether a message is lost depends on its link and its time only, so the same checks fail under
+/// all counters. A counter with `fall` = `rise` = 1 shows which ones.
 #[test]
 fn the_status_changes_at_the_expected_checks() {
     const CHECKS: u64 = 20_000;
@@ -146,7 +152,11 @@ fn the_status_changes_at_the_expected_checks() {
             let counter = Counter { fall, rise, on_success };
             let found = changes(&counter.simulate(seed, failure, CHECKS, 1)[0]);
             for (node, flips) in &results {
-                assert_eq!(found[node], counter.expected_changes(flips, CHECKS), "{counter:?}, n{node}");
+                assert_eq!(
+                    found[node],
+                    counter.expected_changes(flips, CHECKS),
+                    "{counter:?}, n{node}"
+                );
             }
         }
     }

@@ -1,5 +1,5 @@
-//! Hierarchical detection: number of messages, detection time, and how long a region is unmonitored after its
-//! coordinator crashed.
+//! Hierarchical detection: number of messages, detection time, and how long a region is unmonitored
+//! after its coordinator crashed.
 
 use hbsim::internals::RunRecord;
 
@@ -44,9 +44,11 @@ impl Hierarchy {
         let regions: Vec<String> = self.regions.iter().enumerate().map(region).collect();
         simulate(&read(&format!(
             "seed = {seed}\ncluster.regions = {{ {} }}\n\
-             topology = {{ kind = 'hierarchical', interval = {}, uplink = {{ interval = {}{uplink} }}{topology} }}\n\
+             topology = {{ kind = 'hierarchical', interval = {}, uplink = {{ interval = {}{uplink} \
+             }}{topology} }}\n\
              detector = {{ kind = 'timeout', timeout = {} }}\n\
-             network = {{ latency = {{ kind = 'constant', value = {} }}, loss = {loss:?} }}\n{lines}",
+             network = {{ latency = {{ kind = 'constant', value = {} }}, loss = {loss:?} }}\n\
+             {lines}",
             regions.join(", "),
             s(*local),
             s(*global),
@@ -65,8 +67,8 @@ const CLUSTERS: [(u32, u32, (f64, f64)); 5] = [
     (1000, 20, (1.0, 5.0)),
 ];
 
-/// With N members, g regions, heartbeats every η and reports every η′: N/η heartbeats per second, N / (gη) of
-/// them to each coordinator on average, and g / η′ reports.
+/// With N members, g regions, heartbeats every η and reports every η′: N/η heartbeats per second, N
+/// / (gη) of them to each coordinator on average, and g / η′ reports.
 #[test]
 fn messages_per_second() {
     const HORIZON: f64 = 60.0;
@@ -82,8 +84,8 @@ fn messages_per_second() {
     answers.close();
 }
 
-/// seconds between heartbeats and between reports, timeout, latency of both hops together, kind of report,
-/// loss; mean and standard deviation of the detection time
+/// seconds between heartbeats and between reports, timeout, latency of both hops together, kind of
+/// report, loss; mean and standard deviation of the detection time
 const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
     ((2.0, 5.0), 6.0, 0.081, ", report = 'event'", 0.0, (5.081, 0.577_350_3)),
     ((2.0, 5.0), 6.0, 0.081, ", report = 'periodic'", 0.0, (7.581, 1.554_563)),
@@ -91,12 +93,12 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
     ((1.0, 10.0), 3.0, 0.052, ", report = 'periodic'", 0.05, (8.078_316, 3.735_884)),
 ];
 
-/// Detection time = T + L − η/2 + L′ on average with `report = "event"`. With `"periodic"` add η′/2 + η′ p /
-/// (1 − p).
+/// Detection time = T + L − η/2 + L′ on average with `report = "event"`. With `"periodic"` add
+/// η′/2 + η′ p / (1 − p).
 ///
 /// Each region has one member, so no two crashes share a report. With loss, only the time from the
-/// coordinator's verdict to the global one is compared; the time before it is known from the rows without
-/// loss.
+/// coordinator's verdict to the global one is compared; the time before it is known from the rows
+/// without loss.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn detection_time_of_the_global_monitor() {
@@ -105,11 +107,18 @@ fn detection_time_of_the_global_monitor() {
     for (seed, (intervals, timeout, latency, uplink, loss, (mean, sd))) in (1..).zip(DETECTION) {
         // Only the sum of both hops matters.
         let latency = latency / 2.0;
-        let hierarchy =
-            Hierarchy { seed, timeout, latency, uplink, loss, ..Hierarchy::of(MEMBERS, MEMBERS, intervals) };
+        let hierarchy = Hierarchy {
+            seed,
+            timeout,
+            latency,
+            uplink,
+            loss,
+            ..Hierarchy::of(MEMBERS, MEMBERS, intervals)
+        };
         let (local, report) = intervals;
         let (from, to) = (10.0 * local, 14.0 * local);
-        let lines = runs(40, 0.0, to + timeout + 20.0 * report) + &crash("each", &between(from, to));
+        let lines =
+            runs(40, 0.0, to + timeout + 20.0 * report) + &crash("each", &between(from, to));
         let records = hierarchy.run(&lines);
         let crashes = records.iter().flat_map(|run| &run.outcome.crashes).filter_map(|crash| {
             let [coordinator, global] = [crash.first_detected, crash.declared]
@@ -118,7 +127,9 @@ fn detection_time_of_the_global_monitor() {
             (coordinator > 0.0 && global > coordinator).then_some((global, global - coordinator))
         });
         let (times, report_times): (Vec<f64>, Vec<f64>) = crashes.unzip();
-        answers.case(format!("{}{uplink}", parameters!(intervals, timeout, latency, loss)).replace('\'', ""));
+        answers.case(
+            format!("{}{uplink}", parameters!(intervals, timeout, latency, loss)).replace('\'', ""),
+        );
         if loss == 0.0 {
             answers.mean("mean detection time (s)", mean, sd, &times);
         }
@@ -130,19 +141,21 @@ fn detection_time_of_the_global_monitor() {
     answers.close();
 }
 
-/// r00000 has 50 members, r00001 has 30. The coordinator of r00000 crashes at 60.5 s, its member n0 at 61 s.
+/// r00000 has 50 members, r00001 has 30. The coordinator of r00000 crashes at 60.5 s, its member n0
+/// at 61 s.
 fn after_a_coordinator_crash(topology: &'static str, downtime: &str) -> RunRecord {
-    let hierarchy = Hierarchy { regions: vec![50, 30], topology, ..Hierarchy::of(80, 2, (1.0, 5.0)) };
+    let hierarchy =
+        Hierarchy { regions: vec![50, 30], topology, ..Hierarchy::of(80, 2, (1.0, 5.0)) };
     let crashes = crash("c-r00000-0", &s(60.5)) + downtime + &crash("n0", &s(61.0));
     hierarchy.run(&(runs(1, 0.0, 300.0) + &crashes)).remove(0)
 }
 
-/// Unmonitored time = downtime of the only coordinator. With a standby: from the crash until takeover_timeout
-/// after the last message and election_delay.
+/// Unmonitored time = downtime of the only coordinator. With a standby: from the crash until
+/// takeover_timeout after the last message and election_delay.
 #[test]
 fn a_region_is_unmonitored_while_its_coordinator_is_down() {
-    /// Until the coordinator declares the member, one nanosecond after the timeout, and the global monitor
-    /// knows.
+    /// Until the coordinator declares the member, one nanosecond after the timeout, and the global
+    /// monitor knows.
     const TIMEOUT_AND_REPORT: f64 = 3.0 + 1e-9 + 0.001;
     let detection = |run: RunRecord| detection_times(&[run])[0];
     let mut answers = AnswerTable::new("hierarchy-coordinator-crash");
@@ -158,7 +171,11 @@ fn a_region_is_unmonitored_while_its_coordinator_is_down() {
     // The standby received the last message of the active coordinator at 60.001 s.
     let takes_over = 60.001 + 3.0 + 1e-9 + 0.5;
     answers.case("two coordinators, takeover_timeout 3 s, election_delay 0.5 s");
-    answers.exact("unmonitored time of all members (s)", 50.0 * (takes_over - 60.5), run.unmonitored_s());
+    answers.exact(
+        "unmonitored time of all members (s)",
+        50.0 * (takes_over - 60.5),
+        run.unmonitored_s(),
+    );
     answers.exact("wrong opinions", 0.0, run.outcome.wrong_opinions_total() as f64);
     answers.exact("detection time (s)", takes_over + TIMEOUT_AND_REPORT - 61.0, detection(run));
     answers.close();

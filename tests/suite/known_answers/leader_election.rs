@@ -1,4 +1,5 @@
-//! Leader election: when the first follower detects a crashed leader, and when an isolated leader steps down.
+//! Leader election: when the first follower detects a crashed leader, and when an isolated leader
+//! steps down.
 
 use hbsim::internals::{Leadership, RunRecord};
 
@@ -6,8 +7,15 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Experiment, between, crash, runs, s, timeout_detector};
 
-/// A leader, with election timeouts between these two. The detector is used for wrong opinions only.
-fn experiment(seed: u64, interval: f64, (min, max): (f64, f64), latency: f64, more: &str) -> Experiment {
+/// A leader, with election timeouts between these two. The detector is used for wrong opinions
+/// only.
+fn experiment(
+    seed: u64,
+    interval: f64,
+    (min, max): (f64, f64),
+    latency: f64,
+    more: &str,
+) -> Experiment {
     let topology = format!("kind = 'leader', election_timeout = [{}, {}]{more}", s(min), s(max));
     let (detector, latency) = (timeout_detector(100.0 * min), Constant(latency));
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
@@ -28,8 +36,9 @@ const FIRST_FOLLOWER: [(f64, f64, u32, f64); 5] = [
     (0.5, 2.0, 9, 0.05),
 ];
 
-/// The n followers draw their timeouts uniformly from T to 2T. Time to the first detection = L − U + T (1 +
-/// min of n uniform numbers): mean L − η/2 + T (1 + 1/(n + 1)), variance η²/12 + T² n / ((n + 1)² (n + 2)).
+/// The n followers draw their timeouts uniformly from T to 2T. Time to the first detection = L −
+/// U + T (1 + min of n uniform numbers): mean L − η/2 + T (1 + 1/(n + 1)), variance η²/12 + T² n /
+/// ((n + 1)² (n + 2)).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn the_first_of_several_followers_detects_the_crash() {
@@ -37,8 +46,8 @@ fn the_first_of_several_followers_detects_the_crash() {
     const RUNS: u32 = 80;
     let mut answers = AnswerTable::new("leader-detection");
     for (seed, (interval, timeout, followers, latency)) in (1301..).zip(FIRST_FOLLOWER) {
-        // Enough for an election, for the restart of the old leader, and for all to follow the new one. Each
-        // crash affects another leader, whose heartbeats have another phase.
+        // Enough for an election, for the restart of the old leader, and for all to follow the new
+        // one. Each crash affects another leader, whose heartbeats have another phase.
         let every = 14.0 * timeout;
         let crashes = format!(
             "{}every = {}\nfor = {}",
@@ -52,8 +61,8 @@ fn the_first_of_several_followers_detects_the_crash() {
         assert!(times.len() >= (RUNS * (CRASHES - 1)) as usize, "{} crashes", times.len());
         let n = f64::from(followers);
         let mean = latency - interval / 2.0 + timeout * (1.0 + 1.0 / (n + 1.0));
-        let variance =
-            interval * interval / 12.0 + timeout * timeout * n / ((n + 1.0) * (n + 1.0) * (n + 2.0));
+        let variance = interval * interval / 12.0
+            + timeout * timeout * n / ((n + 1.0) * (n + 1.0) * (n + 2.0));
         answers.case(parameters!(interval, timeout, followers, latency));
         answers.mean("mean time to the first detection (s)", mean, variance.sqrt(), &times);
         let squares: Vec<f64> = times.iter().map(|time| (time - mean) * (time - mean)).collect();
@@ -63,10 +72,12 @@ fn the_first_of_several_followers_detects_the_crash() {
 }
 
 /// interval, minimum election timeout (the maximum is twice as long), latency
-const CHECK_QUORUM: [(f64, f64, f64); 3] = [(0.1, 1.0, 0.02), (1.0, 3.0, 0.05), (0.05, 0.15, 0.001)];
+const CHECK_QUORUM: [(f64, f64, f64); 3] =
+    [(0.1, 1.0, 0.02), (1.0, 3.0, 0.05), (0.05, 0.15, 0.001)];
 
-/// All followers crash at once. The newest heartbeat that they acknowledged has the age L + U, so the leader
-/// steps down T + L − U after the crash: T + L − η/2 on average, and always within an interval.
+/// All followers crash at once. The newest heartbeat that they acknowledged has the age L + U, so
+/// the leader steps down T + L − U after the crash: T + L − η/2 on average, and always within an
+/// interval.
 #[test]
 fn an_isolated_leader_steps_down_after_the_election_timeout() {
     let mut answers = AnswerTable::new("leader-check-quorum");
@@ -90,7 +101,12 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
         assert!(steps_down.len() > 1200, "one of three leads: {}", steps_down.len());
         answers.case(parameters!(interval, timeout, latency));
         let (quantity, max) = ("time until the leader steps down (s)", timeout + latency);
-        answers.mean(&format!("mean {quantity}"), max - interval / 2.0, interval / 12f64.sqrt(), &steps_down);
+        answers.mean(
+            &format!("mean {quantity}"),
+            max - interval / 2.0,
+            interval / 12f64.sqrt(),
+            &steps_down,
+        );
         answers.bounds(quantity, (max - interval, max), &steps_down);
     }
     answers.close();
@@ -100,8 +116,10 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
 fn without_faults_there_is_one_election() {
     for pre_vote in [false, true] {
         let more = format!(", pre_vote = {pre_vote}, check_quorum = true");
-        let experiment =
-            Experiment { latency: Uniform(0.001, 0.02), ..experiment(1390, 0.05, (0.15, 0.3), 0.0, &more) };
+        let experiment = Experiment {
+            latency: Uniform(0.001, 0.02),
+            ..experiment(1390, 0.05, (0.15, 0.3), 0.0, &more)
+        };
         for run in experiment.run(5, &runs(20, 0.0, 600.0)) {
             let leadership = run.leadership();
             // Votes may be split, which takes another election.
@@ -115,8 +133,8 @@ fn without_faults_there_is_one_election() {
     }
 }
 
-/// All nodes send heartbeats to all others. A follower waits for its election timeout since the leader's last
-/// reply. The mean of the first detection follows by integration.
+/// All nodes send heartbeats to all others. A follower waits for its election timeout since the
+/// leader's last reply. The mean of the first detection follows by integration.
 #[test]
 fn followers_count_only_replies_of_the_leader() {
     const INTERVAL: f64 = 2.0;
@@ -129,8 +147,9 @@ fn followers_count_only_replies_of_the_leader() {
     }
     let (min, max) = TIMEOUT;
     // The probability that one follower still waits at this time after the crash.
-    let waits =
-        |time: f64| mean(0.0, INTERVAL, |reply_age| ((max - time - reply_age) / (max - min)).clamp(0.0, 1.0));
+    let waits = |time: f64| {
+        mean(0.0, INTERVAL, |reply_age| ((max - time - reply_age) / (max - min)).clamp(0.0, 1.0))
+    };
     let mut answers = AnswerTable::new("leader-heartbeats-of-all");
     for (seed, nodes) in [(4901, 3), (4902, 7)] {
         let all_wait = |time: f64| libm::pow(waits(time), f64::from(nodes - 1));

@@ -17,7 +17,8 @@ fn sent(topology: String, nodes: u32, interval: f64, warmup: f64, horizon: f64) 
 const CLUSTERS: [(u32, f64); 7] =
     [(1000, 0.5), (1000, 1.0), (100, 2.0), (100, 0.1), (500, 2.0), (500, 1.0), (128, 1.0)];
 
-/// N/η messages per second if nodes send heartbeats, 2N/η if these are acknowledged or if nodes are probed.
+/// N/η messages per second if nodes send heartbeats, 2N/η if these are acknowledged or if nodes are
+/// probed.
 #[test]
 fn messages_per_second() {
     let mut answers = AnswerTable::new("messages");
@@ -30,19 +31,29 @@ fn messages_per_second() {
             let horizon = 60.0 * interval;
             let simulated = sent(topology, nodes, interval, 10.0 * interval, horizon) / horizon;
             answers.case(parameters!(design, nodes, interval));
-            answers.exact("messages per second", per_interval * f64::from(nodes) / interval, simulated);
+            answers.exact(
+                "messages per second",
+                per_interval * f64::from(nodes) / interval,
+                simulated,
+            );
         }
     }
     answers.close();
 }
 
-/// ⌊duration/η⌋ + 1 heartbeats of each node that starts at 0 s: the last one may fall on the end of the run.
+/// ⌊duration/η⌋ + 1 heartbeats of each node that starts at 0 s: the last one may fall on the end of
+/// the run.
 #[test]
 fn heartbeats_until_the_end_of_a_run() {
     for (nodes, interval) in CLUSTERS {
         for intervals in [60.0, 60.25, 60.999] {
             let simulated = sent(push_aligned(), nodes, interval, 0.0, intervals * interval);
-            assert_eq!(simulated, f64::from(nodes) * 61.0, "{}", parameters!(nodes, interval, intervals));
+            assert_eq!(
+                simulated,
+                f64::from(nodes) * 61.0,
+                "{}",
+                parameters!(nodes, interval, intervals)
+            );
         }
     }
 }
@@ -53,8 +64,10 @@ fn every_message_is_delivered_lost_blocked_or_dropped() {
     let capacity = "acknowledge = true, capacity = { per_message = '10ms', queue = 12 }";
     let topology = format!("{}, {capacity}", push_aligned());
     let (detector, latency) = (misses_detector(3), Constant(0.001));
-    let experiment = Experiment { seed: 702, interval: 1.0, topology, detector, latency, loss: 0.2 };
-    let crashes = crash("n1..n5", &s(5.0)) + "for = '3s'\n" + &crash("m0", &s(10.05)) + "for = '2s'";
+    let experiment =
+        Experiment { seed: 702, interval: 1.0, topology, detector, latency, loss: 0.2 };
+    let crashes =
+        crash("n1..n5", &s(5.0)) + "for = '3s'\n" + &crash("m0", &s(10.05)) + "for = '2s'";
     for run in experiment.run(20, &(runs(5, 0.0, 20.5) + &crashes)) {
         let traffic = &run.traffic;
         for (kind, name) in traffic.kinds.iter().enumerate() {

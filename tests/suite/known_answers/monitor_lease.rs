@@ -1,8 +1,12 @@
-//! A monitor that loses its role in a long fault declares nobody dead, and all timeouts start again.
+//! A monitor that loses its role in a long fault declares nobody dead, and all timeouts start
+//! again.
 
-use super::experiment::{Experiment, crash, detection_times, push_aligned, runs, s, timeout_detector};
+use super::experiment::{
+    Experiment, crash, detection_times, push_aligned, runs, s, timeout_detector,
+};
 
-/// The timeout is 10 s. The fault begins at 20.5 s, and one of three nodes crashes at the same time.
+/// The timeout is 10 s. The fault begins at 20.5 s, and one of three nodes crashes at the same
+/// time.
 #[test]
 fn a_new_monitor_starts_all_timeouts_again() {
     const PAUSE: &str = "kind = 'pause'\nnodes = 'm0'";
@@ -17,9 +21,10 @@ fn a_new_monitor_starts_all_timeouts_again() {
         ("exits_after", OUTAGE, 30.0, 0, 40.0),
         ("exits_after", PAUSE, 30.0, 2, 30.0),
     ] {
-        let (topology, detector) = (format!("{}, {key} = '4s'", push_aligned()), timeout_detector(10.0));
-        let faults =
-            crash("n0", &s(20.5)) + &format!("[[faults]]\n{fault}\nat = '20.5s'\nfor = {}", s(length));
+        let (topology, detector) =
+            (format!("{}, {key} = '4s'", push_aligned()), timeout_detector(10.0));
+        let faults = crash("n0", &s(20.5))
+            + &format!("[[faults]]\n{fault}\nat = '20.5s'\nfor = {}", s(length));
         let latency = super::experiment::Distribution::Constant(0.0);
         let records = Experiment { topology, detector, latency, ..Experiment::default() }
             .run(3, &(runs(1, 0.0, 90.0) + &faults));

@@ -1,5 +1,5 @@
-//! Several monitors: how often a quorum of them is wrong, and how long nodes are unmonitored until a standby
-//! takes over.
+//! Several monitors: how often a quorum of them is wrong, and how long nodes are unmonitored until
+//! a standby takes over.
 
 use hbsim::Time;
 use hbsim::internals::RunRecord;
@@ -11,7 +11,8 @@ use super::experiment::{Experiment, between, crash, runs, s, timeout_detector};
 /// Seconds in which at least `quorum` monitors had declared the only node dead.
 fn quorum_s(run: &RunRecord, quorum: u32) -> f64 {
     let wrong = run.outcome.wrong_opinions.iter();
-    let mut steps: Vec<(Time, i32)> = wrong.flat_map(|wrong| [(wrong.start, 1), (wrong.end, -1)]).collect();
+    let mut steps: Vec<(Time, i32)> =
+        wrong.flat_map(|wrong| [(wrong.start, 1), (wrong.end, -1)]).collect();
     steps.sort_unstable();
     let (mut agreeing, mut since, mut seconds) = (0, Time::ZERO, 0.0);
     for (time, step) in steps {
@@ -27,22 +28,25 @@ fn quorum_s(run: &RunRecord, quorum: u32) -> f64 {
 fn compare_quorum(answers: &mut AnswerTable, experiment: &Experiment, quorum: u32, known: f64) {
     const HORIZON: f64 = 4000.0;
     let records = experiment.run(1, &runs(200, 20.0, HORIZON));
-    answers.ratio("share of time with a quorum", known, &records, |run| (quorum_s(run, quorum), HORIZON));
+    answers.ratio("share of time with a quorum", known, &records, |run| {
+        (quorum_s(run, quorum), HORIZON)
+    });
 }
 
 /// monitors, quorum, share of time in which one monitor is wrong; share in which a quorum is
 const PROBES: [(u32, u32, f64, f64); 4] =
     [(3, 2, 0.1, 0.028), (5, 3, 0.1, 0.00856), (5, 5, 0.3, 0.00243), (3, 3, 0.2, 0.008)];
 
-/// Monitors that probe with their own phases are independent: the share of time is P(at least k of m), a
-/// binomial probability.
+/// Monitors that probe with their own phases are independent: the share of time is P(at least k of
+/// m), a binomial probability.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn a_quorum_of_monitors_that_probe() {
     let mut answers = AnswerTable::new("monitors-probes");
     for (seed, &(monitors, quorum, each, known)) in (101..).zip(&PROBES) {
-        // With a timeout of 1.5 intervals, one failed probe is enough half of the time, and otherwise it
-        // takes two: q = (f + f²) / 2, where f is the probability that a probe or its reply is lost.
+        // With a timeout of 1.5 intervals, one failed probe is enough half of the time, and
+        // otherwise it takes two: q = (f + f²) / 2, where f is the probability that a probe or its
+        // reply is lost.
         let failing = ((1.0f64 + 8.0 * each).sqrt() - 1.0) / 2.0;
         let loss = 1.0 - (1.0 - failing).sqrt();
         let topology = format!("kind = 'pull', monitors = {monitors}, quorum = {quorum}");
@@ -62,9 +66,9 @@ const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
     (3.9, 0.4, 3, 2, 0.002915644),
 ];
 
-/// Monitors that receive the same heartbeats are not independent, because the time since the last heartbeat
-/// was sent is the same for all. With n + r = T/η, n whole: r P(at least k of m, pⁿ⁺¹) + (1 − r) P(at least k
-/// of m, pⁿ).
+/// Monitors that receive the same heartbeats are not independent, because the time since the last
+/// heartbeat was sent is the same for all. With n + r = T/η, n whole: r P(at least k of m, pⁿ⁺¹) +
+/// (1 − r) P(at least k of m, pⁿ).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn a_quorum_of_monitors_that_receive_heartbeats() {
@@ -83,8 +87,8 @@ fn a_quorum_of_monitors_that_receive_heartbeats() {
 const STANDBY: [(f64, f64, f64, f64); 4] =
     [(1.0, 3.0, 0.0, 0.01), (1.0, 3.0, 2.0, 0.05), (5.0, 10.0, 1.0, 0.1), (2.0, 2.0, 0.5, 0.0)];
 
-/// Unmonitored time = L + takeover_timeout + election_delay − U, where U is the age of the active monitor's
-/// last message at its crash.
+/// Unmonitored time = L + takeover_timeout + election_delay − U, where U is the age of the active
+/// monitor's last message at its crash.
 #[test]
 fn nodes_are_unmonitored_until_a_standby_takes_over() {
     const NODES: u32 = 3;
@@ -92,20 +96,34 @@ fn nodes_are_unmonitored_until_a_standby_takes_over() {
     for (seed, (interval, takeover_timeout, election_delay, latency)) in (901..).zip(STANDBY) {
         for kind in ["centralized", "pull"] {
             let topology = format!(
-                "kind = '{kind}', monitors = 3, redundancy = 'standby', takeover_timeout = {}, election_delay = {}",
+                "kind = '{kind}', monitors = 3, redundancy = 'standby', takeover_timeout = {}, \
+                 election_delay = {}",
                 s(takeover_timeout),
                 s(election_delay)
             );
             let detector = timeout_detector(3.0 * interval);
-            let experiment =
-                Experiment { seed, interval, topology, detector, latency: Constant(latency), loss: 0.0 };
+            let experiment = Experiment {
+                seed,
+                interval,
+                topology,
+                detector,
+                latency: Constant(latency),
+                loss: 0.0,
+            };
             let (from, to) = (10.0 * interval, 14.0 * interval);
             let max = latency + takeover_timeout + election_delay;
-            let lines = runs(2000, 0.0, to + max + 10.0 * interval) + &crash("m0", &between(from, to));
+            let lines =
+                runs(2000, 0.0, to + max + 10.0 * interval) + &crash("m0", &between(from, to));
             let records = experiment.run(NODES, &lines);
-            let times: Vec<f64> = records.iter().map(|run| run.unmonitored_s() / f64::from(NODES)).collect();
+            let times: Vec<f64> =
+                records.iter().map(|run| run.unmonitored_s() / f64::from(NODES)).collect();
             answers.case(parameters!(kind, interval, takeover_timeout, election_delay, latency));
-            answers.mean("mean unmonitored time (s)", max - interval / 2.0, interval / 12f64.sqrt(), &times);
+            answers.mean(
+                "mean unmonitored time (s)",
+                max - interval / 2.0,
+                interval / 12f64.sqrt(),
+                &times,
+            );
             answers.bounds("unmonitored time (s)", (max - interval, max), &times);
         }
     }

@@ -5,25 +5,34 @@ use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, crash, runs, s, timeout_detector};
 
 /// nodes, observers of each, crashes at the same time, runs
-const CRASHES: [(u32, u32, u32, u32); 5] =
-    [(20, 1, 4, 1_000), (100, 2, 10, 2_000), (100, 2, 5, 8_000), (100, 3, 10, 8_000), (500, 2, 50, 400)];
+const CRASHES: [(u32, u32, u32, u32); 5] = [
+    (20, 1, 4, 1_000),
+    (100, 2, 10, 2_000),
+    (100, 2, 5, 8_000),
+    (100, 3, 10, 8_000),
+    (500, 2, 50, 400),
+];
 
-/// With c of N members crashed and r observers of each: c C(c − 1, r) / C(N − 1, r) crashed members have no
-/// live observer and are never declared dead.
+/// With c of N members crashed and r observers of each: c C(c − 1, r) / C(N − 1, r) crashed members
+/// have no live observer and are never declared dead.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn crashed_members_without_a_live_observer() {
     let mut answers = AnswerTable::new("observers");
     for (seed, &(nodes, observers, crashes, replications)) in (2301..).zip(&CRASHES) {
         for observer_choice in ["ring", "random"] {
-            let topology =
-                format!("kind = 'peers', observers = {observers}, observer_choice = '{observer_choice}'");
+            let topology = format!(
+                "kind = 'peers', observers = {observers}, observer_choice = '{observer_choice}'"
+            );
             let (detector, latency) = (timeout_detector(3.5), Constant(0.001));
-            let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 };
-            let lines = runs(replications, 0.0, 10.0) + &crash(&format!("random:{crashes}"), &s(5.0));
+            let experiment =
+                Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 };
+            let lines =
+                runs(replications, 0.0, 10.0) + &crash(&format!("random:{crashes}"), &s(5.0));
             let undetected: Vec<f64> =
                 experiment.run(nodes, &lines).iter().map(|run| run.pending() as f64).collect();
-            let crashed = |observer: u32| f64::from(crashes - 1 - observer) / f64::from(nodes - 1 - observer);
+            let crashed =
+                |observer: u32| f64::from(crashes - 1 - observer) / f64::from(nodes - 1 - observer);
             let known = f64::from(crashes) * (0..observers).map(crashed).product::<f64>();
             answers.case(parameters!(nodes, observers, crashes, observer_choice));
             answers.sample_mean("crashed members without a live observer", known, &undetected);

@@ -1,5 +1,5 @@
-//! Partitions: which messages they block, which wrong opinions they cause, and how long both sides act
-//! against each other.
+//! Partitions: which messages they block, which wrong opinions they cause, and how long both sides
+//! act against each other.
 
 use hbsim::internals::RunRecord;
 use hbsim::{Span, Time};
@@ -21,11 +21,19 @@ struct Mesh {
 }
 
 impl Mesh {
-    /// Runs with more keys in `[topology]` and a partition that starts at `at` and lasts `length` seconds.
-    fn run(self, seed: u64, topology: &str, lines: &str, (at, length): (f64, f64)) -> Vec<RunRecord> {
+    /// Runs with more keys in `[topology]` and a partition that starts at `at` and lasts `length`
+    /// seconds.
+    fn run(
+        self,
+        seed: u64,
+        topology: &str,
+        lines: &str,
+        (at, length): (f64, f64),
+    ) -> Vec<RunRecord> {
         let topology = format!("kind = 'peers', observers = 'all'{topology}");
         let (detector, latency) = (timeout_detector(self.timeout), Constant(self.latency));
-        let experiment = Experiment { seed, interval: self.interval, topology, detector, latency, loss: 0.0 };
+        let experiment =
+            Experiment { seed, interval: self.interval, topology, detector, latency, loss: 0.0 };
         let mut end = 0;
         let range = |size: &u32| {
             end += size;
@@ -57,9 +65,9 @@ fn count(run: &RunRecord) -> f64 {
 
 const GROUPS: [&[u32]; 6] = [&[3, 2], &[250, 250], &[300, 200], &[1, 9], &[4, 3, 3], &[64, 64]];
 
-/// A partition of N nodes into groups of gᵢ separates N² − Σ gᵢ² ordered pairs, each of which sends one
-/// heartbeat per interval. With a majority as quorum, only a group of more than half of all nodes declares
-/// others dead.
+/// A partition of N nodes into groups of gᵢ separates N² − Σ gᵢ² ordered pairs, each of which sends
+/// one heartbeat per interval. With a majority as quorum, only a group of more than half of all
+/// nodes declares others dead.
 #[test]
 fn pairs_that_a_partition_separates() {
     let mut answers = AnswerTable::new("partitions");
@@ -71,7 +79,11 @@ fn pairs_that_a_partition_separates() {
         answers.exact("messages blocked in an interval", mesh.separated_pairs(), blocked);
         if mesh.nodes() <= 128 {
             let run = &mesh.run(seed, "", &runs(1, 0.0, 6.0), (1.3, 10.0))[0];
-            answers.exact("wrong opinions during a long partition", mesh.separated_pairs(), count(run));
+            answers.exact(
+                "wrong opinions during a long partition",
+                mesh.separated_pairs(),
+                count(run),
+            );
         }
         if mesh.nodes() <= 10 {
             let majority = mesh.nodes() / 2 + 1;
@@ -93,9 +105,9 @@ const SHORT_PARTITIONS: [(&[u32], f64, f64, f64, f64, f64, u32); 5] = [
     (&[250, 250], 1.0, 3.0, 2.5, 62_500.0, 1.0, 3),
 ];
 
-/// A partition of P seconds causes a wrong opinion of a separated pair with probability (P + η − ⌊T/η⌋ η) /
-/// η, at least 0 and at most 1. It lasts η ⌈(U + P)/η⌉ − T. Messages on their way are blocked, too, so a
-/// latency L has the same effect as a partition that is longer by L.
+/// A partition of P seconds causes a wrong opinion of a separated pair with probability (P + η −
+/// ⌊T/η⌋ η) / η, at least 0 and at most 1. It lasts η ⌈(U + P)/η⌉ − T. Messages on their way are
+/// blocked, too, so a latency L has the same effect as a partition that is longer by L.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_during_a_partition() {
@@ -114,13 +126,17 @@ fn wrong_opinions_during_a_partition() {
             answers.case(parameters!(groups, interval, timeout, partition, latency));
             // All pairs with the same sender are wrong together.
             let chance = number / mesh.separated_pairs();
-            let squares = groups.iter().map(|size| size * (mesh.nodes() - size) * (mesh.nodes() - size));
+            let squares =
+                groups.iter().map(|size| size * (mesh.nodes() - size) * (mesh.nodes() - size));
             let variance = f64::from(squares.sum::<u32>()) * chance * (1.0 - chance);
             let counts: Vec<f64> = records.iter().map(count).collect();
             answers.mean("wrong opinions", number, variance.sqrt(), &counts);
             let sums = |run: &RunRecord| {
                 let outcome = &run.outcome;
-                (outcome.ended_wrong_opinion_nanos as f64 / 1e9, outcome.wrong_opinions_ended as f64)
+                (
+                    outcome.ended_wrong_opinion_nanos as f64 / 1e9,
+                    outcome.wrong_opinions_ended as f64,
+                )
             };
             answers.ratio("duration (s)", duration, &records, sums);
         }
@@ -132,8 +148,8 @@ fn wrong_opinions_during_a_partition() {
 const FIVE: Mesh = Mesh { groups: &[3, 2], interval: 1.0, timeout: 3.0, latency: 0.1 };
 const PARTITION: (f64, f64) = (10.5, 20.0);
 
-/// All nodes send at whole seconds. The last heartbeats before the partition were sent at 10 s, the first
-/// after it at 31 s.
+/// All nodes send at whole seconds. The last heartbeats before the partition were sent at 10 s, the
+/// first after it at 31 s.
 #[test]
 fn both_sides_act_without_quorum_and_only_the_majority_with_it() {
     let mut answers = AnswerTable::new("split-brain");
@@ -149,14 +165,18 @@ fn both_sides_act_without_quorum_and_only_the_majority_with_it() {
         answers.case(format!("groups=[3, 2]{quorum}"));
         answers.exact("wrong opinions", 12.0, count(run));
         answers.exact("split brain (s)", split_brain, run.split_brain_s());
-        answers.exact("false downtime (s)", false_downtime, run.outcome.false_downtime_nanos as f64 / 1e9);
+        answers.exact(
+            "false downtime (s)",
+            false_downtime,
+            run.outcome.false_downtime_nanos as f64 / 1e9,
+        );
     }
     answers.close();
 }
 
-/// Each node has its own phase. Split brain lasts from when both sides have declared a node of the other side
-/// dead until one side trusts all nodes of the other again. The known answer follows from the last heartbeat
-/// of each pair.
+/// Each node has its own phase. Split brain lasts from when both sides have declared a node of the
+/// other side dead until one side trusts all nodes of the other again. The known answer follows
+/// from the last heartbeat of each pair.
 #[test]
 fn split_brain_lasts_while_both_sides_have_declared_a_node_of_the_other_dead() {
     let span = |seconds: f64| Span::from_nanos((seconds * 1e9).round() as u64);
@@ -174,6 +194,11 @@ fn split_brain_lasts_while_both_sides_have_declared_a_node_of_the_other_dead() {
         }
         let [(since, until), (since_other, until_other)] = sides;
         let known = until.min(until_other) - since.max(since_other);
-        assert_eq!(run.outcome.split_brain_nanos, Some(u128::from(known.nanos())), "run {}", run.number);
+        assert_eq!(
+            run.outcome.split_brain_nanos,
+            Some(u128::from(known.nanos())),
+            "run {}",
+            run.number
+        );
     }
 }

@@ -18,9 +18,9 @@ fn paused_nodes(nodes: &str, length: Distribution) -> String {
     format!("[[faults]]\nkind = 'pause'\nnodes = '{nodes}'\nfor = {length}\n")
 }
 
-/// interval, timeout, duration of the pause; share of pauses that cause a wrong opinion and its mean duration
-/// if missed heartbeats are skipped, and if a heartbeat is sent on resume; runs, and seconds until pauses are
-/// over
+/// interval, timeout, duration of the pause; share of pauses that cause a wrong opinion and its
+/// mean duration if missed heartbeats are skipped, and if a heartbeat is sent on resume; runs, and
+/// seconds until pauses are over
 const SINGLE: [(f64, f64, Distribution, (f64, f64), (f64, f64), u32, f64); 8] = [
     (1.0, 3.0, Constant(2.5), (0.5, 1.0), (0.5, 0.25), 40, 5.0),
     (1.0, 3.0, Exponential(1.0), (0.08554821, 1.581977), (0.08554821, 1.0), 50, 20.0),
@@ -34,10 +34,10 @@ const SINGLE: [(f64, f64, Distribution, (f64, f64), (f64, f64), u32, f64); 8] = 
 ];
 const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 }");
 
-/// With e(x) = E max(0, X − x) for a pause X that starts at a random time: if a heartbeat is sent on resume,
-/// the share is P = (e(T − η) − e(T)) / η and the duration ∫ e(y) dy / ηP, with y from T − η to T. With
-/// `catch_up = "none"`, η ⌊T/η⌋ replaces T in P. With m = ⌊T/η⌋ and Y = U + X, the duration is ((η (m + 1) −
-/// T) P(Y > mη) + η Σ P(Y > cη)) / P over c > m.
+/// With e(x) = E max(0, X − x) for a pause X that starts at a random time: if a heartbeat is sent
+/// on resume, the share is P = (e(T − η) − e(T)) / η and the duration ∫ e(y) dy / ηP, with y from T
+/// − η to T. With `catch_up = "none"`, η ⌊T/η⌋ replaces T in P. With m = ⌊T/η⌋ and Y = U + X, the
+/// duration is ((η (m + 1) − T) P(Y > mη) + η Σ P(Y > cη)) / P over c > m.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn single_pauses_of_nodes() {
@@ -53,7 +53,8 @@ fn single_pauses_of_nodes() {
             let lines = runs(replications, 0.0, to + rest + timeout)
                 + &paused_nodes("each", pause)
                 + &format!("at = {}", between(from, to));
-            let experiment = heartbeats(seed, interval, timeout, &format!(", catch_up = '{catch_up}'"));
+            let experiment =
+                heartbeats(seed, interval, timeout, &format!(", catch_up = '{catch_up}'"));
             let records = experiment.run(NODES, &lines);
             let wrong = records.iter().flat_map(|run| &run.outcome.wrong_opinions);
             assert!(wrong.clone().all(|wrong| wrong.cause == Cause::Pause), "another cause");
@@ -75,11 +76,11 @@ const RANDOM: [(f64, f64, f64, f64, f64); 3] =
 
 /// Exponential pauses with mean g, and running times with mean m.
 ///
-/// At a scheduled time the node is paused with probability π = g / (m + g). If it runs, the last heartbeat
-/// before a pause that begins x later has the age x. If it is paused, it resumes w later, sends, and the age
-/// is x − w. In both cases it must be running until then, or again: r(x) = (1 − π) + π exp(−x (1/m + 1/g)). A
-/// pause after a heartbeat of age a causes a wrong opinion with probability exp(−(T − a) / g), which lasts g
-/// on average.
+/// At a scheduled time the node is paused with probability π = g / (m + g). If it runs, the last
+/// heartbeat before a pause that begins x later has the age x. If it is paused, it resumes w later,
+/// sends, and the age is x − w. In both cases it must be running until then, or again: r(x) = (1 −
+/// π) + π exp(−x (1/m + 1/g)). A pause after a heartbeat of age a causes a wrong opinion with
+/// probability exp(−(T − a) / g), which lasts g on average.
 #[test]
 fn random_pauses_of_nodes() {
     const STEPS: u32 = 2000;
@@ -110,7 +111,8 @@ fn random_pauses_of_nodes() {
     answers.close();
 }
 
-/// nodes, interval, timeout, duration of the monitor's pause; nodes that it suspects when it resumes
+/// nodes, interval, timeout, duration of the monitor's pause; nodes that it suspects when it
+/// resumes
 const MONITOR: [(u32, f64, f64, f64, f64); 4] = [
     (100, 1.0, 3.0, 2.5, 50.0),
     (100, 1.0, 3.0, 3.5, 100.0),
@@ -118,9 +120,9 @@ const MONITOR: [(u32, f64, f64, f64, f64); 4] = [
     (50, 1.0, 3.0, 1.9, 0.0),
 ];
 
-/// If timers come first when the monitor resumes after X, it suspects N (X + η − T) / η of N nodes, at least
-/// none and at most all, until it reads the waiting messages. If messages come first, or if
-/// `local_pause_guard` is shorter than the pause, it suspects none.
+/// If timers come first when the monitor resumes after X, it suspects N (X + η − T) / η of N nodes,
+/// at least none and at most all, until it reads the waiting messages. If messages come first, or
+/// if `local_pause_guard` is shorter than the pause, it suspects none.
 #[test]
 fn pauses_of_the_monitor() {
     let mut answers = AnswerTable::new("pauses-monitor");

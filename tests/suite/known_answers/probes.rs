@@ -14,8 +14,8 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
     (1.0, 0.5, 2, 0.02, 1.98, 2.48),
 ];
 
-/// Probes every η with timeout τ; k failures in a row are needed. Detection time = R − L + (k − 1) η + τ,
-/// with R uniform from 0 to η.
+/// Probes every η with timeout τ; k failures in a row are needed. Detection time = R − L + (k − 1)
+/// η + τ, with R uniform from 0 to η.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn probes_at_a_fixed_rate() {
@@ -40,8 +40,8 @@ const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
     (5.0, 1.0, 1, 0.05, 3.5, 6.05),
 ];
 
-/// The same, but the interval begins when a probe ends: with its reply after 2L, or with its timeout.
-/// Detection time = R − L + (k − 1)(η + τ) + τ, with R uniform from 0 to η + 2L.
+/// The same, but the interval begins when a probe ends: with its reply after 2L, or with its
+/// timeout. Detection time = R − L + (k − 1)(η + τ) + τ, with R uniform from 0 to η + 2L.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn probes_with_a_fixed_delay() {
@@ -60,8 +60,8 @@ fn probes_with_a_fixed_delay() {
     answers.close();
 }
 
-/// interval, probe timeout, misses, loss each way, mean latency each way; share of failed probes, wrong
-/// opinions per second, their mean duration
+/// interval, probe timeout, misses, loss each way, mean latency each way; share of failed probes,
+/// wrong opinions per second, their mean duration
 const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
     (1.0, 0.1, 1, 0.01, 0.03, 0.171411, 0.1420293, 1.152805),
     (5.0, 1.0, 2, 0.1, 0.2, 0.2227464, 0.007712838, 5.797798),
@@ -69,15 +69,16 @@ const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
     (10.0, 5.0, 3, 0.05, 0.05, 0.0975, 8.364906e-05, 6.180332),
 ];
 
-/// With exponential latency of mean d and x = τ/d, a probe fails with probability f = 1 − (1 − p)² (1 − (1 +
-/// x) e⁻ˣ). Wrong opinions per second = (1 − f) fᵏ / η, their mean duration = η/(1 − f) − τ + 2d − τ x e⁻ˣ /
-/// (1 − (1 + x) e⁻ˣ).
+/// With exponential latency of mean d and x = τ/d, a probe fails with probability f = 1 − (1 − p)²
+/// (1 − (1 + x) e⁻ˣ). Wrong opinions per second = (1 − f) fᵏ / η, their mean duration = η/(1 − f) −
+/// τ + 2d − τ x e⁻ˣ / (1 − (1 + x) e⁻ˣ).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_of_probes_with_packet_loss() {
     let mut answers = AnswerTable::new("probes-packet-loss");
     for (seed, &row) in (1701..).zip(&PACKET_LOSS) {
-        let (interval, probe_timeout, misses, loss, mean_latency, failed_share, rate, duration) = row;
+        let (interval, probe_timeout, misses, loss, mean_latency, failed_share, rate, duration) =
+            row;
         let latency = Exponential(mean_latency);
         let sample = |seed, misses, horizon| {
             let (topology, detector) = (pull(probe_timeout), misses_detector(misses));
@@ -88,11 +89,17 @@ fn wrong_opinions_of_probes_with_packet_loss() {
         let horizon = f64::max(250.0 / rate, 1000.0 * interval);
         let expected = Expected { rate, duration, ..Expected::default() };
         sample(seed, misses, horizon).compare(&mut answers, &expected);
-        // With one miss, a wrong opinion lasts from the end of the first failed probe to a reply: as many
-        // intervals, rounded up, as probes failed.
+        // With one miss, a wrong opinion lasts from the end of the first failed probe to a reply:
+        // as many intervals, rounded up, as probes failed.
         let single = sample(seed + 50, 1, 5000.0 * interval);
-        let failed: f64 = single.durations().iter().map(|duration| (duration / interval).ceil()).sum();
-        answers.share("share of failed probes", failed_share, failed as usize, single.sent() as usize);
+        let failed: f64 =
+            single.durations().iter().map(|duration| (duration / interval).ceil()).sum();
+        answers.share(
+            "share of failed probes",
+            failed_share,
+            failed as usize,
+            single.sent() as usize,
+        );
     }
     answers.close();
 }

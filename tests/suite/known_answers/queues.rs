@@ -25,8 +25,8 @@ fn share_dropped(run: &RunRecord) -> f64 {
     run.traffic.dropped[0] as f64 / run.sent() as f64
 }
 
-/// nodes, heartbeats that the monitor can handle in an interval; mean and standard deviation over phases: of
-/// the mean wait in service times, and of the share of heartbeats that wait
+/// nodes, heartbeats that the monitor can handle in an interval; mean and standard deviation over
+/// phases: of the mean wait in service times, and of the share of heartbeats that wait
 const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
     (10, 20.0, (0.3588633, 0.2474101), (0.45, 0.1504601)),
     (50, 100.0, (0.4634612, 0.1821649), (0.49, 0.07030588)),
@@ -37,9 +37,9 @@ const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
     (450, 500.0, (3.820532, 1.150489), (0.898, 0.01399798)),
 ];
 
-/// Each of N nodes sends once per interval, with its own phase, and the monitor can handle C heartbeats in an
-/// interval. The share that waits is (N − 1) / C. The mean wait is that of the nD/D/1 queue, which follows
-/// from the ballot theorem.
+/// Each of N nodes sends once per interval, with its own phase, and the monitor can handle C
+/// heartbeats in an interval. The share that waits is (N − 1) / C. The mean wait is that of the
+/// nD/D/1 queue, which follows from the ballot theorem.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn heartbeats_with_random_phases_wait() {
@@ -47,8 +47,8 @@ fn heartbeats_with_random_phases_wait() {
     for (seed, (nodes, capacity, wait, share)) in (201..).zip(WAITS) {
         // The phases are the same during a run.
         let replications = if nodes < 200 { 500 } else { 150 };
-        let records =
-            queue(seed, &push(), 1.0 / capacity, 100_000).run(nodes, &runs(replications, 5.0, 20.0));
+        let records = queue(seed, &push(), 1.0 / capacity, 100_000)
+            .run(nodes, &runs(replications, 5.0, 20.0));
         let (waits, shares): (Vec<f64>, Vec<f64>) =
             records.iter().map(|run| waits(run, 1.0 / capacity)).unzip();
         answers.case(parameters!(nodes, capacity));
@@ -64,13 +64,19 @@ fn heartbeats_that_arrive_together_wait() {
     let mut answers = AnswerTable::new("queues-aligned");
     for (seed, (nodes, capacity, ..)) in (301..).zip(WAITS) {
         let service = (1e9 / capacity).round() / 1e9;
-        let run = queue(seed, &push_aligned(), service, 100_000).run(nodes, &runs(1, 0.0, 5.99)).remove(0);
+        let run = queue(seed, &push_aligned(), service, 100_000)
+            .run(nodes, &runs(1, 0.0, 5.99))
+            .remove(0);
         let (mean, share) = waits(&run, service);
         let others = f64::from(nodes) - 1.0;
         answers.case(parameters!(nodes, capacity));
         answers.exact("mean wait (service times)", others / 2.0, mean);
         answers.exact("share of heartbeats that wait", others / f64::from(nodes), share);
-        answers.exact("max wait (service times)", others, run.waiting().longest.seconds() / service);
+        answers.exact(
+            "max wait (service times)",
+            others,
+            run.waiting().longest.seconds() / service,
+        );
     }
     answers.close();
 }
@@ -79,8 +85,9 @@ fn heartbeats_that_arrive_together_wait() {
 const OVERLOAD: [(u32, u32, u32); 5] =
     [(100, 80, 40), (120, 100, 40), (60, 40, 30), (200, 100, 20), (110, 100, 50)];
 
-/// With N nodes and C < N heartbeats that can be handled in an interval: dropped share = 1 − C/N. The same N
-/// − C nodes lose all of their heartbeats, because they always arrive when the queue is full.
+/// With N nodes and C < N heartbeats that can be handled in an interval: dropped share = 1 − C/N.
+/// The same N − C nodes lose all of their heartbeats, because they always arrive when the queue is
+/// full.
 #[test]
 fn an_overloaded_monitor_drops_heartbeats_of_the_same_nodes() {
     /// Seconds until the same nodes lose their heartbeats.
@@ -108,7 +115,11 @@ fn an_overloaded_monitor_drops_heartbeats_of_the_same_nodes() {
                 .wrong_opinions
                 .iter()
                 .partition(|wrong| wrong.ending == WrongOpinionEnd::RunEnded);
-            assert_eq!(permanent.len() as u32, nodes - capacity, "nodes that are marked down permanently");
+            assert_eq!(
+                permanent.len() as u32,
+                nodes - capacity,
+                "nodes that are marked down permanently"
+            );
             assert!(permanent.iter().all(|wrong| wrong.start.seconds() < SETTLED), "{permanent:?}");
             assert!(corrected.iter().all(|wrong| wrong.end.seconds() < SETTLED), "{corrected:?}");
         }
@@ -119,8 +130,8 @@ fn an_overloaded_monitor_drops_heartbeats_of_the_same_nodes() {
 /// milliseconds per heartbeat, interval
 const SATURATION: [(f64, f64); 4] = [(1.0, 1.0), (0.5, 1.0), (1.0, 0.5), (2.0, 5.0)];
 
-/// A monitor is saturated by interval / time per heartbeat nodes: none of their heartbeats is dropped, and
-/// 1/11 with a tenth more nodes.
+/// A monitor is saturated by interval / time per heartbeat nodes: none of their heartbeats is
+/// dropped, and 1/11 with a tenth more nodes.
 #[test]
 fn number_of_nodes_that_saturates_a_monitor() {
     let mut answers = AnswerTable::new("queues-saturation");
@@ -133,7 +144,13 @@ fn number_of_nodes_that_saturates_a_monitor() {
             let (share, allowed) = (share_dropped(&run), 1.0 / run.sent() as f64);
             answers.case(parameters!(per_message_ms, interval, nodes));
             let limits = (share - allowed, share + allowed);
-            answers.within("share of dropped heartbeats", known, share, limits, run.sent() as usize);
+            answers.within(
+                "share of dropped heartbeats",
+                known,
+                share,
+                limits,
+                run.sent() as usize,
+            );
         }
     }
     answers.close();

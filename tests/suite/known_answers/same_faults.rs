@@ -1,5 +1,5 @@
-//! The times of crashes and pauses depend on the faults, the seed and the node only, not on topology and
-//! detector.
+//! The times of crashes and pauses depend on the faults, the seed and the node only, not on
+//! topology and detector.
 
 use hbsim::Time;
 use hbsim::internals::{NodeId, RunRecord};
@@ -63,7 +63,8 @@ drift = -20000
 fn run((topology, detector): (&str, &str), network: &str, faults: &str) -> Vec<RunRecord> {
     simulate(&read(&format!(
         "seed = 6101\nduration = '10m'\nreplications = 3\ncluster.nodes = 24\n\
-         topology = {{ interval = '1s', {topology} }}\n{detector}\nnetwork = {{ {network} }}\n{faults}"
+         topology = {{ interval = '1s', {topology} }}\n{detector}\nnetwork = {{ {network} }}\n\
+         {faults}"
     )))
 }
 
@@ -77,7 +78,8 @@ fn crashes_do_not_depend_on_topology_and_detector() {
     let crashes = |design, network, faults: &str| -> Vec<Vec<(NodeId, Time, Option<Time>)>> {
         let of_run = |run: &RunRecord| {
             let crashes = run.outcome.crashes.iter();
-            let mut crashes: Vec<_> = crashes.map(|crash| (crash.node, crash.at, crash.restarted)).collect();
+            let mut crashes: Vec<_> =
+                crashes.map(|crash| (crash.node, crash.at, crash.restarted)).collect();
             crashes.sort_unstable();
             crashes
         };
@@ -90,13 +92,14 @@ fn crashes_do_not_depend_on_topology_and_detector() {
     }
 }
 
-/// A wrong opinion ends when the paused node resumes and sends a heartbeat. With a longer timeout there are
-/// fewer wrong opinions.
+/// A wrong opinion ends when the paused node resumes and sends a heartbeat. With a longer timeout
+/// there are fewer wrong opinions.
 #[test]
 fn pauses_do_not_depend_on_the_topology() {
     let resumed = |topology, timeout: &str| -> Vec<Vec<Time>> {
         let of_run = |run: &RunRecord| {
-            let wrong = run.outcome.wrong_opinions.iter().filter(|wrong| wrong.pair.subject == NodeId(0));
+            let wrong =
+                run.outcome.wrong_opinions.iter().filter(|wrong| wrong.pair.subject == NodeId(0));
             let mut ends: Vec<Time> = wrong.map(|wrong| wrong.end).collect();
             ends.sort_unstable();
             ends
@@ -109,7 +112,10 @@ fn pauses_do_not_depend_on_the_topology() {
     for topology in ["kind = 'centralized'", "kind = 'peers', observers = 1", "kind = 'pairs'"] {
         assert_eq!(resumed(topology, "3s"), known, "{topology}");
         for (known, found) in known.iter().zip(resumed(topology, "6s")) {
-            assert!(found.iter().all(|end| known.contains(end)), "{topology}: {found:?}, not in {known:?}");
+            assert!(
+                found.iter().all(|end| known.contains(end)),
+                "{topology}: {found:?}, not in {known:?}"
+            );
         }
     }
 }
@@ -129,14 +135,19 @@ fn nodes_that_were_paused_detect_later_crashes() {
         }
         for run in run(design, "", &faults) {
             let crashes = run.outcome.crashes.len() as u64;
-            assert!(crashes > 0 && run.detected() == crashes, "{design:?}: {:?}", run.outcome.crashes);
+            assert!(
+                crashes > 0 && run.detected() == crashes,
+                "{design:?}: {:?}",
+                run.outcome.crashes
+            );
         }
     }
 }
 
 #[test]
 fn a_leader_that_was_paused_steps_down_when_it_is_isolated_later() {
-    let topology = "kind = 'leader', election_timeout = ['3s', '6s'], check_quorum = true, pre_vote = true";
+    let topology =
+        "kind = 'leader', election_timeout = ['3s', '6s'], check_quorum = true, pre_vote = true";
     let partition = "[[faults]]\nkind = 'partition'\nisolate = 'leader'\nat = '3m'\nfor = '2m'\n";
     for run in run((topology, TIMEOUT), "", &(pause("all") + partition)) {
         let leadership = run.leadership();

@@ -1,7 +1,7 @@
 //! Runs that are shorter than a good period: the end of the run must not bias the metrics.
 //!
-//! Only short good periods and wrong opinions fit into such a run, so the mean of complete ones would be far
-//! too small. Total time divided by the number of events is right.
+//! Only short good periods and wrong opinions fit into such a run, so the mean of complete ones
+//! would be far too small. Total time divided by the number of events is right.
 
 use hbsim::Metric;
 use hbsim::internals::{Estimates, RunRecord};
@@ -10,8 +10,8 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs, timeout_detector};
 
-/// interval, timeout, loss; seconds of each run after the warm-up; time between wrong opinions, their
-/// duration, good period, accuracy
+/// interval, timeout, loss; seconds of each run after the warm-up; time between wrong opinions,
+/// their duration, good period, accuracy
 const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
     (1.0, 3.0, 0.3, 15.0, [52.91005, 1.428571, 51.48148, 0.973]),
     (1.0, 2.5, 0.1, 20.0, [111.1111, 0.6111111, 110.5, 0.9945]),
@@ -28,7 +28,8 @@ fn runs_shorter_than_a_good_period() {
     for (seed, (interval, timeout, loss, horizon, known)) in (8801..).zip(SHORT) {
         let [recurrence, duration, good, accuracy] = known;
         let (detector, latency) = (timeout_detector(timeout), Constant(0.1));
-        let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let records = experiment.run(2000, &runs(40, 20.0 * interval, horizon));
         answers.case(parameters!(interval, timeout, loss, horizon));
         let mut compare = |metric: &str, known: f64, parts: fn(&RunRecord) -> (f64, f64)| {
@@ -50,7 +51,9 @@ fn runs_shorter_than_a_good_period() {
         compare("wrong_opinion_s_mean", duration, |run| {
             (run.wrong_s(), run.outcome.wrong_opinion_ends as f64)
         });
-        compare("good_period_s_mean", good, |run| (run.right_s(), run.outcome.wrong_opinions_total() as f64));
+        compare("good_period_s_mean", good, |run| {
+            (run.right_s(), run.outcome.wrong_opinions_total() as f64)
+        });
     }
     answers.close();
 }

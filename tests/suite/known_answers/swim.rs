@@ -1,8 +1,8 @@
-//! SWIM: when a crashed member is first probed and declared dead, and false suspicions and messages with
-//! packet loss.
+//! SWIM: when a crashed member is first probed and declared dead, and false suspicions and messages
+//! with packet loss.
 //!
-//! All tests use the protocol of the SWIM paper: without Lifeguard, gossip messages and push-pull. A probe
-//! fails one interval after it began.
+//! All tests use the protocol of the SWIM paper: without Lifeguard, gossip messages and push-pull.
+//! A probe fails one interval after it began.
 
 use hbsim::internals::{Cause, RunRecord};
 
@@ -50,12 +50,13 @@ impl Group {
         let phase = if self.aligned { "aligned" } else { "random" };
         let topology = format!(
             "kind = 'swim', probe_timeout = {}, order = '{order}', phase = '{phase}', \
-             indirect_probes = {indirect_probes}, suspicion_mult = {suspicion_mult}, lifeguard = false, \
-             gossip_interval = '0s', push_pull_interval = '0s'",
+             indirect_probes = {indirect_probes}, suspicion_mult = {suspicion_mult}, lifeguard = \
+             false, gossip_interval = '0s', push_pull_interval = '0s'",
             s(interval / 2.0)
         );
         let (detector, latency) = (String::new(), Constant(0.0001));
-        Experiment { seed, interval, topology, detector, latency, loss }.run(self.members as u32, lines)
+        Experiment { seed, interval, topology, detector, latency, loss }
+            .run(self.members as u32, lines)
     }
 
     /// The duration of a suspicion in seconds.
@@ -68,18 +69,19 @@ impl Group {
         FirstProbe { members: self.members, probers: self.members - crashes, order: self.order }
     }
 
-    /// The times in seconds from the crash of `crashes` members `at` this time to the first verdict of
-    /// each.
+    /// The times in seconds from the crash of `crashes` members `at` this time to the first verdict
+    /// of each.
     fn first_verdicts(&self, replications: u32, crashes: usize, at: f64) -> Vec<f64> {
-        // A crashed member is probed within 14 intervals, except in one case of a million, if all others
-        // probe. With fewer probers it takes longer in proportion.
+        // A crashed member is probed within 14 intervals, except in one case of a million, if all
+        // others probe. With fewer probers it takes longer in proportion.
         let wait = 15.0 * self.members as f64 / (self.members - crashes) as f64 + 1.0;
         let duration = at + wait * self.interval + self.suspicion();
-        let records =
-            self.run(&(runs(replications, 0.0, duration) + &crash(&format!("random:{crashes}"), &s(at))));
+        let records = self.run(
+            &(runs(replications, 0.0, duration) + &crash(&format!("random:{crashes}"), &s(at))),
+        );
         let crashes = records.iter().flat_map(|run| &run.outcome.crashes);
-        let first =
-            crashes.map(|crash| crash.detection(crash.first_detected).expect("the run is long enough"));
+        let first = crashes
+            .map(|crash| crash.detection(crash.first_detected).expect("the run is long enough"));
         first.map(|time| time.seconds()).collect()
     }
 }
@@ -96,9 +98,9 @@ const ALIGNED: [(usize, Order, u32); 8] = [
     (128, Shuffled, 400),
 ];
 
-/// All N members probe at the same time, each a random other one. Mean rounds until a crashed member is
-/// probed = 1 / (1 − (1 − 1/(N − 1))^(N − 1)), which approaches 1.58. With shuffled lists it is nearly the
-/// same.
+/// All N members probe at the same time, each a random other one. Mean rounds until a crashed
+/// member is probed = 1 / (1 − (1 − 1/(N − 1))^(N − 1)), which approaches 1.58. With shuffled lists
+/// it is nearly the same.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn first_probe_with_aligned_phases() {
@@ -117,8 +119,8 @@ fn first_probe_with_aligned_phases() {
     answers.close();
 }
 
-/// members, crashes at the same time, interval, suspicion_mult, order; runs. Where several members crash, a
-/// long suspicion keeps all of them in the lists until they were probed.
+/// members, crashes at the same time, interval, suspicion_mult, order; runs. Where several members
+/// crash, a long suspicion keeps all of them in the lists until they were probed.
 const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
     (4, 1, 1.0, 0, Random, 6_000),
     (4, 1, 1.0, 0, Shuffled, 6_000),
@@ -142,9 +144,9 @@ const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
     (500, 1, 1.0, 0, Random, 150),
 ];
 
-/// First verdict = first probe + one interval + suspicion. P(no member has probed the crashed one within
-/// j + x intervals) = ((1 − q)ʲ (1 − qx))ᴹ, with q = 1/(N − 1), M live members and 0 ≤ x < 1. The mean is
-/// near 1 interval. For shuffled lists see [`FirstProbe`].
+/// First verdict = first probe + one interval + suspicion. P(no member has probed the crashed one
+/// within j + x intervals) = ((1 − q)ʲ (1 − qx))ᴹ, with q = 1/(N − 1), M live members and 0 ≤ x
+/// < 1. The mean is near 1 interval. For shuffled lists see [`FirstProbe`].
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn first_verdict_with_random_phases() {
@@ -171,8 +173,8 @@ fn first_verdict_with_random_phases() {
 const PACKET_LOSS: [(f64, u32); 9] =
     [(0.01, 3), (0.05, 3), (0.1, 3), (0.2, 3), (0.05, 1), (0.05, 0), (0.3, 3), (0.1, 5), (0.0, 3)];
 
-/// The formulas are those of [`false_suspicion`] and [`messages`]. A thousand members probe at the same time,
-/// and the run ends with the results, so no suspicion comes from gossip.
+/// The formulas are those of [`false_suspicion`] and [`messages`]. A thousand members probe at the
+/// same time, and the run ends with the results, so no suspicion comes from gossip.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn false_suspicions_and_messages_of_one_round() {
@@ -181,8 +183,14 @@ fn false_suspicions_and_messages_of_one_round() {
     const PROBES: usize = MEMBERS * RUNS as usize;
     let mut answers = AnswerTable::new("swim-packet-loss");
     for (seed, (loss, indirect_probes)) in (3401..).zip(PACKET_LOSS) {
-        let group =
-            Group { seed, members: MEMBERS, loss, indirect_probes, aligned: true, ..Group::default() };
+        let group = Group {
+            seed,
+            members: MEMBERS,
+            loss,
+            indirect_probes,
+            aligned: true,
+            ..Group::default()
+        };
         let records = group.run(&runs(RUNS, 0.0, 1.0));
         let sum = |of: fn(&RunRecord) -> u64| records.iter().map(of).sum::<u64>() as usize;
         let reported_by_others =
@@ -205,8 +213,8 @@ fn false_suspicions_and_messages_of_one_round() {
     answers.close();
 }
 
-/// The same number of messages per member and interval while updates spread, because these use the same
-/// messages.
+/// The same number of messages per member and interval while updates spread, because these use the
+/// same messages.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn messages_while_updates_spread() {
@@ -217,7 +225,8 @@ fn messages_while_updates_spread() {
     let mut answers = AnswerTable::new("swim-messages");
     for (seed, (loss, indirect_probes)) in (3501..).zip(PACKET_LOSS) {
         let order = Shuffled;
-        let group = Group { seed, order, loss, indirect_probes, suspicion_mult: 4, ..Group::default() };
+        let group =
+            Group { seed, order, loss, indirect_probes, suspicion_mult: 4, ..Group::default() };
         let records = group.run(&runs(RUNS, 10.0, INTERVALS as f64));
         let sent: u64 = records.iter().map(RunRecord::sent).sum();
         let (mean, sd) = messages(loss, indirect_probes);
@@ -228,8 +237,8 @@ fn messages_while_updates_spread() {
     answers.close();
 }
 
-/// After a crash, one member probes the crashed one on average. That takes 1 + 2k messages with k indirect
-/// probes.
+/// After a crash, one member probes the crashed one on average. That takes 1 + 2k messages with k
+/// indirect probes.
 #[test]
 fn messages_after_a_crash() {
     const RUNS: u32 = 1000;
@@ -241,7 +250,12 @@ fn messages_after_a_crash() {
         let (others, failed_probe) = ((members - 1) as f64, f64::from(1 + 2 * indirect_probes));
         let sd = (failed_probe - 2.0).abs() * (1.0 - 1.0 / others).sqrt();
         answers.case(parameters!(members, indirect_probes));
-        answers.mean("messages of all in an interval", 2.0 * (others - 1.0) + failed_probe, sd, &sent);
+        answers.mean(
+            "messages of all in an interval",
+            2.0 * (others - 1.0) + failed_probe,
+            sd,
+            &sent,
+        );
     }
     answers.close();
 }
@@ -263,14 +277,21 @@ const RESTARTS: [(usize, usize, u32, f64, u32); 7] = [
 #[ignore = "long: run by .ci/nightly"]
 fn members_that_restart_before_they_are_declared_dead() {
     let mut answers = AnswerTable::new("swim-restarts");
-    for (seed, (members, crashes, suspicion_mult, downtime, replications)) in (3901..).zip(RESTARTS) {
+    for (seed, (members, crashes, suspicion_mult, downtime, replications)) in (3901..).zip(RESTARTS)
+    {
         let group = Group { seed, members, suspicion_mult, ..Group::default() };
-        let crash = crash(&format!("random:{crashes}"), &s(CRASH)) + &format!("for = {}", s(downtime));
+        let crash =
+            crash(&format!("random:{crashes}"), &s(CRASH)) + &format!("for = {}", s(downtime));
         let records = group.run(&(runs(replications, 0.0, CRASH + downtime + 0.01) + &crash));
         let declared: u64 = records.iter().map(RunRecord::detected).sum();
         let known = 1.0 - group.first_probe(crashes).not_probed(downtime - 1.0 - group.suspicion());
         answers.case(parameters!(members, crashes, suspicion_mult, downtime));
-        answers.share("share declared dead", known, declared as usize, replications as usize * crashes);
+        answers.share(
+            "share declared dead",
+            known,
+            declared as usize,
+            replications as usize * crashes,
+        );
     }
     answers.close();
 }

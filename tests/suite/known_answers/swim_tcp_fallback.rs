@@ -17,29 +17,33 @@ const FALLBACK: [(f64, u32, Option<&str>, f64); 6] = [
     (0.5, 1, Some("150ms"), 3.0),
 ];
 
-/// P(a probe fails) = P(it fails without fallback) · (1 − (1 − p)²)ᵏ, with k transmissions over TCP in the
-/// half second that is left. With an rto of 150 ms they start after 0, 150 and 450 ms.
+/// P(a probe fails) = P(it fails without fallback) · (1 − (1 − p)²)ᵏ, with k transmissions over TCP
+/// in the half second that is left. With an rto of 150 ms they start after 0, 150 and 450 ms.
 #[test]
 fn the_fallback_fails_only_if_all_retransmissions_do() {
     const MEMBERS: u32 = 1000;
     const RUNS: u32 = 50;
     let mut answers = AnswerTable::new("swim-tcp-fallback");
     for (seed, (loss, indirect_probes, rto, transmissions)) in (3481..).zip(FALLBACK) {
-        let fallback =
-            rto.map_or(String::new(), |rto| format!(", tcp_fallback = true, tcp_fallback_rto = '{rto}'"));
+        let fallback = rto.map_or(String::new(), |rto| {
+            format!(", tcp_fallback = true, tcp_fallback_rto = '{rto}'")
+        });
         let topology = format!(
-            "kind = 'swim', order = 'random', phase = 'aligned', indirect_probes = {indirect_probes}, \
-             suspicion_mult = 0, lifeguard = false, gossip_interval = '0s', push_pull_interval = '0s'{fallback}"
+            "kind = 'swim', order = 'random', phase = 'aligned', indirect_probes = \
+             {indirect_probes}, suspicion_mult = 0, lifeguard = false, gossip_interval = '0s', \
+             push_pull_interval = '0s'{fallback}"
         );
         let (detector, latency) = (String::new(), Constant(0.001));
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         let records = experiment.run(MEMBERS, &runs(RUNS, 0.0, 1.0));
-        let reported_by_others =
-            records.iter().map(|run| run.outcome.wrong_opinions_by_cause[Cause::ReportedByOther as usize]);
+        let reported_by_others = records
+            .iter()
+            .map(|run| run.outcome.wrong_opinions_by_cause[Cause::ReportedByOther as usize]);
         assert_eq!(reported_by_others.sum::<u64>(), 0, "no suspicion has spread yet");
         let failed: u64 = records.iter().map(|run| run.outcome.wrong_opinions_total()).sum();
         let round_trip = (1.0 - loss) * (1.0 - loss);
-        let known = false_suspicion(loss, indirect_probes) * libm::pow(1.0 - round_trip, transmissions);
+        let known =
+            false_suspicion(loss, indirect_probes) * libm::pow(1.0 - round_trip, transmissions);
         answers.case(parameters!(loss, indirect_probes, rto));
         answers.share("share of failed probes", known, failed as usize, (MEMBERS * RUNS) as usize);
     }

@@ -10,8 +10,8 @@ use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Distribution, Experiment, crash, runs, s};
 
 /// Without suspicion, Lifeguard, push-pull and indirect probes, which would also spread updates.
-const BARE: &str = "order = 'random', phase = 'aligned', suspicion_mult = 0, lifeguard = false, indirect_probes = 0, \
-                    push_pull_interval = '0s'";
+const BARE: &str = "order = 'random', phase = 'aligned', suspicion_mult = 0, lifeguard = false, \
+    indirect_probes = 0, push_pull_interval = '0s'";
 
 /// `kind = "swim"` with more keys.
 fn experiment(seed: u64, interval: f64, topology: &str, latency: Distribution) -> Experiment {
@@ -19,8 +19,8 @@ fn experiment(seed: u64, interval: f64, topology: &str, latency: Distribution) -
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
 }
 
-/// For each run: the seconds from a crash to the first verdict, and from there until half and until all
-/// of the others have declared the member dead.
+/// For each run: the seconds from a crash to the first verdict, and from there until half and until
+/// all of the others have declared the member dead.
 struct Verdicts {
     first: Vec<f64>,
     half: Vec<f64>,
@@ -29,13 +29,20 @@ struct Verdicts {
 
 impl Verdicts {
     /// Runs from the start until `end`, in which one member crashes `at` this time.
-    fn of(experiment: &Experiment, members: usize, replications: u32, at: f64, end: f64) -> Verdicts {
+    fn of(
+        experiment: &Experiment,
+        members: usize,
+        replications: u32,
+        at: f64,
+        end: f64,
+    ) -> Verdicts {
         let lines = runs(replications, 0.0, end) + &crash("random:1", &s(at));
         let mut verdicts = Verdicts { first: Vec::new(), half: Vec::new(), all: Vec::new() };
         for run in experiment.run(members as u32, &lines) {
             let crash = run.outcome.crashes[0];
-            let [first, half, all] = [crash.first_detected, crash.majority_detected, crash.all_detected]
-                .map(|time| crash.detection(time).expect("the run is long enough").seconds());
+            let [first, half, all] =
+                [crash.first_detected, crash.majority_detected, crash.all_detected]
+                    .map(|time| crash.detection(time).expect("the run is long enough").seconds());
             verdicts.first.push(first);
             verdicts.half.push(half - first);
             verdicts.all.push(all - first);
@@ -50,9 +57,9 @@ const GOSSIP: [(usize, usize, u32); 5] =
 
 /// The number of members that know an update is a Markov chain, see [`PushRounds`].
 ///
-/// A probe lasts a thousand gossip rounds, and the next one begins that long after its end. So members probe
-/// once more, shortly after the first verdict, and those that reach an informed member learn the update.
-/// Then no probe follows until all know.
+/// A probe lasts a thousand gossip rounds, and the next one begins that long after its end. So
+/// members probe once more, shortly after the first verdict, and those that reach an informed
+/// member learn the update. Then no probe follows until all know.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn updates_in_gossip_messages() {
@@ -60,8 +67,8 @@ fn updates_in_gossip_messages() {
     let mut answers = AnswerTable::new("swim-gossip");
     for (seed, &(members, fanout, replications)) in (3601..).zip(&GOSSIP) {
         let topology = format!(
-            ", probe_timeout = '500ms', schedule = 'fixed-delay', gossip_interval = '1s', gossip_fanout = {fanout}, \
-             retransmit_mult = {}, {BARE}",
+            ", probe_timeout = '500ms', schedule = 'fixed-delay', gossip_interval = '1s', \
+             gossip_fanout = {fanout}, retransmit_mult = {}, {BARE}",
             25 * fanout
         );
         let experiment = experiment(seed, INTERVAL, &topology, Constant(0.001));
@@ -74,7 +81,9 @@ fn updates_in_gossip_messages() {
         let mut informed = vec![0.0; members];
         for (detected, probability) in detect.iter().enumerate().skip(1) {
             let probability = probability / (1.0 - detect[0]);
-            for (more, chance) in binomial(others - detected, share(detected)).into_iter().enumerate() {
+            for (more, chance) in
+                binomial(others - detected, share(detected)).into_iter().enumerate()
+            {
                 informed[detected + more] += probability * chance;
             }
         }
@@ -118,11 +127,11 @@ fn updates_on_probes_and_replies() {
 /// members; mean time to the first verdict in another simulation of memberlist; runs
 const MEMBERLIST: [(usize, f64, u32); 3] = [(10, 5.9, 2_000), (100, 10.1, 500), (1000, 14.0, 200)];
 
-/// The defaults of memberlist. The first verdict takes at least one interval and the minimum suspicion.
-/// The mean of the other simulation is known to one decimal and without its number of runs. So it may differ
-/// by half of the last digit and by four standard errors of two samples of the size used here. There, all
-/// members know the update after another 0.3 to 0.7 s. Ten members are faster, because their own suspicions
-/// began at nearly the same time.
+/// The defaults of memberlist. The first verdict takes at least one interval and the minimum
+/// suspicion. The mean of the other simulation is known to one decimal and without its number of
+/// runs. So it may differ by half of the last digit and by four standard errors of two samples of
+/// the size used here. There, all members know the update after another 0.3 to 0.7 s. Ten members
+/// are faster, because their own suspicions began at nearly the same time.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn memberlist_with_10_to_1000_members() {
@@ -140,7 +149,13 @@ fn memberlist_with_10_to_1000_members() {
         let (found, error) = mean_and_error(&times.first);
         let allowed = ROUNDING + 4.0 * error * f64::sqrt(2.0);
         let limits = (found - allowed, found + allowed);
-        answers.within("mean time to the first verdict (s)", mean, found, limits, times.first.len());
+        answers.within(
+            "mean time to the first verdict (s)",
+            mean,
+            found,
+            limits,
+            times.first.len(),
+        );
         let (until_all, _) = mean_and_error(&times.all);
         let min = if members < 100 { 0.0 } else { 0.3 - ROUNDING };
         assert!(

@@ -10,11 +10,21 @@ use super::wrong_opinions::corrected_durations;
 const LATENCY: f64 = 0.01;
 const NODES: u32 = 5;
 
-/// A wrong opinion starts if the next heartbeat arrives later than usual by more than `tolerated` seconds.
-fn simulate(seed: u64, interval: f64, loss: f64, rto: f64, tolerated: f64, horizon: f64) -> Vec<RunRecord> {
-    let detector = format!("{}, timestamp = 'sent'", timeout_detector(interval + LATENCY + tolerated));
+/// A wrong opinion starts if the next heartbeat arrives later than usual by more than `tolerated`
+/// seconds.
+fn simulate(
+    seed: u64,
+    interval: f64,
+    loss: f64,
+    rto: f64,
+    tolerated: f64,
+    horizon: f64,
+) -> Vec<RunRecord> {
+    let detector =
+        format!("{}, timestamp = 'sent'", timeout_detector(interval + LATENCY + tolerated));
     let latency = Constant(LATENCY);
-    let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+    let experiment =
+        Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
     let acknowledgements = "network.links = [{ from = 'm0', to = 'all', loss = 0.0 }]\n";
     experiment.run(NODES, &(runs(40, 100.0, horizon) + &tcp(rto) + acknowledgements))
 }
@@ -23,8 +33,8 @@ fn tcp(rto: f64) -> String {
     format!("network.transport = 'tcp'\nnetwork.rto = {}\n", s(rto))
 }
 
-/// A heartbeat that is lost n times arrives 2ⁿ⁻¹ rto late. So mean latency = L + rto p (1 − p) / (1 − 2p), and
-/// P(more than j retransmissions) = pʲ⁺¹.
+/// A heartbeat that is lost n times arrives 2ⁿ⁻¹ rto late. So mean latency = L + rto p (1 − p) / (1
+/// − 2p), and P(more than j retransmissions) = pʲ⁺¹.
 #[test]
 fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
     const INTERVAL: f64 = 10.0;
@@ -39,13 +49,21 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
             let heartbeats = records.len() * NODES as usize * HEARTBEATS as usize;
             answers.case(format!("loss={loss} rto={RTO} tolerated losses={tolerated}"));
             let count = records.iter().map(|run| run.outcome.wrong_opinions.len()).sum();
-            answers.share("wrong opinions per heartbeat", libm::pow(loss, lost + 1.0), count, heartbeats);
+            answers.share(
+                "wrong opinions per heartbeat",
+                libm::pow(loss, lost + 1.0),
+                count,
+                heartbeats,
+            );
             if tolerated > 0 {
                 continue;
             }
             // A wrong opinion starts one nanosecond after the deadline.
-            let delays: Vec<f64> =
-                records.iter().flat_map(corrected_durations).map(|duration| duration + 1e-9).collect();
+            let delays: Vec<f64> = records
+                .iter()
+                .flat_map(corrected_durations)
+                .map(|duration| duration + 1e-9)
+                .collect();
             for delay in &delays {
                 let losses = libm::log2(delay / RTO).round() + 1.0;
                 assert!((delay - late(losses)).abs() < 5e-10, "{delay} s is no sum of timeouts");
@@ -60,7 +78,8 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
     answers.close();
 }
 
-/// Heartbeats are sent at whole seconds, and an outage begins at 10.5 s. When does the next one arrive?
+/// Heartbeats are sent at whole seconds, and an outage begins at 10.5 s. When does the next one
+/// arrive?
 #[test]
 fn the_use_of_connections_decides_when_an_outage_ends() {
     const LONG: &str = "for = '14s'";
@@ -69,7 +88,8 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
         ("", LONG, 37.634),
         // Only acknowledgements are blocked. Each of the eight timeouts begins one latency later.
         ("", "for = '14s'\ndirection = 'in'", 37.724),
-        // The heartbeat of 12 s waits for the lost one. Its acknowledgement causes the retransmission.
+        // The heartbeat of 12 s waits for the lost one. Its acknowledgement causes the
+        // retransmission.
         ("rto = '5s'", "for = '1s'", 12.02),
         // Handshakes at 16, 17, 18, 19, 20, 21, 23 and 27 s. One needs two latencies.
         ("reconnect_after = '5s'", LONG, 27.03),
@@ -77,38 +97,48 @@ fn the_use_of_connections_decides_when_an_outage_ends() {
         ("reconnect_after = '5s'\nconnect_timeout = '8600ms'", LONG, 24.63),
         ("connection = 'per-request'", LONG, 25.03),
     ] {
-        let (topology, detector, latency) = (push_aligned(), timeout_detector(1.5), Constant(LATENCY));
+        let (topology, detector, latency) =
+            (push_aligned(), timeout_detector(1.5), Constant(LATENCY));
         let mut lines = runs(1, 0.0, 60.0) + "network.transport = 'tcp'\n";
         lines.extend(keys.lines().map(|key| format!("network.{key}\n")));
         lines += &format!("[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '10.5s'\n{outage}");
-        let run =
-            Experiment { topology, detector, latency, ..Experiment::default() }.run(1, &lines).remove(0);
-        let ends: Vec<f64> = run.outcome.wrong_opinions.iter().map(|wrong| wrong.end.seconds()).collect();
+        let run = Experiment { topology, detector, latency, ..Experiment::default() }
+            .run(1, &lines)
+            .remove(0);
+        let ends: Vec<f64> =
+            run.outcome.wrong_opinions.iter().map(|wrong| wrong.end.seconds()).collect();
         assert_eq!(ends, [arrival], "{keys} {outage}");
     }
 }
 
-/// Only acknowledgements are lost. With rto = 0.3 s, a heartbeat is sent three times before the next one is due. If no
-/// acknowledgement arrives, the next one waits. So P(a heartbeat in time is followed by a late one) = p³.
+/// Only acknowledgements are lost. With rto = 0.3 s, a heartbeat is sent three times before the
+/// next one is due. If no acknowledgement arrives, the next one waits. So P(a heartbeat in time is
+/// followed by a late one) = p³.
 #[test]
 fn lost_acknowledgements_delay_later_heartbeats() {
     const LOSS: f64 = 0.2;
     let (detector, latency) = (timeout_detector(1.1), Constant(LATENCY));
     let links = format!("network.links = [{{ from = 'm0', to = 'all', loss = {LOSS} }}]\n");
-    let experiment = Experiment { seed: 5951, interval: 1.0, detector, latency, ..Experiment::default() };
+    let experiment =
+        Experiment { seed: 5951, interval: 1.0, detector, latency, ..Experiment::default() };
     let records = experiment.run(NODES, &(runs(20, 0.0, 1000.0) + &tcp(0.3) + &links));
     let late = records.iter().map(|run| run.outcome.wrong_opinions.len()).sum();
     let mut answers = AnswerTable::new("tcp-acknowledgements");
     answers.case(format!("loss={LOSS}"));
-    answers.share("wrong opinions per heartbeat", LOSS * LOSS * LOSS, late, 20 * 1000 * NODES as usize);
+    answers.share(
+        "wrong opinions per heartbeat",
+        LOSS * LOSS * LOSS,
+        late,
+        20 * 1000 * NODES as usize,
+    );
     answers.close();
 }
 
 /// rto, end of a partition that began at 10.5 s
 const PARTITIONS: [(f64, f64); 4] = [(0.2, 15.0), (1.0, 20.0), (0.3, 13.7), (5.0, 40.2)];
 
-/// Heartbeats are sent at whole seconds. With TCP, the first one that the partition blocks is sent again at
-/// 11 s + 2ⁿ⁻¹ rto until it arrives. Later ones wait for it, and none is lost.
+/// Heartbeats are sent at whole seconds. With TCP, the first one that the partition blocks is sent
+/// again at 11 s + 2ⁿ⁻¹ rto until it arrives. Later ones wait for it, and none is lost.
 #[test]
 fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
     const TIMEOUT: f64 = 1.5;
@@ -116,7 +146,8 @@ fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
     let mut answers = AnswerTable::new("tcp-partition");
     for (rto, heals) in PARTITIONS {
         let mut attempts = (0..).map(|attempt| 11.0 + rto * libm::exp2(f64::from(attempt)));
-        let resent = attempts.find(|attempt| *attempt >= heals - 1e-9).expect("retransmissions do not stop");
+        let resent =
+            attempts.find(|attempt| *attempt >= heals - 1e-9).expect("retransmissions do not stop");
         let next = heals.ceil();
         for (transport, keys, back, delivered) in
             [("tcp", tcp(rto), resent, 120.0), ("udp", String::new(), next, 120.0 - (next - 11.0))]
@@ -134,7 +165,11 @@ fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
             // The detector acts one nanosecond after the deadline.
             let start = nanos(10.0 + LATENCY + TIMEOUT) + 1.0;
             answers.exact("start of the wrong opinion (ns)", start, wrong.start.nanos() as f64);
-            answers.exact("end of the wrong opinion (ns)", nanos(back + LATENCY), wrong.end.nanos() as f64);
+            answers.exact(
+                "end of the wrong opinion (ns)",
+                nanos(back + LATENCY),
+                wrong.end.nanos() as f64,
+            );
             answers.exact("messages delivered", delivered, run.traffic.delivered[0] as f64);
         }
     }

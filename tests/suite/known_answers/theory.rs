@@ -1,4 +1,5 @@
-//! The formula of `src/analysis/theory/wrong_opinions.rs`, which `hbsim explain` uses, against simulations.
+//! The formula of `src/analysis/theory/wrong_opinions.rs`, which `hbsim explain` uses, against
+//! simulations.
 
 use hbsim::internals::{Scenario, wrong_opinions_per_pair_day};
 
@@ -17,7 +18,14 @@ const PULL: &str = "kind = 'pull', probe_timeout = '300ms'";
 const FREQUENT: [Row; 16] = [
     ("packet loss", PUSH, "kind = 'timeout', timeout = '2500ms'", 0.2, Constant(0.001), ""),
     ("latency", PUSH, "kind = 'timeout', timeout = '2s'", 0.1, Exponential(0.05), ""),
-    ("overtaking heartbeats", PUSH, "kind = 'timeout', timeout = '2200ms'", 0.1, Exponential(0.8), ""),
+    (
+        "overtaking heartbeats",
+        PUSH,
+        "kind = 'timeout', timeout = '2200ms'",
+        0.1,
+        Exponential(0.8),
+        "",
+    ),
     (
         "timeout since sent",
         PUSH,
@@ -83,7 +91,14 @@ const FREQUENT: [Row; 16] = [
         Constant(0.001),
         "",
     ),
-    ("peers", "kind = 'peers', observers = 3", "kind = 'misses', misses = 2", 0.2, Exponential(0.1), ""),
+    (
+        "peers",
+        "kind = 'peers', observers = 3",
+        "kind = 'misses', misses = 2",
+        0.2,
+        Exponential(0.1),
+        "",
+    ),
     ("probes", PULL, "kind = 'misses', misses = 2", 0.1, Constant(0.1), ""),
     (
         "probes, three successes",
@@ -111,7 +126,9 @@ fn calculated_per_second(scenario: &Scenario, case: &str) -> f64 {
 #[ignore = "long: run by .ci/nightly"]
 fn frequent_wrong_opinions() {
     let mut answers = AnswerTable::new("theory");
-    for (seed, (case, topology, detector, loss, latency, lines)) in (8101..).zip(FREQUENT.iter().copied()) {
+    for (seed, (case, topology, detector, loss, latency, lines)) in
+        (8101..).zip(FREQUENT.iter().copied())
+    {
         let [topology, detector] = [topology, detector].map(str::to_owned);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         let scenario = experiment.scenario(10, &(runs(40, 100.0, 2000.0) + lines));
@@ -139,7 +156,8 @@ fn compare_rare(
 }
 
 /// loss; wrong opinions per heartbeat received, see [`super::latency`]
-const PACKET_LOSS: [(f64, f64); 4] = [(0.001, 5.005e-13), (0.01, 5.05e-9), (0.05, 3.28125e-6), (0.1, 5.5e-5)];
+const PACKET_LOSS: [(f64, f64); 4] =
+    [(0.001, 5.005e-13), (0.01, 5.05e-9), (0.05, 3.28125e-6), (0.1, 5.5e-5)];
 
 /// good_to_bad, bad_to_good, loss_bad, heartbeats that are lost in a row
 const BURSTS: [(f64, f64, f64, u32); 4] =
@@ -161,10 +179,13 @@ fn rare_wrong_opinions() {
         );
     }
     for (good_to_bad, bad_to_good, loss_bad, losses) in BURSTS {
-        let experiment =
-            Experiment { detector: timeout_detector(f64::from(losses) + 0.5), ..Experiment::default() };
+        let experiment = Experiment {
+            detector: timeout_detector(f64::from(losses) + 0.5),
+            ..Experiment::default()
+        };
         let lines = format!(
-            "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, loss_bad = {loss_bad:?} }}"
+            "network.bursts = {{ good_to_bad = {good_to_bad:?}, bad_to_good = {bad_to_good:?}, \
+             loss_bad = {loss_bad:?} }}"
         );
         let known = silence_in_bursts(good_to_bad, bad_to_good, loss_bad, losses);
         let case = parameters!(good_to_bad, bad_to_good, loss_bad, losses);
@@ -173,11 +194,12 @@ fn rare_wrong_opinions() {
     answers.close();
 }
 
-/// The probability that a heartbeat arrives and the next `losses` are lost: the sum over all sequences of
-/// good and bad states of the link. Good links lose nothing.
+/// The probability that a heartbeat arrives and the next `losses` are lost: the sum over all
+/// sequences of good and bad states of the link. Good links lose nothing.
 fn silence_in_bursts(good_to_bad: f64, bad_to_good: f64, loss_bad: f64, losses: u32) -> f64 {
     let bad = good_to_bad / (good_to_bad + bad_to_good);
-    // The first heartbeat arrives on a good or a bad link. All later ones are lost, so the link is bad.
+    // The first heartbeat arrives on a good or a bad link. All later ones are lost, so the link is
+    // bad.
     let first = (1.0 - bad) * good_to_bad + bad * (1.0 - loss_bad) * (1.0 - bad_to_good);
     first * loss_bad * libm::pow((1.0 - bad_to_good) * loss_bad, f64::from(losses - 1))
 }

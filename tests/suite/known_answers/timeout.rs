@@ -60,33 +60,49 @@ fn only_the_mean_latency_changes_the_mean_detection_time() {
     let mut answers = AnswerTable::new("timeout-latency-distributions");
     for (seed, (latency, latency_mean, variance)) in (121..).zip(FURTHER_DISTRIBUTIONS) {
         let detector = timeout_detector(5.0);
-        let crashes = Experiment { seed, detector, latency, ..Experiment::default() }.crashes(20, 60.0);
+        let crashes =
+            Experiment { seed, detector, latency, ..Experiment::default() }.crashes(20, 60.0);
         answers.case(format!("interval=1 timeout=5 latency={latency}"));
-        crashes.compare_mean(&mut answers, 5.0 + latency_mean - 0.5, f64::sqrt(variance + 1.0 / 12.0));
+        crashes.compare_mean(
+            &mut answers,
+            5.0 + latency_mean - 0.5,
+            f64::sqrt(variance + 1.0 / 12.0),
+        );
     }
     answers.close();
 }
 
-/// interval, timeout, loss, latency; detection time, 0 if the node was already declared dead; share of
-/// crashes without that; detection time if it counts as negative
+/// interval, timeout, loss, latency; detection time, 0 if the node was already declared dead; share
+/// of crashes without that; detection time if it counts as negative
 const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
     (1.0, 3.5, 0.1, Constant(0.05), (2.939086, 0.4527045), 0.999495, (2.938889, 0.4547418)),
-    (2.0, 10.0, 0.05, LogNormal(0.05, 0.02), (8.944737, 0.7437782), 0.9999996949, (8.944737, 0.7452114)),
+    (
+        2.0,
+        10.0,
+        0.05,
+        LogNormal(0.05, 0.02),
+        (8.944737, 0.7437782),
+        0.9999996949,
+        (8.944737, 0.7452114),
+    ),
     (1.0, 2.5, 0.3, Exponential(0.02), (1.63673, 0.688562), 0.94276, (1.591429, 0.8342531)),
     (5.0, 15.0, 0.2, Constant(0.1), (11.37921, 3.00623), 0.992128, (11.35, 3.145764)),
     (1.0, 2.0, 0.5, Exponential(0.05), (0.9128125, 0.713781), 0.75625, (0.55, 1.444241)),
 ];
 
-/// The last K heartbeats before the crash are lost, with K geometric: detection time = T + D − U − Kη. It is
-/// 0 if that is negative, because the node was already declared dead. The mean with negative times is T + E D
-/// − η/2 − ηp/(1 − p).
+/// The last K heartbeats before the crash are lost, with K geometric: detection time = T + D − U −
+/// Kη. It is 0 if that is negative, because the node was already declared dead. The mean with
+/// negative times is T + E D − η/2 − ηp/(1 − p).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn packet_loss() {
     let mut answers = AnswerTable::new("timeout-packet-loss");
-    for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in (201..).zip(PACKET_LOSS) {
+    for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in
+        (201..).zip(PACKET_LOSS)
+    {
         let detector = timeout_detector(timeout);
-        let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let crashes = experiment.crashes(45, timeout + 10.0);
         answers.case(parameters!(interval, timeout, loss, latency));
         crashes.compare_mean(&mut answers, mean, sd);
@@ -105,15 +121,18 @@ const OVERTAKING: [(f64, f64, Distribution, &str, Moments); 5] = [
     (1.0, 8.0, LogNormal(1.0, 1.0), "count", (8.806593, 1.358701)),
 ];
 
-/// If late heartbeats are ignored, the detection time is that of [`detection_time`]. If they count, the
-/// silence begins at the latest arrival, and the mean is T − η/2 + ∫ (1 − Π P(D ≤ x + jη)) dx, with the
-/// product over j ≥ 0.
+/// If late heartbeats are ignored, the detection time is that of [`detection_time`]. If they count,
+/// the silence begins at the latest arrival, and the mean is T − η/2 + ∫ (1 − Π P(D ≤ x + jη)) dx,
+/// with the product over j ≥ 0.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn heartbeats_that_overtake_one_another() {
     let mut answers = AnswerTable::new("timeout-late-heartbeats");
-    for (seed, (interval, timeout, latency, late_heartbeats, (mean, sd))) in (1101..).zip(OVERTAKING) {
-        let detector = format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(timeout));
+    for (seed, (interval, timeout, latency, late_heartbeats, (mean, sd))) in
+        (1101..).zip(OVERTAKING)
+    {
+        let detector =
+            format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(timeout));
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let crashes = experiment.crashes(60, timeout + 100.0 * interval);
         answers.case(parameters!(interval, timeout, latency, late_heartbeats));
@@ -130,15 +149,16 @@ const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
     (10.0, 40.0, 0.02, Constant(0.05), (34.79592, 3.227352)),
 ];
 
-/// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash. Mean: T − η/2
-/// − ηp/(1 − p).
+/// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash.
+/// Mean: T − η/2 − ηp/(1 − p).
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_since_the_heartbeat_was_sent() {
     let mut answers = AnswerTable::new("timeout-since-sent");
     for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {
         let detector = format!("{}, timestamp = 'sent'", timeout_detector(timeout));
-        let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         answers.case(parameters!(interval, timeout, loss, latency));
         experiment.crashes(45, timeout + 10.0).compare_signed_mean(&mut answers, mean, sd);
     }

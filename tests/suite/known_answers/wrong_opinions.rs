@@ -35,7 +35,12 @@ pub(super) struct Expected {
 
 impl Experiment {
     /// Runs for `horizon` seconds after a warm-up, with more lines in the scenario.
-    pub(super) fn wrong_opinions(&self, lines: &str, warmup: f64, horizon: f64) -> WrongOpinionSample {
+    pub(super) fn wrong_opinions(
+        &self,
+        lines: &str,
+        warmup: f64,
+        horizon: f64,
+    ) -> WrongOpinionSample {
         let records = self.run(1, &(runs(RUNS, warmup, horizon) + lines));
         let estimates = Estimates::of(&records);
         let value = |name| estimates.get(name).expect("there are wrong opinions").value;
@@ -79,7 +84,8 @@ impl WrongOpinionSample {
         let durations = self.durations();
         let count = durations.len() as f64;
         let mean = durations.iter().sum::<f64>() / count;
-        let squares: f64 = durations.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
+        let squares: f64 =
+            durations.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
         (squares / (count - 1.0)).sqrt()
     }
 
@@ -97,8 +103,8 @@ impl WrongOpinionSample {
         }
     }
 
-    /// The same where wrong opinions are not independent. The error then follows from how much the runs
-    /// differ.
+    /// The same where wrong opinions are not independent. The error then follows from how much the
+    /// runs differ.
     pub(super) fn compare_by_run(&self, answers: &mut AnswerTable, rate: f64, duration: f64) {
         answers.ratio("wrong opinions per second", rate, &self.records, count_and_seconds);
         answers.estimate("duration (s)", duration, self.duration, self.duration_sd(), self.count());
@@ -111,9 +117,15 @@ impl WrongOpinionSample {
         answers.rate("wrong opinions per heartbeat received", known, simulated, self.count());
     }
 
-    /// Compares the good period, from the end of a wrong opinion to the start of the next: its mean, given
-    /// its standard deviation, and the mean rest of it at a random moment.
-    pub(super) fn compare_good_periods(&self, answers: &mut AnswerTable, mean: f64, sd: f64, rest: f64) {
+    /// Compares the good period, from the end of a wrong opinion to the start of the next: its
+    /// mean, given its standard deviation, and the mean rest of it at a random moment.
+    pub(super) fn compare_good_periods(
+        &self,
+        answers: &mut AnswerTable,
+        mean: f64,
+        sd: f64,
+        rest: f64,
+    ) {
         let periods = |run: &RunRecord| -> Vec<f64> {
             let neighbours = run.outcome.wrong_opinions.windows(2);
             neighbours.map(|pair| (pair[1].start - pair[0].end).seconds()).collect()

@@ -3,7 +3,8 @@
 /// Real servers need time to react and to write their log.
 const SLACK_S: f64 = 0.05;
 const SLACK_SHARE: f64 = 0.02;
-/// Failed requests may differ by this share. Where hbsim has none, a request that was in flight can still fail.
+/// Failed requests may differ by this share. Where hbsim has none, a request that was in flight can
+/// still fail.
 const REQUESTS_TOLERANCE: f64 = 0.2;
 const SLACK_REQUESTS: f64 = 0.05;
 /// A count is plausible if one at least as extreme has this probability.
@@ -47,7 +48,9 @@ impl Estimate {
     }
 
     pub(super) fn p99(times: &[f64]) -> Estimate {
-        Estimate::exactly(*times.to_vec().select_nth_unstable_by(times.len() * 99 / 100, f64::total_cmp).1)
+        Estimate::exactly(
+            *times.to_vec().select_nth_unstable_by(times.len() * 99 / 100, f64::total_cmp).1,
+        )
     }
 }
 
@@ -60,8 +63,8 @@ impl Measured {
         }
     }
 
-    /// Means may differ by three standard errors. The number of times above a p99 must be plausible for 1 %, and the
-    /// number of false positives for their share.
+    /// Means may differ by three standard errors. The number of times above a p99 must be plausible
+    /// for 1 %, and the number of false positives for their share.
     pub(super) fn agrees_with(&self, simulated: Estimate) -> bool {
         match self {
             Measured::Mean(times) => {
@@ -79,7 +82,8 @@ impl Measured {
             }
             &Measured::Share(count, trials) => {
                 at_least(count, trials, simulated.value + SLACK_SHARE) >= PLAUSIBLE
-                    && at_least(trials - count, trials, 1.0 - simulated.value + SLACK_SHARE) >= PLAUSIBLE
+                    && at_least(trials - count, trials, 1.0 - simulated.value + SLACK_SHARE)
+                        >= PLAUSIBLE
             }
         }
     }
@@ -106,7 +110,9 @@ fn at_least(count: usize, trials: usize, chance: f64) -> f64 {
     }
     let exactly = |count: usize| {
         let (hits, misses) = (count as f64, (trials - count) as f64);
-        let ways = libm::lgamma(hits + misses + 1.0) - libm::lgamma(hits + 1.0) - libm::lgamma(misses + 1.0);
+        let ways = libm::lgamma(hits + misses + 1.0)
+            - libm::lgamma(hits + 1.0)
+            - libm::lgamma(misses + 1.0);
         libm::exp(ways + hits * libm::log(chance) + misses * libm::log(1.0 - chance))
     };
     (count..=trials).map(exactly).sum()

@@ -13,14 +13,17 @@ const NEXT_TO_NOTHING: f64 = 0.05;
 const RUNS: u32 = 200;
 
 fn mean(values: impl IntoIterator<Item = f64>) -> Option<f64> {
-    let (sum, count) = values.into_iter().fold((0.0, 0.0), |(sum, count), value| (sum + value, count + 1.0));
+    let (sum, count) =
+        values.into_iter().fold((0.0, 0.0), |(sum, count), value| (sum + value, count + 1.0));
     (count > 0.0).then(|| sum / count)
 }
 
 impl Experiment<'_> {
     fn clients(&self, changes: &[String]) -> Vec<ClientOutcome> {
         let scenario = self.scenario(changes);
-        let run = |run| run_alone(&scenario, run, &RunControl::default()).as_ref().map(RunRecord::clients);
+        let run = |run| {
+            run_alone(&scenario, run, &RunControl::default()).as_ref().map(RunRecord::clients)
+        };
         (0..RUNS).map(|number| run(number).expect("nothing stops it")).collect()
     }
 
@@ -38,8 +41,16 @@ impl Experiment<'_> {
             ("failover_s", real(|sample| sample.failover_s), simulated(|run| run.failover_s)),
             ("failed", real(|sample| sample.failed), simulated(ClientOutcome::failed_total)),
             // A retry after a refusal is not slow.
-            ("slow", real(|sample| sample.slow).filter(|_| fault == "outage"), simulated(|run| run.retried)),
-            ("lost_writes", lost_writes, mean(local.iter().flatten().map(|run| run.conflicting_writes))),
+            (
+                "slow",
+                real(|sample| sample.slow).filter(|_| fault == "outage"),
+                simulated(|run| run.retried),
+            ),
+            (
+                "lost_writes",
+                lost_writes,
+                mean(local.iter().flatten().map(|run| run.conflicting_writes)),
+            ),
         ]
     }
 
@@ -48,14 +59,15 @@ impl Experiment<'_> {
         let failovers = self.clients(&[]).into_iter().filter(|run| run.failovers > 0);
         let failover = mean(failovers.map(|run| run.failover_s));
         let is_lasting_outage = self.fault == "outage" && self.length_s == 0.0;
-        let partition = "faults=[{kind='partition',isolate='leader',at={between=['35s','45s']}}]".to_owned();
+        let partition =
+            "faults=[{kind='partition',isolate='leader',at={between=['35s','45s']}}]".to_owned();
         let scenario = self.scenario(&Vec::from_iter(is_lasting_outage.then_some(partition)));
         let stop = |run| {
             let history = run_in_detail(&scenario, run, None, &RunControl::default())?.history?;
             let is_fault = |status: &Status| matches!(status, Status::CutOff | Status::Paused(_));
-            let (periods, (_, fault)) = history
-                .nodes()
-                .find_map(|(_, all)| Some((all, all.iter().find(|(status, _)| is_fault(status))?)))?;
+            let (periods, (_, fault)) = history.nodes().find_map(|(_, all)| {
+                Some((all, all.iter().find(|(status, _)| is_fault(status))?))
+            })?;
             let (_, leading) = periods.iter().find(|(status, _)| *status == Status::Leading)?;
             (leading.end < Time::AFTER_ANY_RUN).then(|| (leading.end - fault.start).seconds())
         };
@@ -72,15 +84,18 @@ impl Experiment<'_> {
 
 #[test]
 fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
-    let (mut table, mut differences) = ("experiment,metric,trials,real,simulated\n".to_owned(), Vec::new());
+    let (mut table, mut differences) =
+        ("experiment,metric,trials,real,simulated\n".to_owned(), Vec::new());
     for (name, preset) in &presets() {
         let has_clients = file(&format!("samples/clients/{name}.csv")).exists();
-        let samples = samples_of(&if has_clients { format!("clients/{name}") } else { name.clone() });
+        let samples =
+            samples_of(&if has_clients { format!("clients/{name}") } else { name.clone() });
         for (title, experiment) in experiments(name, preset, samples) {
             let Experiment { fault, length_s, .. } = &experiment;
             let rows = match has_clients {
                 true => experiment.client_rows(),
-                // After a short outage, only some trials have a failover, and it can come after their end.
+                // After a short outage, only some trials have a failover, and it can come after
+                // their end.
                 false if experiment.has_lease() && (*length_s == 0.0 || fault == "pause") => {
                     experiment.lease_rows()
                 }
@@ -88,10 +103,15 @@ fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
             };
             for (metric, real, simulated) in rows {
                 let Some(real) = real else { continue };
-                let simulated = simulated.unwrap_or_else(|| panic!("{title} has no simulated {metric}"));
-                let row = format!("{title},{metric},{},{real:.2},{simulated:.2}\n", experiment.samples.len());
+                let simulated =
+                    simulated.unwrap_or_else(|| panic!("{title} has no simulated {metric}"));
+                let row = format!(
+                    "{title},{metric},{},{real:.2},{simulated:.2}\n",
+                    experiment.samples.len()
+                );
                 differences.extend(
-                    ((real - simulated).abs() > (TOLERANCE * real).max(NEXT_TO_NOTHING)).then(|| row.clone()),
+                    ((real - simulated).abs() > (TOLERANCE * real).max(NEXT_TO_NOTHING))
+                        .then(|| row.clone()),
                 );
                 table += &row;
             }

@@ -5,7 +5,8 @@ use hbsim::internals::{Durations, LeavesAndJoins, RunRecord};
 use super::agreement::{Estimate, Measured};
 use super::{Comparison, Experiment};
 
-/// A rolling restart is over by then. So is the push-pull that repairs gossip which has missed a member.
+/// A rolling restart is over by then. So is the push-pull that repairs gossip which has missed a
+/// member.
 pub(super) const LONGEST_S: f64 = 70.0;
 
 impl Experiment<'_> {
@@ -14,8 +15,9 @@ impl Experiment<'_> {
     }
 
     pub(super) fn deployment(&self, runs: &[RunRecord]) -> Vec<Comparison> {
-        let mean =
-            |of_run: &dyn Fn(&RunRecord) -> f64| Estimate::mean(&Vec::from_iter(runs.iter().map(of_run)));
+        let mean = |of_run: &dyn Fn(&RunRecord) -> f64| {
+            Estimate::mean(&Vec::from_iter(runs.iter().map(of_run)))
+        };
         let time = |metric, column, of_run: fn(LeavesAndJoins) -> Durations| Comparison {
             metric,
             real: Measured::Mean(self.real(column)),

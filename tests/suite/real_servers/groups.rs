@@ -16,16 +16,20 @@ impl Experiment<'_> {
         self.fault.ends_with("split")
     }
 
-    /// The duration and the faults of an experiment such as `quarter-pauses20`, whose pauses are 20 ms apart.
+    /// The duration and the faults of an experiment such as `quarter-pauses20`, whose pauses are
+    /// 20 ms apart.
     pub(super) fn repeated_pauses(&self, start: f64) -> Option<[String; 2]> {
         let (kind, length) = (self.fault.strip_prefix("quarter-")?, self.length_s);
-        let gap = kind.trim_start_matches(char::is_alphabetic).parse::<f64>().expect("milliseconds") / 1000.0;
+        let gap =
+            kind.trim_start_matches(char::is_alphabetic).parse::<f64>().expect("milliseconds")
+                / 1000.0;
         let pause = |first: u32, last: u32, at: f64, length: f64| {
             format!("{{ kind='pause', nodes='n{first}..n{last}', at='{at:.3}s', for='{length}s' }}")
         };
         let begin = |number: u32| start + f64::from(number) * (length + gap);
-        let mut faults: Vec<String> =
-            (0..PAUSES_IN_A_ROW).map(|number| pause(0, QUARTER - 1, begin(number), length)).collect();
+        let mut faults: Vec<String> = (0..PAUSES_IN_A_ROW)
+            .map(|number| pause(0, QUARTER - 1, begin(number), length))
+            .collect();
         if kind.starts_with("turns") {
             let in_gap = |number| pause(QUARTER, self.preset.nodes - 1, begin(number) - gap, gap);
             faults.extend((1..PAUSES_IN_A_ROW).map(in_gap));
@@ -42,7 +46,8 @@ impl Experiment<'_> {
     /// The time from the end of a split until no member considers another one dead.
     pub(super) fn healing(&self, runs: &[RunRecord]) -> Comparison {
         let length = self.length_s;
-        let real: Vec<f64> = self.real(|sample| sample.all_s).into_iter().map(|time| time - length).collect();
+        let real: Vec<f64> =
+            self.real(|sample| sample.all_s).into_iter().map(|time| time - length).collect();
         let end = self.start_of_split() + length;
         let healed = |run: &RunRecord| {
             let mut opinions: Vec<_> =

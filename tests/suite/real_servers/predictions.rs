@@ -1,4 +1,5 @@
-//! What hbsim said before a system was measured. These predictions never change, so their score is a blind one.
+//! What hbsim said before a system was measured. These predictions never change, so their score is
+//! a blind one.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
@@ -51,27 +52,32 @@ pub(super) struct Scores {
 impl Scores {
     pub(super) fn assert_documented(&self) {
         for name in ["README.md", "CHANGELOG.md", "docs/reference/validation.md"] {
-            let page = fs::read_to_string(project().join(name)).expect("it exists").replace('\n', " ");
-            let scores = [format!("{} comparisons", self.today), format!("{} predictions", self.blind)];
+            let page =
+                fs::read_to_string(project().join(name)).expect("it exists").replace('\n', " ");
+            let scores =
+                [format!("{} comparisons", self.today), format!("{} predictions", self.blind)];
             assert!(scores.iter().all(|score| page.contains(score)), "{name} must say: {scores:?}");
         }
     }
 }
 
-/// `SNAPSHOTS=overwrite` adds the predictions for a new system or setting. A recommendation is a promise, and needs none.
+/// `SNAPSHOTS=overwrite` adds the predictions for a new system or setting. A recommendation is a
+/// promise, and needs none.
 #[test]
 fn a_setting_without_samples_has_predictions() {
     let (stored, mut table) = (stored(), fs::read_to_string(file(FILE)).expect("it exists"));
     for (name, preset) in &presets() {
         let measured = Vec::from_iter(samples_of(name).into_iter().map(|sample| sample.setting));
-        let is_new =
-            |(setting, values): &(&String, &Setting)| values.tune.is_none() && !measured.contains(setting);
+        let is_new = |(setting, values): &(&String, &Setting)| {
+            values.tune.is_none() && !measured.contains(setting)
+        };
         for (setting, values) in preset.settings.iter().filter(is_new) {
             for text in &values.faults {
                 let (fault, length) = text.split_once(' ').unwrap_or((text, "0"));
                 let (setting, fault, length_s) =
                     (setting.clone(), fault.to_owned(), length.parse().expect("seconds"));
-                let experiment = Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
+                let experiment =
+                    Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
                 let title = experiment.title();
                 for Comparison { metric, simulated: Estimate { value, standard_error }, .. } in
                     experiment.comparisons()

@@ -1,5 +1,5 @@
-//! All commands, disturbed in random ways for five minutes. In the end the results are always the same, and no file of the user
-//! has changed.
+//! All commands, disturbed in random ways for five minutes. In the end the results are always the
+//! same, and no file of the user has changed.
 #![cfg(unix)]
 #![allow(clippy::disallowed_types, reason = "the duration of the test is real time")]
 
@@ -69,10 +69,15 @@ fn disturb(
             hbsim.env("FAULT_AT", (1 + random.below(60)).to_string());
         }
         Disturbance::Limit(option, largest) => {
-            let limit =
-                format!("ulimit {option} {} && exec \"$0\" \"$@\"", largest / 10 + random.below(largest));
+            let limit = format!(
+                "ulimit {option} {} && exec \"$0\" \"$@\"",
+                largest / 10 + random.below(largest)
+            );
             hbsim = Command::new("sh");
-            hbsim.args(["-c", &limit, env!("CARGO_BIN_EXE_hbsim")]).args(&arguments).stdin(Stdio::null());
+            hbsim
+                .args(["-c", &limit, env!("CARGO_BIN_EXE_hbsim")])
+                .args(&arguments)
+                .stdin(Stdio::null());
         }
     }
     hbsim.current_dir(&folder.0).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -102,19 +107,23 @@ fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
     // Parts may contain the same runs in another order.
     let user_files = || -> Files {
         let all = files_in(&folder.0).into_iter();
-        all.filter(|(name, _)| kept.iter().any(|kept| name.starts_with(kept)) && !name.starts_with("parts"))
-            .collect()
+        all.filter(|(name, _)| {
+            kept.iter().any(|kept| name.starts_with(kept)) && !name.starts_with("parts")
+        })
+        .collect()
     };
     let clear = || {
         for name in folder.names().iter().filter(|name| !kept.contains(&name.as_str())) {
             let path = folder.path(name);
-            let removed = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+            let removed =
+                if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
             removed.expect("it can be removed");
         }
     };
     let results = || -> Files {
         let all = files_in(&folder.0).into_iter();
-        all.filter(|(name, _)| name.starts_with("out") && !name.ends_with("manifest.toml")).collect()
+        all.filter(|(name, _)| name.starts_with("out") && !name.ends_with("manifest.toml"))
+            .collect()
     };
     let before = user_files();
     let expected = COMMANDS.map(|(arguments, _)| {
@@ -130,16 +139,20 @@ fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
         let (arguments, target) = COMMANDS[number];
         for _ in 0..=random.below(4) {
             let disturbance = DISTURBANCES[random.below(DISTURBANCES.len())];
-            let Some(output) = disturb(&folder, arguments, (disturbance, library.as_deref()), &mut random)
+            let Some(output) =
+                disturb(&folder, arguments, (disturbance, library.as_deref()), &mut random)
             else {
                 continue;
             };
-            let context = format!("{arguments}: {disturbance:?}: {:?} {}", output.code, output.stderr);
-            let is_killed =
-                matches!(disturbance, Disturbance::Signal(_) | Disturbance::Disk("kill" | "torn-kill"));
+            let context =
+                format!("{arguments}: {disturbance:?}: {:?} {}", output.code, output.stderr);
+            let is_killed = matches!(
+                disturbance,
+                Disturbance::Signal(_) | Disturbance::Disk("kill" | "torn-kill")
+            );
             // 127: not even the program could be loaded.
-            let is_expected =
-                matches!(output.code, Some(0 | 3 | 127 | 130)) || (is_killed && output.code.is_none());
+            let is_expected = matches!(output.code, Some(0 | 3 | 127 | 130))
+                || (is_killed && output.code.is_none());
             assert!(is_expected, "{context}");
             assert!(!output.stderr.contains("internal error"), "{context}");
             assert!(user_files() == before, "{context}: a file of the user has changed");

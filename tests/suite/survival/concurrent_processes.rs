@@ -23,7 +23,11 @@ fn all_processes_succeed_with_the_same_results() {
                 assert_eq!(super::names_in(&folder.path("parts")), ["1-of-1.part"]);
                 folder.hbsim_ok("merge parts --quiet --out out");
             }
-            assert_same_files(&folder.results("out"), &expected, &format!("{arguments}, round {round}"));
+            assert_same_files(
+                &folder.results("out"),
+                &expected,
+                &format!("{arguments}, round {round}"),
+            );
         }
     }
 }
@@ -45,7 +49,8 @@ impl Drop for KillOnDrop {
 fn a_waiting_process_says_so_and_can_be_interrupted() {
     let folder = TestFolder::new("concurrent-waiting");
     // This would take hours.
-    let long = "sweep small.toml --out out --resume --threads 1 --set duration=1d --replications 10000";
+    let long =
+        "sweep small.toml --out out --resume --threads 1 --set duration=1d --replications 10000";
     let mut first = KillOnDrop(folder.start(long));
     while folder.runs("out.journal") == 0 {
         assert!(first.0.try_wait().expect("its state").is_none(), "the first process has ended");

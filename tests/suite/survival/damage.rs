@@ -1,5 +1,5 @@
-//! Journals that are incomplete, damaged or from another experiment. Unit tests change every byte; these tests run the whole
-//! program.
+//! Journals that are incomplete, damaged or from another experiment. Unit tests change every byte;
+//! these tests run the whole program.
 
 use std::fs;
 
@@ -7,7 +7,8 @@ use hbsim::internals::{Experiment, Journal};
 
 use super::{RESUME, RUNS, Random, SWEEP, TestFolder, assert_same_files};
 
-/// The length of the header of a journal: a first line, the length of a block, its checksum and its content.
+/// The length of the header of a journal: a first line, the length of a block, its checksum and its
+/// content.
 fn head_length(records: &[u8]) -> usize {
     let line = records.iter().position(|byte| *byte == b'\n').expect("a line") + 1;
     let length = [0, 1, 2, 3].map(|position| records[line + position]);
@@ -36,7 +37,8 @@ fn damaged_runs_are_repeated_with_a_note() {
         let note = match journal.2.lost_bytes() {
             0 => String::new(),
             lost => format!(
-                "note: the last {lost} bytes of out.journal are incomplete or damaged; their runs are repeated\n"
+                "note: the last {lost} bytes of out.journal are incomplete or damaged; their runs \
+                 are repeated\n"
             ),
         };
         assert!(is_truncated || !note.is_empty());
@@ -56,7 +58,11 @@ fn an_incomplete_head_is_written_again_and_a_changed_head_is_an_error() {
         let position = if round < 2 { round } else { random.below(head_length(records)) };
         fs::write(&path, &records[..position]).expect("the journal can be written");
         folder.hbsim_ok(RESUME);
-        assert_same_files(&folder.results("out"), &expected, &format!("{position} bytes of the head"));
+        assert_same_files(
+            &folder.results("out"),
+            &expected,
+            &format!("{position} bytes of the head"),
+        );
         folder.clear();
 
         let mut bytes = records.clone();
@@ -64,7 +70,8 @@ fn an_incomplete_head_is_written_again_and_a_changed_head_is_an_error() {
         fs::write(&path, &bytes).expect("the journal can be written");
         let output = folder.hbsim(RESUME);
         assert_eq!(output.code, Some(2), "byte {position}: {}", output.stderr);
-        let reasons = ["has a damaged header", "is not a part file of hbsim", "does not have format"];
+        let reasons =
+            ["has a damaged header", "is not a part file of hbsim", "does not have format"];
         assert!(reasons.iter().any(|reason| output.stderr.contains(reason)), "{}", output.stderr);
         assert!(output.stderr.starts_with("error: out.journal "), "{}", output.stderr);
         assert!(fs::read(&path).expect("the journal") == bytes, "the journal is not changed");
@@ -97,7 +104,8 @@ fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
     ] {
         assert_rejected(options, &format!("belongs to another experiment: {difference}"));
     }
-    fs::write(folder.path("small.toml"), SWEEP.replace("4m", "5m")).expect("the scenario can be written");
+    fs::write(folder.path("small.toml"), SWEEP.replace("4m", "5m"))
+        .expect("the scenario can be written");
     let line = "line 3 of the scenario: duration = \"4m\" there, duration = \"5m\" here";
     assert_rejected("", &format!("belongs to another experiment: {line}"));
 }
@@ -112,8 +120,8 @@ fn a_journal_is_not_used_without_resume() {
     assert_eq!(output.code, Some(2));
     assert_eq!(
         output.stderr,
-        "error: out.journal is left from an interrupted command\n  = use --resume to continue, or delete the \
-         file to start again\n"
+        "error: out.journal is left from an interrupted command\n  = use --resume to continue, or \
+         delete the file to start again\n"
     );
     assert!(fs::read(&path).expect("the journal") == records[..records.len() / 2]);
     assert!(folder.runs("out.journal") < RUNS && !folder.path("out").exists());

@@ -1,7 +1,7 @@
 //! The disk fails, or the program is killed, at each file operation in turn.
 //!
-//! The library `failing_disk.c` causes the failures. It needs Linux with glibc and a C compiler; elsewhere these tests are
-//! skipped with a message.
+//! The library `failing_disk.c` causes the failures. It needs Linux with glibc and a C compiler;
+//! elsewhere these tests are skipped with a message.
 #![cfg(unix)]
 
 use std::fs;
@@ -89,7 +89,10 @@ impl Task<'_> {
     fn results(&self) -> Option<Files> {
         let path = self.folder.path(self.target);
         if path.is_file() {
-            return Some(Files::from([(String::new(), fs::read(path).expect("the file can be read"))]));
+            return Some(Files::from([(
+                String::new(),
+                fs::read(path).expect("the file can be read"),
+            )]));
         }
         path.exists().then(|| results_in(&path))
     }
@@ -115,22 +118,32 @@ impl Task<'_> {
                 let Some(output) = self.fail_at(operation, failure) else { break };
                 operations = operations.max(operation);
                 let ProgramOutput { code, stderr, .. } = output;
-                let context =
-                    format!("{}: {failure} at operation {operation}: {code:?} {stderr}", self.arguments);
+                let context = format!(
+                    "{}: {failure} at operation {operation}: {code:?} {stderr}",
+                    self.arguments
+                );
                 // A part grows while it is written.
-                let results = if self.target.starts_with("parts/") { before.clone() } else { self.results() };
+                let results =
+                    if self.target.starts_with("parts/") { before.clone() } else { self.results() };
                 if failure.ends_with("kill") {
                     assert_eq!(code, None, "{context}");
                     // While results are replaced, there are none for a moment.
-                    assert!(results.is_none() || results == before || results == expected, "{context}");
+                    assert!(
+                        results.is_none() || results == before || results == expected,
+                        "{context}"
+                    );
                 } else if stderr.contains("; the earlier results are in ./.out.") {
-                    // On a full disk, the earlier results cannot be moved back. The retry does that.
+                    // On a full disk, the earlier results cannot be moved back. The retry does
+                    // that.
                     assert!(failure == "full" && code == Some(3), "{context}");
                     assert!(results.is_none() && before.is_some(), "{context}");
                 } else {
                     assert_eq!(code, Some(3), "{context}");
                     assert!(stderr.starts_with("error: cannot "), "{context}");
-                    assert!(stderr.ends_with(": No space left on device (os error 28)\n"), "{context}");
+                    assert!(
+                        stderr.ends_with(": No space left on device (os error 28)\n"),
+                        "{context}"
+                    );
                     assert!(stderr.contains(self.target) || stderr.contains("parts/"), "{context}");
                     assert!(!stderr.contains(".partial"), "{context}");
                     assert!(results == before, "{context}");
@@ -170,12 +183,15 @@ fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
         ("trace", run, &[], "trace small.toml -o trace.json", "trace.json"),
     ] {
         let folder = TestFolder::with_scenario(&format!("disk-{name}"), scenario);
-        let threads = if ["merge", "report", "trace"].contains(&name) { "" } else { " --threads 1" };
+        let threads =
+            if ["merge", "report", "trace"].contains(&name) { "" } else { " --threads 1" };
         let quiet = if name == "report" { "" } else { " --quiet" };
         let arguments = format!("{arguments}{threads}{quiet}");
-        let retry = if threads.is_empty() { arguments.clone() } else { format!("{arguments} --resume") };
+        let retry =
+            if threads.is_empty() { arguments.clone() } else { format!("{arguments} --resume") };
         let (arguments, retry) = (&arguments[..], &retry[..]);
-        Task { folder, library: &library, prepare, arguments, retry, target }.fail_at_each_operation();
+        Task { folder, library: &library, prepare, arguments, retry, target }
+            .fail_at_each_operation();
     }
 }
 
@@ -205,7 +221,11 @@ fn a_resumed_sweep_that_fails_at_any_operation_can_be_resumed_again() {
         assert_eq!(output.code, Some(3), "operation {operation}: {}", output.stderr);
         assert_eq!(task.folder.names(), ["out.journal", "small.toml"], "operation {operation}");
         task.folder.hbsim_ok(task.retry);
-        assert_same_files(&task.folder.results("out"), &expected, &format!("operation {operation}"));
+        assert_same_files(
+            &task.folder.results("out"),
+            &expected,
+            &format!("operation {operation}"),
+        );
     }
     assert!(operations > 5, "{operations} operations");
 }
@@ -217,10 +237,12 @@ fn an_unwritable_folder_gives_code_3_and_the_reason() {
     fs::write(folder.path("file"), "").expect("the file can be written");
     // Nobody can create files below these paths, not even root.
     for path in ["/proc/1/task", "file", "/dev/null"] {
-        for (options, message) in
-            [("--out PATH/out", "cannot "), ("--shard 1/2 --out PATH/parts", "cannot create the folder of ")]
-        {
-            let output = folder.hbsim(&format!("sweep small.toml --quiet {}", options.replace("PATH", path)));
+        for (options, message) in [
+            ("--out PATH/out", "cannot "),
+            ("--shard 1/2 --out PATH/parts", "cannot create the folder of "),
+        ] {
+            let output = folder
+                .hbsim(&format!("sweep small.toml --quiet {}", options.replace("PATH", path)));
             assert_eq!(output.code, Some(3), "{path} {options}: {}", output.stderr);
             assert!(output.stderr.starts_with(&format!("error: {message}")), "{}", output.stderr);
             assert!(
@@ -241,7 +263,8 @@ fn finished_runs_are_kept_on_a_full_disk() {
     let disk = folder.path("disk");
     fs::create_dir(&disk).expect("the folder can be created");
     let mount = |options: &str| {
-        let output = Command::new("mount").args(["-t", "tmpfs", "-o", options, "none"]).arg(&disk).output();
+        let output =
+            Command::new("mount").args(["-t", "tmpfs", "-o", options, "none"]).arg(&disk).output();
         output.is_ok_and(|output| output.status.success())
     };
     if !mount("size=8k") {

@@ -55,7 +55,8 @@ fn finished_runs_are_kept_and_the_message_says_how_to_continue() {
                 let kept = folder.runs(journal);
                 assert_eq!(output.code, Some(130), "{}", output.stderr);
                 let message = format!(
-                    "interrupted; {kept} finished runs are saved in {journal}: continue with --resume\n"
+                    "interrupted; {kept} finished runs are saved in {journal}: continue with \
+                     --resume\n"
                 );
                 assert!(output.stderr.ends_with(&message), "{}", output.stderr);
                 assert!(kept > 0 && !folder.path("out").exists());
@@ -75,7 +76,8 @@ fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
     while interrupted < 10 {
         folder.clear();
         // All runs are finished, so only the results are written.
-        fs::write(folder.path("out.journal"), &expected["records.part"]).expect("the journal can be written");
+        fs::write(folder.path("out.journal"), &expected["records.part"])
+            .expect("the journal can be written");
         let child = folder.start(RESUME);
         sleep(delay.mul_f64(0.5 + random.fraction()));
         send_signal("TERM", &child);

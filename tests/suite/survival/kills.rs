@@ -57,7 +57,10 @@ impl Task<'_> {
         };
         if phase != Phase::Finished {
             let after = folder.runs(journal);
-            assert!(before <= after && during <= after, "runs were lost: {before}, {during}, {after}");
+            assert!(
+                before <= after && during <= after,
+                "runs were lost: {before}, {during}, {after}"
+            );
         }
         *kills.entry(phase).or_default() += 1;
         true
@@ -93,10 +96,11 @@ fn a_command_that_is_killed_200_times_loses_nothing() {
         ("compare", run, "small.toml --set detector.timeout=3s", 80),
         ("tune", run, "--set faults.0.for=1m --detect mean<9s", usize::MAX),
     ];
-    let folders =
-        commands.map(|(command, text, ..)| TestFolder::with_scenario(&format!("kills-{command}"), text));
-    let arguments = commands
-        .map(|(command, _, options, _)| format!("{command} small.toml --quiet --out out --resume {options}"));
+    let folders = commands
+        .map(|(command, text, ..)| TestFolder::with_scenario(&format!("kills-{command}"), text));
+    let arguments = commands.map(|(command, _, options, _)| {
+        format!("{command} small.toml --quiet --out out --resume {options}")
+    });
     let mut tasks = Vec::new();
     for ((folder, arguments), (.., runs)) in folders.iter().zip(&arguments).zip(commands) {
         let task = Task { folder, arguments, journal: "out.journal", runs };
@@ -106,7 +110,8 @@ fn a_command_that_is_killed_200_times_loses_nothing() {
         // A complete journal, so that only the results remain to be written.
         let records = expected["records.part"].clone();
         let journal = folder.path("out.journal");
-        let write_journal = move || fs::write(&journal, &records).expect("the journal can be written");
+        let write_journal =
+            move || fs::write(&journal, &records).expect("the journal can be written");
         let durations = [task.duration(|| folder.clear()), task.duration(&write_journal)];
         tasks.push((task, expected, write_journal, durations));
     }
@@ -149,9 +154,11 @@ fn shards_that_are_killed_give_the_same_results() {
     while kills.get(&Phase::Runs).is_none_or(|kills| *kills < 10) {
         folder.clear();
         for number in 1..=3 {
-            let arguments = format!("sweep small.toml --quiet --shard {number}/3 --out parts --resume");
+            let arguments =
+                format!("sweep small.toml --quiet --shard {number}/3 --out parts --resume");
             let journal = format!("parts/{number}-of-3.part");
-            let task = Task { folder: &folder, arguments: &arguments, journal: &journal, runs: RUNS / 3 };
+            let task =
+                Task { folder: &folder, arguments: &arguments, journal: &journal, runs: RUNS / 3 };
             let mut time = Duration::from_millis(1);
             while task.start_and_kill(time.mul_f64(random.fraction()), &mut kills) {
                 // Each attempt gets more time, so that the shard finishes on any machine.

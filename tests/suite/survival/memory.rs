@@ -37,7 +37,8 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
     let step = 0.5 / combinations as f64;
     let mut command = folder.command(&format!("sweep small.toml --quiet {options}"));
     command.args(["--sweep", &format!("network.loss=0..{:.9} step {step:.9}", 0.5 - step)]);
-    // The program cannot print its report and end before its memory was read, however slow this test is.
+    // The program cannot print its report and end before its memory was read, however slow this
+    // test is.
     let (mut reader, full) = full_socket();
     let waits_for_results = options == "--out out";
     if waits_for_results {
@@ -49,11 +50,12 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
     let (mut peak, mut is_done) = (0.0, false);
     while !is_done {
         sleep(Duration::from_millis(2));
-        is_done =
-            folder.path("out").exists() || child.try_wait().expect("the state of the process").is_some();
+        is_done = folder.path("out").exists()
+            || child.try_wait().expect("the state of the process").is_some();
         let status = fs::read_to_string(&status).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-        let kibibytes = line.and_then(|rest| rest.trim().trim_end_matches(" kB").parse::<f64>().ok());
+        let kibibytes =
+            line.and_then(|rest| rest.trim().trim_end_matches(" kB").parse::<f64>().ok());
         peak = kibibytes.map_or(peak, |kibibytes| kibibytes * 1024.0);
     }
     if waits_for_results {
@@ -66,7 +68,8 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
 #[test]
 fn a_combination_needs_at_most_600_bytes() {
     let folder = TestFolder::with_scenario("memory", TINY);
-    let [small, large] = [200, 2_000].map(|combinations| peak_memory(&folder, combinations, "--out out"));
+    let [small, large] =
+        [200, 2_000].map(|combinations| peak_memory(&folder, combinations, "--out out"));
     println!("{:.1} MB for 200 combinations, {:.1} MB for 2,000", small / 1e6, large / 1e6);
     assert!(large - small < 1_800.0 * MAX_PER_COMBINATION + 2e6, "{small} and {large} bytes");
 }

@@ -13,9 +13,11 @@ fn run_shard(folder: &TestFolder, shard: &str, options: &str) {
 
 /// Runs a command from an error message in a shell.
 fn run_in_shell(folder: &TestFolder, command: &str) {
-    let program = Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
+    let program =
+        Path::new(env!("CARGO_BIN_EXE_hbsim")).parent().expect("the folder of the program");
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
-    let output = run(Command::new("sh").args(["-c", command]).env("PATH", path).current_dir(&folder.0));
+    let output =
+        run(Command::new("sh").args(["-c", command]).env("PATH", path).current_dir(&folder.0));
     assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
 }
 
@@ -24,7 +26,8 @@ fn merge_and_run_the_printed_commands(folder: &TestFolder, expected: &[&str]) {
     let output = folder.hbsim("merge parts --out out");
     assert_eq!(output.code, Some(4), "{}", output.stderr);
     assert!(!folder.path("out").exists());
-    let commands: Vec<&str> = output.stderr.lines().filter_map(|line| line.strip_prefix("  ")).collect();
+    let commands: Vec<&str> =
+        output.stderr.lines().filter_map(|line| line.strip_prefix("  ")).collect();
     assert!(expected.is_empty() || commands == expected, "{}", output.stderr);
     commands.iter().for_each(|command| run_in_shell(folder, command));
     folder.hbsim_ok("merge parts --quiet --out out");
@@ -42,7 +45,10 @@ fn missing_shards_are_reported_with_the_commands_that_run_them() {
     run_shard(&folder, "2/4", options);
     run_shard(&folder, "3/4", options);
     let message = folder.hbsim("merge parts --out out").stderr;
-    assert!(message.starts_with("incomplete: 2 shards are not finished; to finish, run:\n"), "{message}");
+    assert!(
+        message.starts_with("incomplete: 2 shards are not finished; to finish, run:\n"),
+        "{message}"
+    );
     assert_eq!(message.lines().count(), 3, "{message}");
     merge_and_run_the_printed_commands(&folder, &[]);
     assert_same_files(&folder.results("out"), &expected, "merged");
@@ -60,7 +66,11 @@ fn unfinished_or_damaged_parts_are_reported_with_the_command_that_finishes_them(
     let finish_and_merge = |context: &str| {
         let command = "hbsim sweep small.toml --shard 2/3 --out parts --resume";
         merge_and_run_the_printed_commands(&folder, &[command]);
-        assert_eq!(fs::read(&part).expect("the part can be read").len(), complete.len(), "{context}");
+        assert_eq!(
+            fs::read(&part).expect("the part can be read").len(),
+            complete.len(),
+            "{context}"
+        );
         assert_same_files(&folder.results("out"), &expected, context);
         fs::remove_dir_all(folder.path("out")).expect("the folder can be removed");
     };
@@ -106,7 +116,10 @@ fn parts_of_different_experiments_are_rejected_with_the_difference() {
     folder.clear();
     fs::create_dir(folder.path("parts")).expect("the folder can be created");
     let empty = folder.hbsim("merge parts --out out");
-    assert_eq!((empty.code, &empty.stderr[..]), (Some(2), "error: there are no part files in parts\n"));
+    assert_eq!(
+        (empty.code, &empty.stderr[..]),
+        (Some(2), "error: there are no part files in parts\n")
+    );
     let missing = folder.hbsim("merge missing --out out");
     assert_eq!(missing.code, Some(3), "{}", missing.stderr);
 }

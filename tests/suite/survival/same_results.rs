@@ -1,4 +1,5 @@
-//! A sweep gives the same files for any number of threads and shards, with and without interruptions.
+//! A sweep gives the same files for any number of threads and shards, with and without
+//! interruptions.
 
 use std::fs;
 use std::path::Path;
@@ -32,14 +33,19 @@ fn results_do_not_depend_on_threads_shards_and_interruptions() {
             child.kill().expect("it can be killed");
             let _ = child.wait();
         };
-        for (threads, shards, is_interrupted) in
-            [(1, 1, true), (1, 3, false), (2, 3, true), (2, 16, false), (5, 1, false), (5, 16, true)]
-        {
+        for (threads, shards, is_interrupted) in [
+            (1, 1, true),
+            (1, 3, false),
+            (2, 3, true),
+            (2, 16, false),
+            (5, 1, false),
+            (5, 16, true),
+        ] {
             folder.clear();
             for number in 1..=shards {
                 let arguments = format!(
-                    "sweep small.toml --quiet{precision} --threads {threads} --shard {number}/{shards} --out parts \
-                     --resume"
+                    "sweep small.toml --quiet{precision} --threads {threads} --shard \
+                     {number}/{shards} --out parts --resume"
                 );
                 if is_interrupted {
                     kill_after(&arguments, random.below(20) as u64);
@@ -54,11 +60,16 @@ fn results_do_not_depend_on_threads_shards_and_interruptions() {
         }
         for threads in [1, 2, 5] {
             folder.clear();
-            let arguments =
-                format!("sweep small.toml --quiet{precision} --threads {threads} --out out --resume");
+            let arguments = format!(
+                "sweep small.toml --quiet{precision} --threads {threads} --out out --resume"
+            );
             kill_after(&arguments, 20);
             folder.hbsim_ok(&arguments);
-            assert_same_files(&folder.results("out"), &expected, &format!("{precision} {threads} threads"));
+            assert_same_files(
+                &folder.results("out"),
+                &expected,
+                &format!("{precision} {threads} threads"),
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! hbsim as WebAssembly. Each function takes JSON and returns JSON. A failure is thrown as JSON, too.
+//! hbsim as WebAssembly. Each function takes JSON and returns JSON. A failure is thrown as JSON,
+//! too.
 
 use std::ops::ControlFlow;
 

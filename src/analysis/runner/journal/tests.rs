@@ -1,4 +1,5 @@
-//! Tests that records are either read back unchanged or reported as missing, whatever happens to the file.
+//! Tests that records are either read back unchanged or reported as missing, whatever happens to
+//! the file.
 
 use std::fs;
 use std::sync::OnceLock;
@@ -53,7 +54,8 @@ impl TestFile {
         TestFile(tempfile::NamedTempFile::new().expect("a file").into_temp_path())
     }
 
-    /// The content of a journal with all runs, and the positions at which the header and each run end.
+    /// The content of a journal with all runs, and the positions at which the header and each run
+    /// end.
     fn fill(&self) -> (Vec<u8>, Vec<usize>) {
         let mut journal = self.open().expect("a journal");
         let mut ends = vec![journal.end as usize];
@@ -80,7 +82,8 @@ impl TestFile {
 fn assert_contains(journal: &mut Journal, count: usize, context: &str) {
     assert_eq!(journal.runs().len(), count, "{context}");
     for (run, record) in &runs()[..count] {
-        let back = journal.record(*run, &scenario()).unwrap_or_else(|error| panic!("{context}: {error}"));
+        let back =
+            journal.record(*run, &scenario()).unwrap_or_else(|error| panic!("{context}: {error}"));
         assert_eq!(format!("{back:?}"), format!("{record:?}"), "{context}");
     }
 }
@@ -100,7 +103,10 @@ fn all_complete_runs_of_a_truncated_file_are_used() {
             journal.add(*run, record).expect("it is added");
         }
         drop(journal);
-        assert!(fs::read(&file.0).expect("the journal") == bytes, "{context}: the resumed file is the same");
+        assert!(
+            fs::read(&file.0).expect("the journal") == bytes,
+            "{context}: the resumed file is the same"
+        );
     }
 }
 
@@ -115,12 +121,21 @@ fn a_flipped_bit_loses_the_following_runs_but_changes_none() {
         match file.open_with(&flipped) {
             Ok(mut journal) => {
                 let whole = ends[1..].iter().filter(|end| **end <= bit / 8).count();
-                assert!(bit / 8 >= ends[0], "bit {bit}: a journal with a damaged header is not resumed");
+                assert!(
+                    bit / 8 >= ends[0],
+                    "bit {bit}: a journal with a damaged header is not resumed"
+                );
                 assert_contains(&mut journal, whole, &format!("bit {bit}"));
             }
             Err(error) => {
-                assert!(bit / 8 < ends[0] && error.kind() == ErrorKind::InvalidInput, "bit {bit}: {error}");
-                assert!(fs::read(&file.0).expect("the journal") == flipped, "a rejected file is not changed");
+                assert!(
+                    bit / 8 < ends[0] && error.kind() == ErrorKind::InvalidInput,
+                    "bit {bit}: {error}"
+                );
+                assert!(
+                    fs::read(&file.0).expect("the journal") == flipped,
+                    "a rejected file is not changed"
+                );
             }
         }
     }
@@ -131,7 +146,8 @@ fn other_files_are_rejected_and_not_changed() {
     let file = TestFile::new();
     let (bytes, _) = file.fill();
     let other = Experiment { engine_revision: 1_000, ..small() };
-    let header = |experiment: &Experiment, shard| encode_header(experiment, shard).expect("a header").0;
+    let header =
+        |experiment: &Experiment, shard| encode_header(experiment, shard).expect("a header").0;
     for (bytes, reason) in [
         (b"run,node\n".to_vec(), "is not a part file of hbsim"),
         (vec![0; 100], "is not a part file of hbsim"),
@@ -139,7 +155,10 @@ fn other_files_are_rejected_and_not_changed() {
             b"hbsim records, format 1\n".to_vec(),
             "does not have format 11, so this version of hbsim cannot read it",
         ),
-        ([first_line().as_bytes(), &[0; 9]].concat(), "has a damaged header, so nothing in it can be used"),
+        (
+            [first_line().as_bytes(), &[0; 9]].concat(),
+            "has a damaged header, so nothing in it can be used",
+        ),
         (header(&other, Shard::ALL), "belongs to another experiment: engine revision 1000 there"),
         (header(&small(), Shard { number: 1, count: 2 }), "because it is part 1/2, not 1/1"),
     ] {
@@ -148,7 +167,8 @@ fn other_files_are_rejected_and_not_changed() {
         assert!(fs::read(&file.0).expect("the file") == bytes, "{reason}");
     }
     // Runs of another file have another checksum.
-    let mixed = [header(&other, Shard::ALL), bytes[header(&small(), Shard::ALL).len()..].to_vec()].concat();
+    let mixed =
+        [header(&other, Shard::ALL), bytes[header(&small(), Shard::ALL).len()..].to_vec()].concat();
     fs::write(&file.0, mixed).expect("the file can be written");
     let (_, _, journal) = Journal::read::<Experiment>(&file.0).expect("a file").expect("a header");
     assert_eq!(journal.runs().len(), 0);
@@ -196,7 +216,8 @@ fn runs_with_many_kinds_of_events_are_read_back_unchanged() {
         if path.extension().is_some_and(|extension| extension == "toml") {
             let text = fs::read_to_string(&path).expect("a text");
             let document = Document::parse(&path.to_string_lossy(), &text).expect("a document");
-            let scenario = Scenario::read(&document, InputFiles::from(&*all_keys)).expect("a scenario");
+            let scenario =
+                Scenario::read(&document, InputFiles::from(&*all_keys)).expect("a scenario");
             assert_unchanged(&path.to_string_lossy(), &scenario);
         }
     }
@@ -228,8 +249,12 @@ fn impossible_results_are_rejected_in_spite_of_a_valid_checksum() {
         let (file, (id, mut record)) = (TestFile::new(), runs()[0].clone());
         forge(&mut record);
         file.open().expect("a journal").add(id, &record).expect("it is added");
-        let error = file.open().expect("a journal").record(id, &scenario()).expect_err("it is rejected");
-        assert!(error.to_string().contains("run 0 of cell 1 has impossible results"), "{number}: {error}");
+        let error =
+            file.open().expect("a journal").record(id, &scenario()).expect_err("it is rejected");
+        assert!(
+            error.to_string().contains("run 0 of cell 1 has impossible results"),
+            "{number}: {error}"
+        );
     }
 }
 

@@ -8,8 +8,9 @@ use crate::analysis::single_run::MAX_TOGETHER;
 use crate::base::config::{Assignment, Document};
 use crate::model::sweep::Sweep;
 
-const SMALL: &str = "duration = \"1m\"\ncluster = { nodes = 5 }\ntopology = { kind = \"centralized\" }\n\
-                     detector = { kind = \"timeout\", timeout = \"3s\" }\n";
+const SMALL: &str = "duration = \"1m\"\ncluster = { nodes = 5 }\n\
+    topology = { kind = \"centralized\" }\n\
+    detector = { kind = \"timeout\", timeout = \"3s\" }\n";
 
 fn plan(topology: &str, sweeps: &[&str]) -> Result<Plan, String> {
     let mut document = Document::parse("small", SMALL).expect("it is TOML");
@@ -61,7 +62,8 @@ fn the_first_error_is_reported() {
     // From about the 200th cell on, the warm-up is as long as the run.
     let error = plan(ONE_MONITOR, &["warmup=1s..2m log 400"]).err().expect("many cells are wrong");
     assert!(
-        error.contains("must be shorter than duration") && error.contains("in the cell warmup = 1m 600ms"),
+        error.contains("must be shorter than duration")
+            && error.contains("in the cell warmup = 1m 600ms"),
         "{error}"
     );
 }
@@ -84,7 +86,10 @@ fn shards_split_the_work_without_overlap() {
             assert!(work.values().all(|units| units.len().is_multiple_of(10)));
         } else {
             let sizes = work.values().map(Vec::len);
-            assert!(work.len() == count as usize && sizes.clone().max() <= sizes.min().map(|min| min + 1));
+            assert!(
+                work.len() == count as usize
+                    && sizes.clone().max() <= sizes.min().map(|min| min + 1)
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What a replay records. All events of a large cluster would be too many, so it has a few nodes in detail, and a sample
-//! of the messages.
+//! What a replay records. All events of a large cluster would be too many, so it has a few nodes in
+//! detail, and a sample of the messages.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,14 +15,14 @@ use crate::model::scenario::Scenario;
 
 /// Up to this number of nodes, all are recorded in detail.
 const MAX_DETAILED: u32 = 13;
-/// Each member can have an opinion about a detailed node. So a large cluster has fewer of them, and at least a crashed
-/// and a living one.
+/// Each member can have an opinion about a detailed node. So a large cluster has fewer of them, and
+/// at least a crashed and a living one.
 const MAX_OPINIONS: u32 = 10_000;
 const MIN_DETAILED: u32 = 2;
 /// A picture has no room for more members.
 const MAX_LISTED: u32 = 5000;
-/// Up to this number of monitors and coordinators, all their messages to each other are recorded. A sample would hardly
-/// contain any.
+/// Up to this number of monitors and coordinators, all their messages to each other are recorded. A
+/// sample would hardly contain any.
 const MAX_OBSERVERS: u32 = 64;
 /// If a node has at most this many observers, the heartbeats of all of them are recorded.
 const FEW_OBSERVERS: f64 = 10.0;
@@ -47,7 +47,11 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub(super) fn of(scenario: &Scenario, record: &RunRecord, window: TimeRange<Time>) -> Selection {
+    pub(super) fn of(
+        scenario: &Scenario,
+        record: &RunRecord,
+        window: TimeRange<Time>,
+    ) -> Selection {
         let (cluster, interval) = (scenario.cluster(), scenario.heartbeat_timing().interval);
         let detailed = match cluster.nodes() {
             all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
@@ -63,7 +67,8 @@ impl Selection {
         };
         let step = cluster.members.div_ceil(MAX_LISTED);
         let others = (cluster.members..cluster.nodes()).map(NodeId);
-        let listed = cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
+        let listed =
+            cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
         let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(step);
         let wanted_per_s = (MESSAGES_PER_INTERVAL / interval.seconds())
             .min(MAX_MESSAGES / (window.until - window.from).seconds());
@@ -91,7 +96,9 @@ impl Selection {
     fn contains(&self, event: &Event) -> bool {
         let is_detailed = |node: NodeId| self.detailed.contains(&node);
         match event {
-            Event::Message { message, step } => fate(*step).is_some() && self.contains_message(message),
+            Event::Message { message, step } => {
+                fate(*step).is_some() && self.contains_message(message)
+            }
             Event::DeadlineSet { pair, .. } => {
                 is_detailed(pair.subject) && (self.has_few_observers || is_detailed(pair.observer))
             }

@@ -22,7 +22,8 @@ impl Formula {
         let mut parser = Parser { tokens: &tokens, end: text.len(), paths: Vec::new(), depth: 0 };
         let expression = parser.disjunction()?;
         if let Some((token, span)) = parser.tokens.first() {
-            let reason = format!("unexpected `{}` after the condition", printable(&text[span.clone()]));
+            let reason =
+                format!("unexpected `{}` after the condition", printable(&text[span.clone()]));
             let error = FormulaError::new(span.clone(), reason);
             return Err(match token {
                 Token::Operator(operator) if COMPARISONS.contains(operator) => {
@@ -79,7 +80,10 @@ impl Parser<'_> {
         match self.take_operator(&["not"]) {
             Some(_) => self.nested(|parser| {
                 let inner = parser.negation()?;
-                Ok(Expression { span: start..inner.span.end, kind: ExpressionKind::Not(Box::new(inner)) })
+                Ok(Expression {
+                    span: start..inner.span.end,
+                    kind: ExpressionKind::Not(Box::new(inner)),
+                })
             }),
             None => {
                 let left = self.sum()?;
@@ -92,7 +96,9 @@ impl Parser<'_> {
     }
 
     fn sum(&mut self) -> Result<Expression, FormulaError> {
-        self.left_associative(&["+", "-"], |parser| parser.left_associative(&["*", "/"], Parser::operand))
+        self.left_associative(&["+", "-"], |parser| {
+            parser.left_associative(&["*", "/"], Parser::operand)
+        })
     }
 
     /// Parses a value, a path, or an expression in parentheses.
@@ -116,10 +122,8 @@ impl Parser<'_> {
             let end = self.tokens.first().map_or(self.end, |(_, span)| span.end);
             return match self.take_operator(&[")"]) {
                 Some(_) => Ok(Expression { span: start..end, kind: inner.kind }),
-                None => {
-                    Err(FormulaError::new(start..start + 1, "this parenthesis is not closed")
-                        .with_help("add )"))
-                }
+                None => Err(FormulaError::new(start..start + 1, "this parenthesis is not closed")
+                    .with_help("add )")),
             };
         }
         let Some(((token, span), rest)) = self.tokens.split_first() else {
@@ -130,7 +134,8 @@ impl Parser<'_> {
         let kind = match token {
             Token::Value(value) => ExpressionKind::Value(value.clone()),
             Token::Path(path) => {
-                let steps = parse_path(path).map_err(|reason| FormulaError::new(span.clone(), reason))?;
+                let steps =
+                    parse_path(path).map_err(|reason| FormulaError::new(span.clone(), reason))?;
                 self.paths.push(FormulaPath { steps, span: span.clone() });
                 ExpressionKind::Path(self.paths.len() - 1)
             }
@@ -145,8 +150,14 @@ impl Parser<'_> {
     }
 
     /// Parses `(a, b)` after the name of a function.
-    fn arguments(&mut self, function: &'static str, start: usize) -> Result<Expression, FormulaError> {
-        let error = || FormulaError::new(start..start + function.len(), format!("expected {function}(a, b)"));
+    fn arguments(
+        &mut self,
+        function: &'static str,
+        start: usize,
+    ) -> Result<Expression, FormulaError> {
+        let error = || {
+            FormulaError::new(start..start + function.len(), format!("expected {function}(a, b)"))
+        };
         self.take_operator(&["("]).ok_or_else(error)?;
         let first = self.sum()?;
         self.take_operator(&[","]).ok_or_else(error)?;

@@ -57,7 +57,9 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
     match first {
         '0'..='9' => number_or_duration(rest),
         '\'' | '"' => match rest[1..].find(first) {
-            Some(length) => Ok((Token::Value(FormulaValue::from_text(&rest[1..=length])), length + 2)),
+            Some(length) => {
+                Ok((Token::Value(FormulaValue::from_text(&rest[1..=length])), length + 2))
+            }
             None => Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
                 .with_help("add the closing quote")),
         },
@@ -84,9 +86,8 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
                 FOREIGN_OPERATORS.iter().find(|(foreign, _)| rest.starts_with(foreign))
             {
                 let reason = format!("`{foreign}` is not a valid operator");
-                return Err(
-                    FormulaError::new(0..foreign.len(), reason).with_help(format!("write {operator}"))
-                );
+                return Err(FormulaError::new(0..foreign.len(), reason)
+                    .with_help(format!("write {operator}")));
             }
             let length = first.len_utf8();
             let reason = format!("`{}` is not a valid operator", printable(&rest[..length]));
@@ -95,8 +96,8 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
     }
 }
 
-/// The length of a path: names and numbers with dots between them. A dash belongs to a name if a letter follows, as in
-/// the names of regions. Otherwise it is a minus.
+/// The length of a path: names and numbers with dots between them. A dash belongs to a name if a
+/// letter follows, as in the names of regions. Otherwise it is a minus.
 fn path_length(rest: &str) -> usize {
     let mut chars = rest.char_indices().peekable();
     while let Some((at, c)) = chars.next() {
@@ -115,7 +116,8 @@ fn path_length(rest: &str) -> usize {
 
 /// Parses a number, or a duration such as `5s` or `1m 30s`.
 fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
-    let digits_of = |text: &str| text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+    let digits_of =
+        |text: &str| text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let is_unit = |c: char| c.is_alphabetic();
     let mut length = digits_of(rest);
     let exponent = rest[length..].strip_prefix(['e', 'E']);
@@ -131,8 +133,13 @@ fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
         return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
     }
     match rest[..length].parse::<f64>() {
-        Ok(number) if number.is_finite() => Ok((Token::Value(FormulaValue::Number(number)), length)),
-        _ => Err(FormulaError::new(0..length, format!("`{}` is not a number", printable(&rest[..length])))),
+        Ok(number) if number.is_finite() => {
+            Ok((Token::Value(FormulaValue::Number(number)), length))
+        }
+        _ => Err(FormulaError::new(
+            0..length,
+            format!("`{}` is not a number", printable(&rest[..length])),
+        )),
     }
 }
 

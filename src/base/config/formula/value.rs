@@ -74,7 +74,11 @@ impl FormulaValue {
     }
 
     /// The result of `+`, `-`, `*` or `/`, or why there is none.
-    pub(super) fn calculate(&self, operator: &str, other: &FormulaValue) -> Result<FormulaValue, String> {
+    pub(super) fn calculate(
+        &self,
+        operator: &str,
+        other: &FormulaValue,
+    ) -> Result<FormulaValue, String> {
         use FormulaValue::{Duration, Number};
         let result = match (self, operator, other) {
             (_, "/", Number(0.0) | Duration(0.0)) => return Err("division by zero".to_owned()),
@@ -97,7 +101,11 @@ impl FormulaValue {
     }
 
     /// The result of a function, or why there is none.
-    pub(super) fn call(&self, function: &str, other: &FormulaValue) -> Result<FormulaValue, String> {
+    pub(super) fn call(
+        &self,
+        function: &str,
+        other: &FormulaValue,
+    ) -> Result<FormulaValue, String> {
         use FormulaValue::{Duration, Number};
         let result = |a: f64, b: f64| match function {
             "round_down" => libm::floor(a / b) * b,

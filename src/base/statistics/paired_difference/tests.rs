@@ -36,7 +36,8 @@ fn means_give_the_paired_t_test() {
     let comparison = compare_paired(&values(first), &values(second)).expect("values");
     // Differences 2, 1, 3, 2: variance 2/3 / 4. Separately: 26/3 / 4 and 20/3 / 4.
     assert_estimate(comparison.difference, 2.0, 1.0 / 6.0, 3.0, Some(46.0 / 2.0));
-    let differences: Vec<f64> = first.iter().zip(second).map(|(first, second)| second - first).collect();
+    let differences: Vec<f64> =
+        first.iter().zip(second).map(|(first, second)| second - first).collect();
     let interval = mean(&differences).and_then(|mean| mean.interval).expect("values");
     let Interval { low, high } = comparison.difference.estimate.interval.expect("values");
     assert!(near(low, interval.low) && near(high, interval.high));
@@ -45,25 +46,32 @@ fn means_give_the_paired_t_test() {
 #[test]
 fn ratios_agree_with_a_calculation_by_hand() {
     // First: 6/4, leaving one out 4/3 and 2. Second: 10/4, leaving one out 2 and 3.
-    let comparison = compare_paired(&[(2.0, 1.0), (4.0, 3.0)], &[(6.0, 2.0), (4.0, 2.0)]).expect("units");
+    let comparison =
+        compare_paired(&[(2.0, 1.0), (4.0, 3.0)], &[(6.0, 2.0), (4.0, 2.0)]).expect("units");
     // Differences 2/3 and 1: variance (1/3)²/4. Separately: (2/3)²/4 and 1/4.
     assert_estimate(comparison.difference, 1.0, 1.0 / 36.0, 1.0, Some((4.0 / 9.0 + 1.0) * 9.0));
     // Ratios 3/2 and 3/2: no variance.
     let ratio = comparison.ratio.expect("both are positive");
     let value = 5.0 / 3.0;
-    assert_eq!(ratio.estimate, Estimate { value, interval: Some(Interval { low: value, high: value }) });
+    assert_eq!(
+        ratio.estimate,
+        Estimate { value, interval: Some(Interval { low: value, high: value }) }
+    );
     assert_eq!(ratio.variance_ratio, None);
 }
 
 #[test]
 fn the_interval_of_a_ratio_is_computed_on_logarithms() {
-    // Leaving one out: 4 and 1 in the first, 2 and 8 in the second; ratios 1/2 and 8, whose logarithms differ by ln 16.
+    // Leaving one out: 4 and 1 in the first, 2 and 8 in the second; ratios 1/2 and 8, whose
+    // logarithms differ by ln 16.
     let comparison = compare_paired(&values([1.0, 4.0]), &values([8.0, 2.0])).expect("values");
     let ratio = comparison.ratio.expect("both are positive");
     let Interval { low, high } = ratio.estimate.interval.expect("two replications");
     let half = student_quantile(1.0 - TAIL, 1.0) * libm::log(16.0) / 2.0;
     assert!(near(ratio.estimate.value, 2.0));
-    assert!(near(libm::log(low), libm::log(2.0) - half) && near(libm::log(high), libm::log(2.0) + half));
+    assert!(
+        near(libm::log(low), libm::log(2.0) - half) && near(libm::log(high), libm::log(2.0) + half)
+    );
     // 2 (ln 4)² / (ln 16)²: without pairing the variance would be lower.
     assert!(near(ratio.variance_ratio.expect("a spread"), 0.5));
 }
@@ -76,12 +84,13 @@ fn equal_differences_have_no_variance() {
         same.difference.estimate,
         Estimate { value: 0.0, interval: Some(Interval { low: 0.0, high: 0.0 }) }
     );
-    let tripled =
-        compare_paired(&samples, &samples.map(|(x, n)| (3.0 * x, n))).and_then(|comparison| comparison.ratio);
+    let tripled = compare_paired(&samples, &samples.map(|(x, n)| (3.0 * x, n)))
+        .and_then(|comparison| comparison.ratio);
     let interval = tripled.and_then(|estimate| estimate.estimate.interval).expect("values");
     assert!(interval.low == interval.high && near(interval.low, 3.0), "{interval:?}");
-    let shifted =
-        compare_paired(&samples, &samples.map(|(x, n)| (x + 2.0 * n, n))).expect("values").difference;
+    let shifted = compare_paired(&samples, &samples.map(|(x, n)| (x + 2.0 * n, n)))
+        .expect("values")
+        .difference;
     let interval = shifted.estimate.interval.expect("values");
     assert!(
         interval.low == interval.high && near(interval.low, 2.0),
@@ -114,10 +123,12 @@ fn missing_data_gives_no_interval() {
 #[test]
 fn unpaired_samples_agree_with_welch_by_hand() {
     // Means 2 and 10, variances 1/3 and 4: Welch's degrees of freedom are (13/3)² / (1/18 + 16).
-    let comparison = compare_unpaired(&values([1.0, 2.0, 3.0]), &values([8.0, 12.0])).expect("values");
+    let comparison =
+        compare_unpaired(&values([1.0, 2.0, 3.0]), &values([8.0, 12.0])).expect("values");
     let degrees = (13.0_f64 / 3.0) * (13.0 / 3.0) / (1.0 / 18.0 + 16.0);
     assert_estimate(comparison.difference, 8.0, 13.0 / 3.0, degrees, None);
-    let certain = compare_unpaired(&values([1.0, 1.0]), &values([3.0, 3.0, 3.0])).expect("values").difference;
+    let certain =
+        compare_unpaired(&values([1.0, 1.0]), &values([3.0, 3.0, 3.0])).expect("values").difference;
     assert_eq!(certain.estimate.interval, Some(Interval { low: 2.0, high: 2.0 }));
 }
 
@@ -130,7 +141,11 @@ fn few_events_are_compared_by_their_totals() {
     };
     assert_eq!(source(&few, &many), Some(IntervalSource::Totals));
     assert_eq!(source(&many, &many), Some(IntervalSource::Runs));
-    assert_eq!(source(&many[..1], &many[..1]), Some(IntervalSource::Totals), "one run has no spread");
+    assert_eq!(
+        source(&many[..1], &many[..1]),
+        Some(IntervalSource::Totals),
+        "one run has no spread"
+    );
     assert_eq!(
         source(&[(20, 1.0), (0, 1.0)], &many[..2]),
         Some(IntervalSource::Totals),
@@ -170,8 +185,12 @@ impl Random {
 
 const STUDIES: u32 = 1000;
 
-/// How many of 1000 studies have an interval that contains the true value, and the mean variance ratio.
-fn coverage(truth: f64, mut study: impl FnMut(&mut Random) -> Option<ComparisonEstimate>) -> (u32, f64) {
+/// How many of 1000 studies have an interval that contains the true value, and the mean variance
+/// ratio.
+fn coverage(
+    truth: f64,
+    mut study: impl FnMut(&mut Random) -> Option<ComparisonEstimate>,
+) -> (u32, f64) {
     let mut random = Random(0x5eed);
     let (mut coverage, mut variance_ratios) = (0, 0.0);
     for _ in 0..STUDIES {
@@ -209,14 +228,19 @@ fn intervals_of_differences_cover_95_percent() {
 
 #[test]
 fn intervals_of_rate_ratios_cover_95_percent() {
-    for (mean, replications, source) in
-        [(4.0, 20, IntervalSource::Runs), (1.5, 20, IntervalSource::Runs), (100.0, 5, IntervalSource::Runs)]
-    {
+    for (mean, replications, source) in [
+        (4.0, 20, IntervalSource::Runs),
+        (1.5, 20, IntervalSource::Runs),
+        (100.0, 5, IntervalSource::Runs),
+    ] {
         let mut study = |random: &mut Random| {
             let pairs = (0..replications).map(|_| {
                 let common = random.poisson(mean / 2.0);
                 let time = 1.0 + random.uniform();
-                ((common + random.poisson(mean / 2.0), time), (common + random.poisson(2.5 * mean), time))
+                (
+                    (common + random.poisson(mean / 2.0), time),
+                    (common + random.poisson(2.5 * mean), time),
+                )
             });
             let (first, second): (Vec<_>, Vec<_>) = pairs.unzip();
             let (comparison, by) = compare_rates(&first, &second, true)?;
@@ -231,7 +255,8 @@ fn intervals_of_rate_ratios_cover_95_percent() {
 
 #[test]
 fn intervals_of_few_events_cover_at_least_95_percent() {
-    // More than 95 %, because common random numbers make both sides similar, and because counts are discrete.
+    // More than 95 %, because common random numbers make both sides similar, and because counts are
+    // discrete.
     for common_share in [0.0, 0.5] {
         let mut study = |random: &mut Random| {
             let pairs = (0..5).map(|_| {

@@ -75,8 +75,8 @@ impl SplitMix {
     }
 }
 
-/// How often the interval at `level` contains the true quantile of an exponential distribution. Each of
-/// `replications` groups has `distinct` values, each repeated `copies` times.
+/// How often the interval at `level` contains the true quantile of an exponential distribution.
+/// Each of `replications` groups has `distinct` values, each repeated `copies` times.
 fn coverage(level: f64, replications: usize, distinct: usize, copies: usize) -> f64 {
     const STUDIES: u32 = 1000;
     let truth = -libm::log(1.0 - level);

@@ -21,7 +21,8 @@ pub(crate) fn inverse_regularised_beta(a: f64, b: f64, probability: f64) -> f64 
 
 /// The `ln(x / (1 - x))` at which `I_x(a, b)` reaches `probability`.
 ///
-/// Log odds are precise at both ends, near 0 and near 1, which Student's t with few degrees of freedom needs.
+/// Log odds are precise at both ends, near 0 and near 1, which Student's t with few degrees of
+/// freedom needs.
 pub(super) fn inverse_log_odds(a: f64, b: f64, probability: f64) -> f64 {
     if probability <= 0.0 || a <= 0.0 {
         return f64::NEG_INFINITY;
@@ -111,7 +112,8 @@ fn starting_log_odds(a: f64, b: f64, probability: f64) -> f64 {
         let (p, q) = (1.0 / (2.0 * a - 1.0), 1.0 / (2.0 * b - 1.0));
         let lambda = (z * z - 3.0) / 6.0;
         let h = 2.0 / (p + q);
-        let w = -z * (h + lambda).max(0.0).sqrt() / h - (q - p) * (lambda + 5.0 / 6.0 - 2.0 / (3.0 * h));
+        let w = -z * (h + lambda).max(0.0).sqrt() / h
+            - (q - p) * (lambda + 5.0 / 6.0 - 2.0 / (3.0 * h));
         return libm::log(a / b) - 2.0 * w;
     }
     let ln_beta = libm::lgamma(a) + libm::lgamma(b) - libm::lgamma(a + b);

@@ -103,8 +103,8 @@ fn upper_fraction(a: f64, x: f64) -> f64 {
     a * poisson_mass(a, x) * fraction
 }
 
-/// A first guess at the quantile: Wilson–Hilferty, or the leading term of the series where that is too
-/// imprecise.
+/// A first guess at the quantile: Wilson–Hilferty, or the leading term of the series where that is
+/// too imprecise.
 fn starting_quantile(a: f64, probability: f64) -> f64 {
     let guess = wilson_hilferty_quantile(a, probability);
     if a >= 1.0 && guess > 0.1 * a {

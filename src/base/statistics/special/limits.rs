@@ -1,7 +1,7 @@
 //! Exact confidence limits for counts, shares and ranks.
 //!
-//! `tail` is the probability left out on each side (0.025 for a two-sided 95 % interval). Counts need not be
-//! integers, because correlated events count as fewer independent ones.
+//! `tail` is the probability left out on each side (0.025 for a two-sided 95 % interval). Counts
+//! need not be integers, because correlated events count as fewer independent ones.
 
 use super::beta::{inverse_regularised_beta, regularised_beta};
 use super::gamma::inverse_regularised_gamma;
@@ -34,19 +34,22 @@ pub fn clopper_pearson(successes: f64, trials: f64, tail: f64) -> Interval {
     }
 }
 
-/// The ranks, between 0 and `trials + 1`, of the order statistics that enclose the quantile at `level`. They
-/// need not be integers.
+/// The ranks, between 0 and `trials + 1`, of the order statistics that enclose the quantile at
+/// `level`. They need not be integers.
 ///
-/// The number of observations below the quantile is binomial, which gives the ranks (H. A. David and H. N.
-/// Nagaraja, "Order Statistics", section 7.1). A low rank below 1 or a high rank above `trials` means that no
-/// observation bounds the quantile.
+/// The number of observations below the quantile is binomial, which gives the ranks (H. A. David
+/// and H. N. Nagaraja, "Order Statistics", section 7.1). A low rank below 1 or a high rank above
+/// `trials` means that no observation bounds the quantile.
 #[must_use]
 pub(crate) fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
-    Interval { low: rank_reached(trials, level, 1.0 - tail), high: rank_reached(trials, level, tail) }
+    Interval {
+        low: rank_reached(trials, level, 1.0 - tail),
+        high: rank_reached(trials, level, tail),
+    }
 }
 
-/// The rank that the number of observations below the quantile reaches with this probability, by bisection of
-/// the decreasing function `I_level(rank, trials + 1 - rank)`.
+/// The rank that the number of observations below the quantile reaches with this probability, by
+/// bisection of the decreasing function `I_level(rank, trials + 1 - rank)`.
 fn rank_reached(trials: f64, level: f64, probability: f64) -> f64 {
     let (mut low, mut high) = (0.0, trials + 1.0);
     // Ranks are rounded to whole numbers later.

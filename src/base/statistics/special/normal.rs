@@ -50,8 +50,8 @@ fn upper_quantile(tail: f64) -> f64 {
 /// Above this value the tail is computed as a series.
 const FAR: f64 = 20.0;
 
-/// The logarithm of the probability that a standard normal variable exceeds `z`, precise to 12 digits
-/// everywhere.
+/// The logarithm of the probability that a standard normal variable exceeds `z`, precise to 12
+/// digits everywhere.
 ///
 /// `1 - cdf` is 0 from z = 8.3 on, and the tail itself underflows at z = 38.
 #[must_use]
@@ -68,8 +68,8 @@ pub(crate) fn log_normal_tail(z: f64) -> f64 {
     -0.5 * z * z - libm::log(z * (2.0 * PI).sqrt()) + libm::log1p(series)
 }
 
-/// The value that a standard normal variable exceeds with probability exp(−`depth`). Infinite at 0, otherwise
-/// finite.
+/// The value that a standard normal variable exceeds with probability exp(−`depth`). Infinite at 0,
+/// otherwise finite.
 #[must_use]
 pub(crate) fn normal_quantile_of_depth(depth: f64) -> f64 {
     /// Limits `depth`, so that squares do not overflow.
@@ -87,8 +87,11 @@ pub(crate) fn normal_quantile_of_depth(depth: f64) -> f64 {
     };
     rising_root(bracket, start, |z| {
         let log_tail = log_normal_tail(z);
-        let hazard =
-            if z < FAR { libm::exp(-0.5 * z * z - log_tail) / (2.0 * PI).sqrt() } else { z + 1.0 / z };
+        let hazard = if z < FAR {
+            libm::exp(-0.5 * z * z - log_tail) / (2.0 * PI).sqrt()
+        } else {
+            z + 1.0 / z
+        };
         (-log_tail - depth, hazard)
     })
 }
@@ -158,7 +161,12 @@ mod tests {
             (5_000.0, 99.944_748_174_841_09),
             (1e6, 1_414.207_782_991_017_3),
         ] {
-            assert_close(normal_quantile_of_depth(depth), expected, 1e-12, &format!("quantile of {depth}"));
+            assert_close(
+                normal_quantile_of_depth(depth),
+                expected,
+                1e-12,
+                &format!("quantile of {depth}"),
+            );
         }
         assert_eq!(normal_quantile_of_depth(0.0), f64::NEG_INFINITY);
         for depth in [5e-324, 1e12, 1e200, 1e300, f64::MAX, f64::INFINITY] {

@@ -1,10 +1,12 @@
 //! The root finder that all inverse functions use.
 
-/// The root of an increasing function inside `bracket`: Newton's method, with bisection as a fallback.
+/// The root of an increasing function inside `bracket`: Newton's method, with bisection as a
+/// fallback.
 ///
-/// `excess_and_slope` returns the value of the function (negative left of the root) and its derivative. A
-/// Newton step is used only if it stays inside the bracket and is at most half the previous step, so the
-/// search always terminates (`rtsafe` in Press et al., "Numerical Recipes", section 9.4).
+/// `excess_and_slope` returns the value of the function (negative left of the root) and its
+/// derivative. A Newton step is used only if it stays inside the bracket and is at most half the
+/// previous step, so the search always terminates (`rtsafe` in Press et al., "Numerical Recipes",
+/// section 9.4).
 pub(crate) fn rising_root(
     bracket: (f64, f64),
     start: f64,
@@ -28,7 +30,11 @@ pub(crate) fn rising_root(
         }
         let newton = at - excess / slope;
         let shrinks = (newton - at).abs() <= 0.5 * last_step;
-        let next = if newton > low && newton < high && shrinks { newton } else { f64::midpoint(low, high) };
+        let next = if newton > low && newton < high && shrinks {
+            newton
+        } else {
+            f64::midpoint(low, high)
+        };
         last_step = (next - at).abs();
         at = next;
         if last_step <= TOLERANCE * at.abs().max(1.0) {

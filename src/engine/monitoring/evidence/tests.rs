@@ -1,5 +1,5 @@
-//! Checks the cause of wrong opinions for sequences of events in which the cause is known. The timeout is ten
-//! seconds.
+//! Checks the cause of wrong opinions for sequences of events in which the cause is known. The
+//! timeout is ten seconds.
 
 use std::sync::Arc;
 
@@ -11,7 +11,9 @@ use crate::engine::monitoring::{
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches};
+use crate::engine::protocol::{
+    BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches,
+};
 use crate::engine::rng::RandomStreams;
 
 #[derive(Clone)]
@@ -37,7 +39,8 @@ impl Detector for TenSeconds {
     }
 }
 
-/// The detector of three nodes. `channels` is the number of channels, and how many of them are required.
+/// The detector of three nodes. `channels` is the number of channels, and how many of them are
+/// required.
 fn failure_detector(
     policy: &MonitoringPolicy<TenSeconds>,
     properties: &Properties,
@@ -125,11 +128,19 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                 at(now),
             )),
             Dropped(from, to, reason, sent) => {
-                detector.message_missing(&node_order, NodeIndex(from), NodeIndex(to), reason, at(sent));
+                detector.message_missing(
+                    &node_order,
+                    NodeIndex(from),
+                    NodeIndex(to),
+                    reason,
+                    at(sent),
+                );
             }
             NodeIsolated(node, until) => {
-                let partition =
-                    Arc::new(NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both });
+                let partition = Arc::new(NetworkPartition {
+                    sides: Vec::new(),
+                    direction: BlockedDirection::Both,
+                });
                 detector.partitions.start(1, &partition, cluster, Some(NodeId(node)));
                 detector.partitions.end(1, at(until));
             }
@@ -151,7 +162,8 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
 
 /// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
 fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpinion {
-    let outcome = run(protocol, VerdictPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
+    let outcome =
+        run(protocol, VerdictPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
     assert_eq!(outcome.wrong_opinions.len(), 1, "{events:?}");
     assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause, "{events:?}");
     outcome.wrong_opinions[0]
@@ -160,15 +172,24 @@ fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpi
 #[test]
 fn each_cause_is_recognized() {
     let (lost, pause) = (Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6));
-    let (blocked, queued) = (Dropped(SUBJECT, OBSERVER, Blocked, 7), Dropped(SUBJECT, OBSERVER, Queued, 7));
+    let (blocked, queued) =
+        (Dropped(SUBJECT, OBSERVER, Blocked, 7), Dropped(SUBJECT, OBSERVER, Queued, 7));
     let waiting = Dropped(SUBJECT, OBSERVER, ReceiverPaused, 8);
     for (protocol, events, cause) in [
         // A partition blocks a heartbeat, a request or a relayed message.
         (Push, &[HeartbeatReceived(5, 5), blocked][..], Cause::Partition),
-        (Pull, &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Blocked, 6)], Cause::Partition),
+        (
+            Pull,
+            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Blocked, 6)],
+            Cause::Partition,
+        ),
         (
             Gossip,
-            &[HeartbeatReceived(5, 5), NodeIsolated(SUBJECT, 7), Dropped(SUBJECT, OTHER, Blocked, 6)],
+            &[
+                HeartbeatReceived(5, 5),
+                NodeIsolated(SUBJECT, 7),
+                Dropped(SUBJECT, OTHER, Blocked, 6),
+            ],
             Cause::Partition,
         ),
         (Push, &[blocked], Cause::Partition),
@@ -177,8 +198,16 @@ fn each_cause_is_recognized() {
         (Push, &[HeartbeatReceived(5, 5), pause], Cause::Pause),
         (Pull, &[HeartbeatReceived(5, 5), pause, NodePaused(OBSERVER, 7)], Cause::Pause),
         (Gossip, &[HeartbeatReceived(5, 5), pause, lost], Cause::Pause),
-        (Pull, &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)], Cause::Pause), // A request waits.
-        (Probe, &[HeartbeatReceived(5, 5), Dropped(OTHER, SUBJECT, ReceiverPaused, 6), lost], Cause::Pause),
+        (
+            Pull,
+            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)],
+            Cause::Pause,
+        ), // A request waits.
+        (
+            Probe,
+            &[HeartbeatReceived(5, 5), Dropped(OTHER, SUBJECT, ReceiverPaused, 6), lost],
+            Cause::Pause,
+        ),
         (Push, &[pause], Cause::Pause),
         // The observer is paused: a heartbeat waits, or it sends no request.
         (Push, &[HeartbeatReceived(5, 5), waiting], Cause::ObserverPause),
@@ -197,7 +226,11 @@ fn each_cause_is_recognized() {
         // A full queue.
         (Push, &[HeartbeatReceived(5, 5), queued], Cause::Overload),
         (Push, &[queued], Cause::Overload),
-        (Gossip, &[HeartbeatReceived(5, 5), lost, Dropped(OTHER, OBSERVER, Queued, 6)], Cause::Overload),
+        (
+            Gossip,
+            &[HeartbeatReceived(5, 5), lost, Dropped(OTHER, OBSERVER, Queued, 6)],
+            Cause::Overload,
+        ),
         // A heartbeat, the very first heartbeat or a request is lost.
         (Push, &[HeartbeatReceived(5, 5), lost], Cause::Loss),
         (Push, &[lost], Cause::Loss),
@@ -210,7 +243,11 @@ fn each_cause_is_recognized() {
         (Gossip, &[NodePaused(OTHER, 3)], Cause::StartUp),
         // No message went missing since the last heartbeat.
         (Push, &[HeartbeatReceived(5, 5)], Cause::Latency),
-        (Push, &[HeartbeatReceived(5, 5), SubjectRestarted(6), HeartbeatReceived(7, 7)], Cause::Latency),
+        (
+            Push,
+            &[HeartbeatReceived(5, 5), SubjectRestarted(6), HeartbeatReceived(7, 7)],
+            Cause::Latency,
+        ),
         (Push, &[blocked, queued, lost, pause, waiting, HeartbeatReceived(9, 9)], Cause::Latency),
         (Pull, &[NodePaused(OBSERVER, 3), HeartbeatReceived(5, 5)], Cause::Latency),
     ] {
@@ -270,7 +307,8 @@ fn messages_sent_before_a_restart_are_no_cause() {
             "{earlier:?}"
         );
     }
-    let events = [HeartbeatReceived(5, 5), SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
+    let events =
+        [HeartbeatReceived(5, 5), SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
     assert_eq!(wrong_opinion(Push, &events).cause, Cause::Loss);
 }
 
@@ -316,7 +354,8 @@ fn the_delay_of_a_late_heartbeat_is_recorded() {
     ] {
         let verdict = VerdictPolicy { successes, ..VerdictPolicy::IMMEDIATE };
         let events =
-            [&[HeartbeatReceived(5, 5), DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]].concat();
+            [&[HeartbeatReceived(5, 5), DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]]
+                .concat();
         let outcome = run(Push, verdict, &events);
         assert_eq!(outcome.wrong_opinions[0].late, late, "{back:?}");
     }
@@ -373,10 +412,14 @@ fn counts_by_cause_sum_to_the_total() {
             });
         }
         let protocol = [Push, Pull, Gossip, Probe][(seed % 4) as usize];
-        let verdict = VerdictPolicy { confirm_after: Span::from_secs(seed % 3), ..VerdictPolicy::IMMEDIATE };
+        let verdict =
+            VerdictPolicy { confirm_after: Span::from_secs(seed % 3), ..VerdictPolicy::IMMEDIATE };
         let outcome = run(protocol, verdict, &events);
         let mut by_cause = [0; Cause::ALL.len()];
-        outcome.wrong_opinions.iter().for_each(|wrong_opinion| by_cause[wrong_opinion.cause as usize] += 1);
+        outcome
+            .wrong_opinions
+            .iter()
+            .for_each(|wrong_opinion| by_cause[wrong_opinion.cause as usize] += 1);
         assert_eq!(outcome.wrong_opinions_by_cause, by_cause);
         assert_eq!(outcome.wrong_opinions_total(), outcome.wrong_opinions.len() as u64);
         assert!(outcome.wrong_opinions.iter().all(|wrong_opinion| {
@@ -387,10 +430,12 @@ fn counts_by_cause_sum_to_the_total() {
     }
 }
 
-/// If both channels must be trusted, a message lost on one of them is the cause while the other still works.
+/// If both channels must be trusted, a message lost on one of them is the cause while the other
+/// still works.
 #[test]
 fn messages_missing_on_a_silent_channel_are_a_cause() {
-    for (required_channels, received_until, cause) in [(2, 20, Cause::Loss), (1, 9, Cause::Latency)] {
+    for (required_channels, received_until, cause) in [(2, 20, Cause::Loss), (1, 9, Cause::Latency)]
+    {
         let policy = MonitoringPolicy {
             detector: TenSeconds,
             check: CheckSchedule::Timer,
@@ -402,7 +447,8 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
         };
         let cluster = Cluster::of_peers(3);
         let node_order = NodeOrder::new(cluster, |_| 0);
-        let properties = Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
+        let properties =
+            Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
         let mut detector = failure_detector(&policy, &properties, (2, required_channels));
         let mut check = detector.watch(&node_order, PAIR, Time::ZERO);
         for second in 1..50 {
@@ -414,7 +460,13 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
                     .heartbeat_received(&node_order, PAIR, 1, (at(second), at(second)), at(second))
                     .or(check);
             } else if second < 9 {
-                detector.message_missing(&node_order, PAIR.subject, PAIR.observer, Lost, at(second));
+                detector.message_missing(
+                    &node_order,
+                    PAIR.subject,
+                    PAIR.observer,
+                    Lost,
+                    at(second),
+                );
             }
             if second <= received_until {
                 check = detector
@@ -422,6 +474,10 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
                     .or(check);
             }
         }
-        assert_eq!(detector.scorer.finish(at(50), &[]).wrong_opinions[0].cause, cause, "{required_channels}");
+        assert_eq!(
+            detector.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
+            cause,
+            "{required_channels}"
+        );
     }
 }

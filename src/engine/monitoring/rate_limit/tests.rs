@@ -53,9 +53,11 @@ impl RateLimitTest {
         let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
         let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
-        let detector = FailureDetector::new(&policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
+        let detector =
+            FailureDetector::new(&policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
         let node_order = NodeOrder::new(CLUSTER, |_| 0);
-        let mut test = RateLimitTest { detector, node_order, pending: Vec::new(), deaths: Vec::new() };
+        let mut test =
+            RateLimitTest { detector, node_order, pending: Vec::new(), deaths: Vec::new() };
         (0..watched).for_each(|subject| test.watch(subject, at(0)));
         test
     }
@@ -67,8 +69,9 @@ impl RateLimitTest {
 
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
-        while let Some(slot) =
-            (0..self.pending.len()).filter(|i| self.pending[*i].0 <= now).min_by_key(|i| self.pending[*i].0)
+        while let Some(slot) = (0..self.pending.len())
+            .filter(|i| self.pending[*i].0 <= now)
+            .min_by_key(|i| self.pending[*i].0)
         {
             let (due, event) = self.pending.remove(slot);
             match event {
@@ -86,8 +89,13 @@ impl RateLimitTest {
 
     fn heartbeat_received(&mut self, subject: u32, now: Time) {
         self.run_until(now);
-        let check =
-            self.detector.heartbeat_received(&self.node_order, index_pair(subject), 0, (now, now), now);
+        let check = self.detector.heartbeat_received(
+            &self.node_order,
+            index_pair(subject),
+            0,
+            (now, now),
+            now,
+        );
         self.schedule_check(check, index_pair(subject), now);
     }
 
@@ -100,7 +108,8 @@ impl RateLimitTest {
                     self.pending.push((time, PendingEvent::DeclareDeaths));
                 }
                 Notification::OpinionChanged(pair, Opinion::Dead) => {
-                    self.deaths.push((pair.subject.0, (now - Time::ZERO).nanos() / Span::SECOND.nanos()));
+                    self.deaths
+                        .push((pair.subject.0, (now - Time::ZERO).nanos() / Span::SECOND.nanos()));
                 }
                 Notification::OpinionChanged(..) => (),
             }
@@ -160,18 +169,26 @@ fn deaths_are_declared_in_order_and_within_the_limits() {
             &[(0, 17), (1, 18), (2, 18), (0, 25), (1, 25), (2, 25)],
             &[(3, 18), (4, 18)],
         ),
-        ("slower during an alarm", in_alarm("1/m"), &[], &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)]),
+        (
+            "slower during an alarm",
+            in_alarm("1/m"),
+            &[],
+            &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
+        ),
         (
             "from the steady rate to the alarm rate",
             limited(steady("12/m", 1), alarm(0.6, 3, "1/m")),
             &[(2, 1), (3, 8), (4, 12)],
-            // Two subjects are silent at first. The third one raises the alarm before the second is declared.
+            // Two subjects are silent at first. The third one raises the alarm before the second is
+            // declared.
             &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
         ),
     ];
     for (name, verdict, heartbeats, deaths) in table {
         let mut test = RateLimitTest::new(*verdict, 5);
-        heartbeats.iter().for_each(|(subject, second)| test.heartbeat_received(*subject, at(*second)));
+        heartbeats
+            .iter()
+            .for_each(|(subject, second)| test.heartbeat_received(*subject, at(*second)));
         test.run_until(at(300));
         assert_eq!(test.deaths, *deaths, "{name}");
     }
@@ -224,11 +241,16 @@ fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
 
 #[test]
 fn a_suspicion_is_confirmed_before_it_is_queued() {
-    let verdict = VerdictPolicy { confirm_after: Span::from_secs(3), ..limited(steady("6/m", 1), None) };
+    let verdict =
+        VerdictPolicy { confirm_after: Span::from_secs(3), ..limited(steady("6/m", 1), None) };
     let mut test = RateLimitTest::new(verdict, 2);
     test.run_until(at(14));
     assert_eq!(test.deaths, [(0, 13)]);
     test.heartbeat_received(1, at(20));
     test.run_until(at(60));
-    assert_eq!(test.deaths[1..], [(1, 33)], "the second suspicion is confirmed after the same time");
+    assert_eq!(
+        test.deaths[1..],
+        [(1, 33)],
+        "the second suspicion is confirmed after the same time"
+    );
 }

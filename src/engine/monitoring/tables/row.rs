@@ -10,10 +10,12 @@ use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 /// The histories of all subjects of one observer, by their entry in the table.
 ///
-/// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival in 2 bytes
-/// instead of a history. Memory bandwidth limits the speed for tables of 10,000
-/// nodes.
-#[expect(clippy::large_enum_variant, reason = "a box would be a further cache miss for each message")]
+/// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival
+/// in 2 bytes instead of a history. Memory bandwidth limits the speed for tables of 10,000 nodes.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a box would be a further cache miss for each message"
+)]
 pub(super) enum HistoryRow<M> {
     /// The detector's history of each subject.
     Histories(Vec<M>),
@@ -43,7 +45,8 @@ pub(super) struct Received {
 const NO_ARRIVAL: u16 = 0;
 /// The subject is suspected or dead, or is the observer itself.
 const NOT_IN_ROW: u16 = u16::MAX;
-/// Each subject can refer to another arrival. With more members, too few numbers would be left for new arrivals.
+/// Each subject can refer to another arrival. With more members, too few numbers would be left for
+/// new arrivals.
 const MAX_MEMBERS_FOR_LOG: usize = 60_000;
 
 impl<M> HistoryRow<M> {
@@ -59,7 +62,8 @@ impl<M> HistoryRow<M> {
         (members, me): (usize, Option<usize>),
         now: Time,
     ) -> HistoryRow<M> {
-        let mut row = if in_order && detector.has_fixed_timeout() && members <= MAX_MEMBERS_FOR_LOG {
+        let mut row = if in_order && detector.has_fixed_timeout() && members <= MAX_MEMBERS_FOR_LOG
+        {
             let last = smallvec![NO_ARRIVAL; members];
             HistoryRow::Arrivals(ArrivalLog { last, log: VecDeque::new(), first: 1, started: now })
         } else {
@@ -87,8 +91,10 @@ impl<M> HistoryRow<M> {
     ) {
         let HistoryRow::Histories(histories) = self else { return };
         for (entry, last_started) in restarted {
-            let is_marked =
-                entry.checked_sub(first).and_then(|slot| marked.get(slot)).is_some_and(|mark| *mark != 0);
+            let is_marked = entry
+                .checked_sub(first)
+                .and_then(|slot| marked.get(slot))
+                .is_some_and(|mark| *mark != 0);
             let history = &mut histories[entry];
             if is_marked && detector.silent_since(history) < last_started {
                 *history = detector.start(now);
@@ -113,7 +119,9 @@ impl<M> HistoryRow<M> {
                     detector.heartbeat_received(history, arrival);
                     if !detector.has_fixed_timeout() {
                         let deadline = detector.deadline(history);
-                        earliest = Some(earliest.map_or(deadline, |earliest: Time| earliest.min(deadline)));
+                        earliest = Some(
+                            earliest.map_or(deadline, |earliest: Time| earliest.min(deadline)),
+                        );
                     }
                 }
             }
@@ -126,13 +134,17 @@ impl<M> HistoryRow<M> {
     }
 
     /// The earliest deadline. Also forgets arrivals that no subject refers to any more.
-    pub(super) fn earliest_deadline<D: Detector<History = M>>(&mut self, detector: &D) -> Option<Time> {
+    pub(super) fn earliest_deadline<D: Detector<History = M>>(
+        &mut self,
+        detector: &D,
+    ) -> Option<Time> {
         match self {
             HistoryRow::Histories(histories) => {
                 histories.iter().map(|history| detector.deadline(history)).min()
             }
             HistoryRow::Arrivals(arrivals) => {
-                let earliest = arrivals.last.iter().fold(NOT_IN_ROW, |earliest, last| earliest.min(*last));
+                let earliest =
+                    arrivals.last.iter().fold(NOT_IN_ROW, |earliest, last| earliest.min(*last));
                 if earliest == NOT_IN_ROW {
                     return None;
                 }
@@ -153,7 +165,8 @@ impl<M> HistoryRow<M> {
                 let is_overdue =
                     |number: u16| detector.deadline(&arrivals.history_of(detector, number)) < now;
                 let logged = arrivals.log.len() as u16;
-                let overdue = (0..logged).find(|slot| !is_overdue(arrivals.first + slot)).unwrap_or(logged);
+                let overdue =
+                    (0..logged).find(|slot| !is_overdue(arrivals.first + slot)).unwrap_or(logged);
                 let first_in_time =
                     if is_overdue(NO_ARRIVAL) { arrivals.first + overdue } else { NO_ARRIVAL };
                 positions(arrivals.last.iter().map(|last| *last < first_in_time))
@@ -186,7 +199,8 @@ impl<M> HistoryRow<M> {
 }
 
 impl ArrivalLog {
-    /// The number of the current arrival. Only a later part of a table needs the last arrival, which is a cache miss.
+    /// The number of the current arrival. Only a later part of a table needs the last arrival,
+    /// which is a cache miss.
     #[inline]
     fn number_of(&mut self, arrival: Time, is_later_part: bool) -> u16 {
         if !is_later_part || self.log.back() != Some(&arrival) {
@@ -198,7 +212,8 @@ impl ArrivalLog {
         self.first + self.log.len() as u16 - 1
     }
 
-    /// The numbers have run out. Keeps the arrivals that subjects refer to, and numbers them from 1.
+    /// The numbers have run out. Keeps the arrivals that subjects refer to, and numbers them
+    /// from 1.
     #[cold]
     fn renumber(&mut self) {
         let mut used = self.last.to_vec();
@@ -219,9 +234,15 @@ impl ArrivalLog {
             return detector.start(Time::AFTER_ANY_RUN);
         }
         let mut history = detector.start(self.started);
-        if let Some(&time) = number.checked_sub(self.first).and_then(|slot| self.log.get(slot as usize)) {
-            let arrival =
-                HeartbeatArrival { sent: time, arrived: time, counts_from: time, exchange_started: time };
+        if let Some(&time) =
+            number.checked_sub(self.first).and_then(|slot| self.log.get(slot as usize))
+        {
+            let arrival = HeartbeatArrival {
+                sent: time,
+                arrived: time,
+                counts_from: time,
+                exchange_started: time,
+            };
             detector.heartbeat_received(&mut history, arrival);
         }
         history

@@ -13,8 +13,8 @@ use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{Properties, Watches};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
-/// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that deadlines
-/// can move earlier.
+/// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that
+/// deadlines can move earlier.
 #[derive(Clone)]
 struct VariableTimeout {
     can_shorten: bool,
@@ -62,20 +62,27 @@ impl TableTest {
         let properties = Properties { watches, relays_heartbeats: true, ..Properties::default() };
         let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
-        let detector = FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
+        let detector =
+            FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
         let node_order = NodeOrder::new(CLUSTER, |_| 0);
-        TableTest { detector, node_order, checks: Vec::new(), table_checks: Vec::new(), verdicts: Vec::new() }
+        TableTest {
+            detector,
+            node_order,
+            checks: Vec::new(),
+            table_checks: Vec::new(),
+            verdicts: Vec::new(),
+        }
     }
 
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
         loop {
-            self.verdicts.extend(self.detector.notifications.drain(..).filter_map(|notification| {
-                match notification {
+            self.verdicts.extend(self.detector.notifications.drain(..).filter_map(
+                |notification| match notification {
                     Notification::DeclareDeaths { observer, time, .. } => Some((time, observer)),
                     Notification::OpinionChanged(..) => None,
-                }
-            }));
+                },
+            ));
             let check = (0..self.checks.len()).min_by_key(|i| self.checks[*i].0);
             let table_check = (0..self.table_checks.len()).min_by_key(|i| self.table_checks[*i].0);
             let check_at = check.map_or(Time::NEVER, |i| self.checks[i].0);
@@ -95,8 +102,9 @@ impl TableTest {
             } else if let Some(slot) = table_check {
                 let (due, node_index) = self.table_checks.swap_remove(slot);
                 let TableTest { detector, node_order, checks, table_checks, .. } = self;
-                let again =
-                    detector.check_table(node_order, node_index, due, |pair, time| checks.push((time, pair)));
+                let again = detector.check_table(node_order, node_index, due, |pair, time| {
+                    checks.push((time, pair))
+                });
                 table_checks.extend(again.map(|time| (time, node_index)));
             }
         }
@@ -108,7 +116,10 @@ impl TableTest {
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });
-        outcome.wrong_opinions.iter_mut().for_each(|wrong_opinion| wrong_opinion.last_heartbeat = None);
+        outcome
+            .wrong_opinions
+            .iter_mut()
+            .for_each(|wrong_opinion| wrong_opinion.last_heartbeat = None);
         outcome
     }
 }
@@ -116,7 +127,8 @@ impl TableTest {
 /// Simulates two minutes, in which each observer receives random heartbeats every few seconds.
 fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 2] {
     let mut table = TableTest::new(policy, Watches::AllMembers);
-    let mut pairwise = TableTest::new(policy, Watches::group(0..CLUSTER.members, 0..CLUSTER.members));
+    let mut pairwise =
+        TableTest::new(policy, Watches::group(0..CLUSTER.members, 0..CLUSTER.members));
     for observer in (0..CLUSTER.members).map(NodeIndex) {
         let check = table.detector.watch_all(&table.node_order, observer, Time::ZERO);
         table.table_checks.extend(check.map(|time| (time, observer)));
@@ -132,20 +144,31 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         now += Span::from_millis(u64::from(random.below(1_500)));
         let observer = NodeIndex(random.below(CLUSTER.members));
         // Rarely enough that many deadlines pass.
-        let marked: Vec<u16> =
-            (0..CLUSTER.members).map(|n| u16::from(n != observer.0 && random.chance(0.15))).collect();
+        let marked: Vec<u16> = (0..CLUSTER.members)
+            .map(|n| u16::from(n != observer.0 && random.chance(0.15)))
+            .collect();
         let sent = Time::from_nanos(now.nanos() - u64::from(random.below(8)).min(now.nanos()));
         table.run_until(now);
         let TableTest { detector, node_order, checks, table_checks, .. } = &mut table;
         let schedule_check = |pair, time| checks.push((time, pair));
-        let again =
-            detector.heartbeats_received(node_order, observer, (0, &marked), (sent, now), schedule_check);
+        let again = detector.heartbeats_received(
+            node_order,
+            observer,
+            (0, &marked),
+            (sent, now),
+            schedule_check,
+        );
         table_checks.extend(again.map(|time| (time, observer)));
         pairwise.run_until(now);
         for subject in (0..CLUSTER.members).filter(|n| marked[*n as usize] != 0).map(NodeIndex) {
             let pair = IndexPair { observer, subject };
-            let check =
-                pairwise.detector.heartbeat_received(&pairwise.node_order, pair, 0, (sent, sent), now);
+            let check = pairwise.detector.heartbeat_received(
+                &pairwise.node_order,
+                pair,
+                0,
+                (sent, sent),
+                now,
+            );
             pairwise.checks.extend(check.map(|time| (time, pair)));
         }
     }
@@ -161,35 +184,38 @@ fn a_table_finds_the_same_as_watching_each_pair() {
     let rate = |text: &str| text.parse().expect("a rate");
     let steady_rate = Some(VerdictRate { rate: rate("10/m"), burst: 2 });
     let alarm = Some(MassFailureAlarm { share: 0.6, min_count: 2, rate: rate("3/m") });
-    let limited =
-        |steady_rate, alarm| VerdictPolicy { limit: Some(VerdictLimit { steady_rate, alarm }), ..verdict };
-    for (can_shorten, check, at_deadline, verdict) in
-        [(false, CheckSchedule::Timer, AtDeadline::Late, verdict), (true, scan, AtDeadline::Late, verdict)]
-            .into_iter()
-            .chain(
-                [
-                    (false, CheckSchedule::Timer, verdict),
-                    (true, CheckSchedule::Timer, verdict),
-                    (false, scan, verdict),
-                    (true, CheckSchedule::Grid(s(3)), verdict),
-                    (true, CheckSchedule::Timer, VerdictPolicy { confirm_after: s(2), ..verdict }),
-                    (false, CheckSchedule::Timer, VerdictPolicy { successes: 2, ..verdict }),
-                    (false, CheckSchedule::Timer, limited(steady_rate, None)),
-                    (
-                        true,
-                        CheckSchedule::Timer,
-                        VerdictPolicy { successes: 2, ..limited(steady_rate, alarm) },
-                    ),
-                    (
-                        true,
-                        CheckSchedule::Timer,
-                        limited(None, alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm })),
-                    ),
-                    (true, scan, VerdictPolicy { probation: s(4), confirm_after: s(1), ..verdict }),
-                ]
-                .map(|(can_shorten, check, verdict)| (can_shorten, check, AtDeadline::InTime, verdict)),
-            )
-    {
+    let limited = |steady_rate, alarm| VerdictPolicy {
+        limit: Some(VerdictLimit { steady_rate, alarm }),
+        ..verdict
+    };
+    for (can_shorten, check, at_deadline, verdict) in [
+        (false, CheckSchedule::Timer, AtDeadline::Late, verdict),
+        (true, scan, AtDeadline::Late, verdict),
+    ]
+    .into_iter()
+    .chain(
+        [
+            (false, CheckSchedule::Timer, verdict),
+            (true, CheckSchedule::Timer, verdict),
+            (false, scan, verdict),
+            (true, CheckSchedule::Grid(s(3)), verdict),
+            (true, CheckSchedule::Timer, VerdictPolicy { confirm_after: s(2), ..verdict }),
+            (false, CheckSchedule::Timer, VerdictPolicy { successes: 2, ..verdict }),
+            (false, CheckSchedule::Timer, limited(steady_rate, None)),
+            (
+                true,
+                CheckSchedule::Timer,
+                VerdictPolicy { successes: 2, ..limited(steady_rate, alarm) },
+            ),
+            (
+                true,
+                CheckSchedule::Timer,
+                limited(None, alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm })),
+            ),
+            (true, scan, VerdictPolicy { probation: s(4), confirm_after: s(1), ..verdict }),
+        ]
+        .map(|(can_shorten, check, verdict)| (can_shorten, check, AtDeadline::InTime, verdict)),
+    ) {
         let detector = VariableTimeout { can_shorten };
         let policy = MonitoringPolicy {
             detector,
@@ -214,5 +240,8 @@ fn a_table_finds_the_same_as_watching_each_pair() {
             wrong_opinions += table.wrong_opinions.len();
         }
     }
-    assert!(wrong_opinions > 1_000, "only {wrong_opinions} wrong opinions: the test proves nothing");
+    assert!(
+        wrong_opinions > 1_000,
+        "only {wrong_opinions} wrong opinions: the test proves nothing"
+    );
 }

@@ -33,9 +33,15 @@ impl Latency for RandomLatency {
     }
 }
 
-const LOSSY: LinkModel<'static> =
-    LinkModel { latency: &RandomLatency, loss: 0.3, duplicate: 0.0, bursts: None, transport: Transport::Udp };
-const BURSTS: BurstLoss = BurstLoss { good_to_bad: 0.1, bad_to_good: 0.3, loss_good: 0.0, loss_bad: 1.0 };
+const LOSSY: LinkModel<'static> = LinkModel {
+    latency: &RandomLatency,
+    loss: 0.3,
+    duplicate: 0.0,
+    bursts: None,
+    transport: Transport::Udp,
+};
+const BURSTS: BurstLoss =
+    BurstLoss { good_to_bad: 0.1, bad_to_good: 0.3, loss_good: 0.0, loss_bad: 1.0 };
 
 fn network_state<'a>(network: &'a Network<'a>) -> NetworkState<'a> {
     NetworkState::new(network, RandomStreams::new(3, 0))
@@ -50,7 +56,12 @@ fn link(from: u32, to: u32) -> Link {
 }
 
 /// What happens to one message per second on a link.
-fn deliveries(network_state: &mut NetworkState<'_>, from: u32, to: u32, channel: u8) -> Vec<Delivery> {
+fn deliveries(
+    network_state: &mut NetworkState<'_>,
+    from: u32,
+    to: u32,
+    channel: u8,
+) -> Vec<Delivery> {
     let (ends, link) = ([NodeId(from), NodeId(to)], link(from, to));
     (0..1000)
         .map(|second| network_state.deliver_with_extras(ends, link, channel, message_key(second)))
@@ -73,8 +84,9 @@ fn is_near(share: f64, expected: f64) -> bool {
 #[test]
 fn overrides_and_degradations_of_other_links_change_nothing() {
     let plain = Network::uniform(LOSSY);
-    let expected: Vec<Delivery> =
-        (0..1000).map(|second| network_state(&plain).deliver(link(1, 2), message_key(second))).collect();
+    let expected: Vec<Delivery> = (0..1000)
+        .map(|second| network_state(&plain).deliver(link(1, 2), message_key(second)))
+        .collect();
     let one = |node: u32| std::iter::once(node..node + 1).collect::<Vec<_>>();
     let exception = LinkOverride {
         from: one(2),
@@ -147,14 +159,20 @@ fn channels_and_attempts_have_their_own_random_numbers() {
     for (number, one) in all.iter().enumerate() {
         assert!(is_near(share(one, is_lost), 0.3), "{}", share(one, is_lost));
         for other in &all[..number] {
-            let both: Vec<Delivery> =
-                one.iter().zip(*other).map(|(one, other)| if is_lost(one) { *other } else { *one }).collect();
+            let both: Vec<Delivery> = one
+                .iter()
+                .zip(*other)
+                .map(|(one, other)| if is_lost(one) { *other } else { *one })
+                .collect();
             assert!(is_near(share(&both, is_lost), 0.09), "losses are independent");
             assert!(one.iter().zip(*other).all(|(one, other)| one != other || is_lost(one)));
         }
     }
     let without_channels = deliveries(&mut self::network_state(&Network::uniform(LOSSY)), 1, 2, 0);
-    assert_eq!(by_channel[0], without_channels, "the first channel behaves like a link without channels");
+    assert_eq!(
+        by_channel[0], without_channels,
+        "the first channel behaves like a link without channels"
+    );
 }
 
 #[test]
@@ -186,11 +204,9 @@ fn a_message_that_is_not_lost_may_arrive_twice() {
     let deliveries = deliveries(&mut network_state(&network), 1, 2, 0);
     let twice = share(&deliveries, |delivery| matches!(delivery, Delivery::ArrivesTwice(..)));
     assert!(is_near(twice, 0.28), "{twice}");
-    assert!(
-        !deliveries
-            .iter()
-            .any(|delivery| matches!(delivery, Delivery::ArrivesTwice(first, second) if first == second))
-    );
+    assert!(!deliveries.iter().any(
+        |delivery| matches!(delivery, Delivery::ArrivesTwice(first, second) if first == second)
+    ));
     let plain = Network::uniform(LOSSY);
     for (second, delivery) in (0..).zip(&deliveries) {
         let expected = network_state(&plain).deliver(link(1, 2), message_key(second));
@@ -200,7 +216,8 @@ fn a_message_that_is_not_lost_may_arrive_twice() {
         };
         assert_eq!(first, expected);
     }
-    let tcp = LinkModel { duplicate: 1.0, transport: Transport::Tcp { rto: Span::SECOND }, ..LOSSY };
+    let tcp =
+        LinkModel { duplicate: 1.0, transport: Transport::Tcp { rto: Span::SECOND }, ..LOSSY };
     let network = Network::uniform(tcp);
     let deliveries = self::deliveries(&mut network_state(&network), 1, 2, 0);
     assert!(
@@ -212,7 +229,8 @@ fn a_message_that_is_not_lost_may_arrive_twice() {
 #[test]
 fn degradation_multiplies_latency() {
     let distribution = LatencyDistribution::constant(Span::from_millis(10));
-    let network = Network::uniform(LinkModel { duplicate: 1.0, ..LinkModel::lossless(&distribution) });
+    let network =
+        Network::uniform(LinkModel { duplicate: 1.0, ..LinkModel::lossless(&distribution) });
     let mut network_state = network_state(&network);
     let degradation = Degradation {
         links: DegradedLinks::ToAndFrom(Vec::new()),
@@ -221,10 +239,12 @@ fn degradation_multiplies_latency() {
         added_latency: Span::ZERO,
     };
     network_state.start_degradation(1, &Arc::new(degradation), Some(NodeId(1)));
-    let delivery = network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(1));
+    let delivery =
+        network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(1));
     assert_eq!(delivery, Delivery::ArrivesTwice(Span::from_millis(25), Span::from_millis(25)));
     network_state.end_degradation(1, Some(NodeId(1)));
-    let delivery = network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(2));
+    let delivery =
+        network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(2));
     assert_eq!(delivery, Delivery::ArrivesTwice(Span::from_millis(10), Span::from_millis(10)));
 }
 

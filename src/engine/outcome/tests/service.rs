@@ -9,7 +9,8 @@ fn with_a_protocol_authority_only_its_verdicts_count() {
     scorer.declare(pair(0, 0), at(12), evidence(Some(9)));
     scorer.declare_dead(pair(2, 0), at(14));
     scorer.declare_dead(pair(1, 0), at(15));
-    scorer.declare_alive(pair(2, 0), at(16)); // The other verdict continues, so the node has been marked down since 14 s.
+    // The other verdict continues, so the node has been marked down since 14 s.
+    scorer.declare_alive(pair(2, 0), at(16));
     scorer.node_restarted(N0, 0, &[], at(30));
     scorer.declare_alive(pair(1, 0), at(33));
     let outcome = finish(scorer, 40);
@@ -73,7 +74,8 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
         (
             |scorer| {
                 scorer.declare(peers(2, 0), at(15), evidence(Some(1)));
-                scorer.declare(peers(0, 2), at(16), evidence(Some(1))); // The time with a second pair counts once.
+                // The time with a second pair counts once.
+                scorer.declare(peers(0, 2), at(16), evidence(Some(1)));
                 scorer.trust(peers(0, 1), at(20));
                 scorer.reset_opinion(peers(0, 2), at(22));
             },
@@ -107,7 +109,11 @@ fn opinions_without_authority_cause_no_split_brain() {
     scorer.declare_dead(peers(0, 1), at(10));
     scorer.declare_dead(peers(1, 0), at(12));
     scorer.declare_alive(peers(1, 0), at(23));
-    assert_eq!(scorer.finish(at(40), &[]).split_brain_nanos, Some(nanos(3)), "time counts from 20 s on");
+    assert_eq!(
+        scorer.finish(at(40), &[]).split_brain_nanos,
+        Some(nanos(3)),
+        "time counts from 20 s on"
+    );
     let scorer = scorer_with_authority(Authority::FirstObserver, 0);
     assert_eq!(finish(scorer, 40).split_brain_nanos, None, "members do not watch monitors");
 }
@@ -150,7 +156,8 @@ fn a_verdict_for_the_cluster_lasts_until_it_is_withdrawn() {
     scorer.declare_dead(pair(1, 0), at(11));
     crash_of_monitor(&mut scorer, 0, 12);
     crash_of_monitor(&mut scorer, 2, 13);
-    scorer.declare_alive(pair(1, 0), at(16)); // m1 is up, so it also ends the verdict of m0, which is down.
+    // m1 is up, so it also ends the verdict of m0, which is down.
+    scorer.declare_alive(pair(1, 0), at(16));
     scorer.declare_dead(pair(1, 0), at(20));
     crash_of_monitor(&mut scorer, 1, 22);
     scorer.node_restarted(CLUSTER.monitor(1), 0, &[], at(25)); // It has lost its opinions.
@@ -166,7 +173,10 @@ fn a_crashed_observer_does_not_keep_a_restarted_node_marked_down() {
     scorer.node_restarted(N0, 2, &[NodeId(1), NodeId(2)], at(20));
     let outcome = scorer.finish(at(40), &[vec![N0, NodeId(2)]]);
     assert_eq!(outcome.false_downtime_nanos, 0);
-    assert_eq!((outcome.crashes[0].first_detected, outcome.crashes[0].all_detected), (Some(at(12)), None));
+    assert_eq!(
+        (outcome.crashes[0].first_detected, outcome.crashes[0].all_detected),
+        (Some(at(12)), None)
+    );
     // Six pairs for 10 s, two for 4 s, none for 6 s, then two again.
     assert_eq!(outcome.pair_nanos, nanos(6 * 10 + 2 * 4 + 2 * 20));
 }

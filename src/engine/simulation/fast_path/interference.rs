@@ -1,10 +1,13 @@
-//! What can interfere with an exchange: planned faults, and earlier messages that are still in flight.
+//! What can interfere with an exchange: planned faults, and earlier messages that are still in
+//! flight.
 
 use std::collections::BTreeMap;
 
 use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties};
+use crate::engine::protocol::{
+    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties,
+};
 
 /// The times at which faults start or end.
 pub(super) struct FaultTimes {
@@ -15,7 +18,8 @@ pub(super) struct FaultTimes {
 }
 
 impl FaultTimes {
-    /// Pauses of the application are left out unless a message needs it, or they last until a node leaves.
+    /// Pauses of the application are left out unless a message needs it, or they last until a node
+    /// leaves.
     pub(super) fn new(
         faults: &[(Time, FaultEvent)],
         node_order: &NodeOrder,
@@ -54,10 +58,12 @@ impl FaultTimes {
 
     /// The first time after `now` at which a fault can affect this node.
     pub(super) fn next(&self, node: NodeIndex, now: Time) -> Time {
-        let is_earlier =
-            |&(affected, time): &(NodeIndex, Time)| affected < node || affected == node && time <= now;
+        let is_earlier = |&(affected, time): &(NodeIndex, Time)| {
+            affected < node || affected == node && time <= now
+        };
         let own = self.of_nodes.get(self.of_nodes.partition_point(is_earlier));
-        let own = own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
+        let own =
+            own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
         let other = self.of_cluster.get(self.of_cluster.partition_point(|time| *time <= now));
         other.map_or(own, |other| own.min(*other))
     }
@@ -66,7 +72,9 @@ impl FaultTimes {
 fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
-        FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::ToAndFrom(Vec::new()),
+        FaultEffect::Degradation(degradation) => {
+            degradation.links != DegradedLinks::ToAndFrom(Vec::new())
+        }
         FaultEffect::Crash { .. }
         | FaultEffect::Hang
         | FaultEffect::Leave { .. }

@@ -71,7 +71,8 @@ pub(super) struct Stretch {
 }
 
 impl Stretch {
-    /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first round that may matter.
+    /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first
+    /// round that may matter.
     pub(super) fn advance<D: Detector>(
         &mut self,
         max: usize,
@@ -100,8 +101,8 @@ impl Stretch {
         }
     }
 
-    /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time. `rounds.sent` also
-    /// contains the start of the round after them.
+    /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time.
+    /// `rounds.sent` also contains the start of the round after them.
     fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
         rounds.sent.clear();
         rounds.sent.push(self.next.time);
@@ -139,7 +140,8 @@ impl Stretch {
         if self.is_regular() {
             let mut time = start.time.nanos();
             for sent in &mut rounds.sent[1..] {
-                // Cannot overflow: it is at most one interval after the run. Without the check, the loop is vectorized.
+                // Cannot overflow: it is at most one interval after the run. Without the check, the
+                // loop is vectorized.
                 time = time.wrapping_add(period.interval.nanos());
                 *sent = Time::from_nanos(time);
             }
@@ -162,7 +164,8 @@ impl Stretch {
         }
     }
 
-    /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that does not arrive.
+    /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that
+    /// does not arrive.
     #[inline(always)]
     fn calculate_round_by_round(
         &self,
@@ -205,7 +208,9 @@ impl Stretch {
     /// Whether rounds start exactly one interval apart.
     fn is_regular(&self) -> bool {
         let Exchange { period, interval_start, .. } = self.exchange;
-        interval_start == IntervalStart::Due && period.jitter.is_none() && self.next.time == self.next.due
+        interval_start == IntervalStart::Due
+            && period.jitter.is_none()
+            && self.next.time == self.next.due
     }
 
     /// The start of the next round, for a schedule that does not depend on replies.
@@ -213,7 +218,9 @@ impl Stretch {
     fn following(&self, start: RoundStart) -> RoundStart {
         let period = &self.exchange.period;
         let (due, now) = match self.exchange.interval_start {
-            IntervalStart::AfterSending(delay) => (start.time + delay + period.interval, start.time + delay),
+            IntervalStart::AfterSending(delay) => {
+                (start.time + delay + period.interval, start.time + delay)
+            }
             _ => (period.next_due(start.due, start.time), start.time),
         };
         RoundStart { time: self.with_jitter(due, now), due }
@@ -232,17 +239,21 @@ impl Stretch {
         if interval_start != IntervalStart::Due || self.is_regular() {
             return RoundStart { time, due: time };
         }
-        let due = rounds.sent[..count].iter().fold(self.next.due, |due, sent| period.next_due(due, *sent));
+        let due = rounds.sent[..count]
+            .iter()
+            .fold(self.next.due, |due, sent| period.next_due(due, *sent));
         RoundStart { time, due }
     }
 
-    /// How many rounds end before the next one starts, before a timeout expires, and before the stretch ends.
+    /// How many rounds end before the next one starts, before a timeout expires, and before the
+    /// stretch ends.
     fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
         let RoundDeadline { first, after_previous } = self.deadline;
         let first_late = if self.is_regular() && ends.first() <= Some(&first) {
             // The same test as below, with one limit for all rounds.
             let interval = self.exchange.period.interval;
-            let limit = self.max_duration.min(interval).min(after_previous.max(interval) - interval);
+            let limit =
+                self.max_duration.min(interval).min(after_previous.max(interval) - interval);
             sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
         } else {
             let mut next_deadline = first;
@@ -267,10 +278,13 @@ impl Stretch {
     fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
         let receiver = &rounds.receivers[link];
         let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
-        let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning) {
+        let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning)
+        {
             None | Some(ReplyMeaning::Acknowledgement) => (first_sent, first_sent, first_arrived),
             Some(ReplyMeaning::Reply) => (first_sent, first_arrived, receiver.replied[round]),
-            Some(ReplyMeaning::Heartbeat) => (first_arrived, first_arrived, receiver.replied[round]),
+            Some(ReplyMeaning::Heartbeat) => {
+                (first_arrived, first_arrived, receiver.replied[round])
+            }
         };
         HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
     }
@@ -307,7 +321,9 @@ impl Stretch {
             let heartbeat = self.heartbeat(round, number, rounds);
             let announced = (self.exchange.interval_start == IntervalStart::Announcement)
                 .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
-            detectors.iter_mut().for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
+            detectors
+                .iter_mut()
+                .for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
             link.last_heartbeat = Some(heartbeat.arrived);
         }
     }
@@ -324,7 +340,8 @@ impl Stretch {
             for detector in &mut *detectors {
                 detector.misses_counted(
                     pair,
-                    sent.iter().map(|&sent| MissedReply { requested_at: sent, since: sent + timeout }),
+                    sent.iter()
+                        .map(|&sent| MissedReply { requested_at: sent, since: sent + timeout }),
                 );
             }
         }

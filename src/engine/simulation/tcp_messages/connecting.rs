@@ -59,7 +59,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn plan_to_give_up(&mut self, id: ConnectionId) {
         let connection = self.transit.tcp_connections.get(id);
         if let (None, Some(since)) = (connection.give_up_at, connection.stuck_since()) {
-            self.give_up_at(id, (since + self.setup.network.connections.reconnect_after).max(self.now));
+            self.give_up_at(
+                id,
+                (since + self.setup.network.connections.reconnect_after).max(self.now),
+            );
         }
     }
 
@@ -74,7 +77,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             return; // This timer is outdated.
         }
         let is_overdue = |since| since + self.setup.network.connections.reconnect_after <= self.now;
-        if connection.phase == ConnectionPhase::Handshake || connection.stuck_since().is_some_and(is_overdue)
+        if connection.phase == ConnectionPhase::Handshake
+            || connection.stuck_since().is_some_and(is_overdue)
         {
             self.replace(id);
         } else {
@@ -88,7 +92,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         for direction in Direction::BOTH {
             let stream = self.transit.tcp_connections.get(id).stream(direction);
             let mut messages = stream.reset();
-            stream.segments.extend(messages.pop().map(|newest| Segment::new(Some(newest), self.now)));
+            stream
+                .segments
+                .extend(messages.pop().map(|newest| Segment::new(Some(newest), self.now)));
             self.discard(id, &messages);
         }
         let ([client, server], _) = self.ends_of(id, Direction::ToServer);

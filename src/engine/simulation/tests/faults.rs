@@ -1,12 +1,16 @@
 //! The effects of faults on a node, and of several faults at the same node.
 
 use super::*;
-use crate::engine::protocol::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope, ResumeOrder};
+use crate::engine::protocol::{
+    BlockedDirection, NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
+};
 
 /// The lines about one node, from this second on.
 fn of_node(lines: &[String], name: &str, from: u64) -> Vec<String> {
-    let second = |line: &str| line.split('s').next().and_then(|second| second.parse().ok()).unwrap_or(0.0);
-    let is_about_node = |line: &&String| line.split(' ').nth(1) == Some(name) && second(line) >= from as f64;
+    let second =
+        |line: &str| line.split('s').next().and_then(|second| second.parse().ok()).unwrap_or(0.0);
+    let is_about_node =
+        |line: &&String| line.split(' ').nth(1) == Some(name) && second(line) >= from as f64;
     lines.iter().filter(is_about_node).cloned().collect()
 }
 
@@ -19,7 +23,11 @@ fn end(fault_id: u64) -> FaultEvent {
 }
 
 fn pause() -> FaultEffect {
-    FaultEffect::Pause(PauseEffect { scope: PauseScope::Process, receive_buffer: u32::MAX, on_resume: None })
+    FaultEffect::Pause(PauseEffect {
+        scope: PauseScope::Process,
+        receive_buffer: u32::MAX,
+        on_resume: None,
+    })
 }
 
 const N0: u32 = 0;
@@ -51,9 +59,14 @@ fn events_that_a_pause_delays_are_handled_in_order_when_the_process_resumes() {
 #[test]
 fn a_block_and_a_pause_that_overlap_delay_the_same_events_as_one_pause() {
     let block = || {
-        FaultEffect::Pause(PauseEffect { scope: PauseScope::Io, receive_buffer: u32::MAX, on_resume: None })
+        FaultEffect::Pause(PauseEffect {
+            scope: PauseScope::Io,
+            receive_buffer: u32::MAX,
+            on_resume: None,
+        })
     };
-    let lines_of = |fault_events: &[(Time, FaultEvent)]| of_node(&run(fault_events, 9).0, "m0", 2).join("\n");
+    let lines_of =
+        |fault_events: &[(Time, FaultEvent)]| of_node(&run(fault_events, 9).0, "m0", 2).join("\n");
     let expected = lines_of(&[(at(2), begin(1, M0, pause())), (at(8), end(1))]);
     for (first, second, ends) in [
         (block(), block(), [1, 2]),
@@ -77,7 +90,10 @@ fn missed_timers_expire_once_or_never_or_as_often_as_they_were_missed() {
     for (missed, expected) in [
         (MissedTimers::One, &["8s n0 heartbeat", "9s n0 heartbeat"][..]),
         (MissedTimers::None, &["9s n0 heartbeat"]),
-        (MissedTimers::All, &["8s n0 heartbeat", "8s n0 heartbeat", "8s n0 heartbeat", "9s n0 heartbeat"]),
+        (
+            MissedTimers::All,
+            &["8s n0 heartbeat", "8s n0 heartbeat", "8s n0 heartbeat", "9s n0 heartbeat"],
+        ),
     ] {
         let topology = RecordingTopology { missed, ..RecordingTopology::new() };
         let fault_events = [(at(3), begin(1, N0, pause())), (at(8), end(1))];
@@ -89,8 +105,12 @@ fn missed_timers_expire_once_or_never_or_as_often_as_they_were_missed() {
 
 #[test]
 fn a_process_resumes_when_all_pauses_have_ended() {
-    let fault_events =
-        [(at(2), begin(1, N0, pause())), (at(3), begin(2, N0, pause())), (at(4), end(1)), (at(6), end(2))];
+    let fault_events = [
+        (at(2), begin(1, N0, pause())),
+        (at(3), begin(2, N0, pause())),
+        (at(4), end(1)),
+        (at(6), end(2)),
+    ];
     let (lines, _) = run(&fault_events, 7);
     assert_eq!(of_node(&lines, "n0", 2), ["6s n0 alarm", "6s n0 heartbeat", "7s n0 heartbeat"]);
 }
@@ -106,13 +126,15 @@ fn a_crash_ends_a_pause_and_a_crashed_process_cannot_be_paused() {
         (at(9), end(3)),
     ];
     let (lines, _) = run(&fault_events, 10);
-    let expected = ["5s n0 starts", "6s n0 heartbeat", "7s n0 alarm", "8s n0 heartbeat", "10s n0 heartbeat"];
+    let expected =
+        ["5s n0 starts", "6s n0 heartbeat", "7s n0 alarm", "8s n0 heartbeat", "10s n0 heartbeat"];
     assert_eq!(of_node(&lines, "n0", 2), expected);
 }
 
 #[test]
 fn messages_that_wait_for_a_paused_process_are_lost_when_it_crashes() {
-    let fault_events = [(at(2), begin(1, M0, pause())), (at(6), crash(2, M0, false)), (at(6), end(1))];
+    let fault_events =
+        [(at(2), begin(1, M0, pause())), (at(6), crash(2, M0, false)), (at(6), end(1))];
     let (lines, result) = run(&fault_events, 6);
     assert!(of_node(&lines, "m0", 2).is_empty());
     assert_eq!([result.traffic.delivered, result.traffic.lost], [[0, 0], [2, 2]]);
@@ -160,7 +182,10 @@ fn a_paused_application_delays_only_messages_that_need_it() {
 #[test]
 fn a_partition_blocks_messages_that_are_sent_or_arrive_while_it_lasts() {
     let partition = |direction| {
-        FaultEffect::Partition(Arc::new(NetworkPartition { sides: vec![vec![N0..N0 + 1]], direction }))
+        FaultEffect::Partition(Arc::new(NetworkPartition {
+            sides: vec![vec![N0..N0 + 1]],
+            direction,
+        }))
     };
     let begin = |direction| FaultEvent::Begin {
         fault_id: 1,
@@ -170,10 +195,11 @@ fn a_partition_blocks_messages_that_are_sent_or_arrive_while_it_lasts() {
     for (direction, received) in
         [(BlockedDirection::Both, 2), (BlockedDirection::Out, 2), (BlockedDirection::In, 4)]
     {
-        // Heartbeats are sent at 1, 3, 5 and 7 s and travel for two seconds. The partition blocks those of 1
-        // s and 3 s.
+        // Heartbeats are sent at 1, 3, 5 and 7 s and travel for two seconds. The partition blocks
+        // those of 1 s and 3 s.
         let (lines, result) = run(&[(at(2), begin(direction)), (at(4), end(1))], 9);
-        let heartbeats_of_n0 = lines.iter().filter(|line| line.ends_with("receives 0 from n0")).count();
+        let heartbeats_of_n0 =
+            lines.iter().filter(|line| line.ends_with("receives 0 from n0")).count();
         assert_eq!(heartbeats_of_n0, received);
         assert_eq!(result.traffic.blocked, [4 - received as u64, 0]);
         let MessageCounts { sent, delivered, lost, blocked, dropped, .. } = &result.traffic;
@@ -201,14 +227,19 @@ fn a_slow_node_handles_messages_one_by_one_until_the_fault_ends() {
         "7s m0 receives 1 from n1",
         "9s m0 receives 0 from n0",
     ];
-    assert_eq!(received[..7], expected, "messages that it begins after the fault take no extra time");
+    assert_eq!(
+        received[..7],
+        expected,
+        "messages that it begins after the fault take no extra time"
+    );
     let wait_times = result.traffic.wait_times.expect("some messages had to wait");
     assert_eq!((wait_times.waited, wait_times.longest), (3, Span::from_secs(2)));
 }
 
 #[test]
 fn timers_follow_the_clock_of_the_node_that_sets_them() {
-    let (lines, _) = run(&[(at(0), begin(1, N0, FaultEffect::ClockDrift { ppm: 1e6 })), (at(6), end(1))], 11);
+    let (lines, _) =
+        run(&[(at(0), begin(1, N0, FaultEffect::ClockDrift { ppm: 1e6 })), (at(6), end(1))], 11);
     let seconds: Vec<String> = of_node(&lines, "n0", 0)
         .into_iter()
         .filter_map(|line| line.strip_suffix(" n0 heartbeat").map(str::to_owned))

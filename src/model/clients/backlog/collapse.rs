@@ -1,7 +1,8 @@
 //! When a cluster has collapsed, and when it has recovered.
 //!
-//! It collapses when most requests fail although their nodes work. It has not recovered as soon as fewer fail: nodes that
-//! take turns at being overloaded and marked down serve a few requests in between. Nearly all must be at ease again.
+//! It collapses when most requests fail although their nodes work. It has not recovered as soon as
+//! fewer fail: nodes that take turns at being overloaded and marked down serve a few requests in
+//! between. Nearly all must be at ease again.
 
 use std::ops::Range;
 
@@ -9,10 +10,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::units::time::{Span, Time};
 
-/// More than this share of the requests must fail, for at least this long. The end of one backlog is no collapse.
+/// More than this share of the requests must fail, for at least this long. The end of one backlog
+/// is no collapse.
 const FAILED_SHARE: f64 = 0.5;
 const SHORTEST_COLLAPSE: Span = Span::SECOND;
-/// A large cluster always has a few nodes with a backlog. It has recovered if at most one of this many is strained.
+/// A large cluster always has a few nodes with a backlog. It has recovered if at most one of this
+/// many is strained.
 const NODES_PER_STRAINED: usize = 10;
 
 /// The collapses in one run.
@@ -54,8 +57,8 @@ impl CollapseWatch {
 
     /// Clients have sent this many new requests in a step.
     pub(super) fn end_step(&mut self, step: Range<Time>, requests: f64) {
-        let most_fail =
-            std::mem::take(&mut self.failed) > FAILED_SHARE * requests && step.end <= self.measured.end;
+        let most_fail = std::mem::take(&mut self.failed) > FAILED_SHARE * requests
+            && step.end <= self.measured.end;
         self.failing_since = most_fail.then(|| self.failing_since.unwrap_or(step.start));
         let has_lasted = |since: &Time| step.end - *since >= SHORTEST_COLLAPSE;
         self.collapsed_since = self.collapsed_since.or(self.failing_since.filter(has_lasted));

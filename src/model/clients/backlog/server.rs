@@ -1,7 +1,7 @@
 //! One node and its backlog. It serves requests in the order of their arrival.
 //!
-//! It does not notice that a client has given up, and works on that request as on any other. That is why a backlog can keep
-//! itself alive: the node is busy, but every reply comes too late.
+//! It does not notice that a client has given up, and works on that request as on any other. That
+//! is why a backlog can keep itself alive: the node is busy, but every reply comes too late.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,8 @@ use crate::engine::protocol::Work;
 use crate::model::clients::FailureCause;
 use crate::model::clients::timeline::{Symptom, Trouble};
 
-/// Requests, or their rates, by the number of retries before. Few clients make more attempts than fit without an allocation.
+/// Requests, or their rates, by the number of retries before. Few clients make more attempts than
+/// fit without an allocation.
 type Attempts = SmallVec<[f64; 4]>;
 
 /// What one node can do.
@@ -94,14 +95,18 @@ impl Server {
     /// Returns the waiting requests if they fail, because its process has ended or started.
     pub(super) fn set_statuses(&mut self, statuses: &[Status]) -> Vec<Batch> {
         let stop = statuses.iter().find_map(|status| match status {
-            Status::Crashed { refuses_connections, reason } => Some((*refuses_connections, *reason)),
+            Status::Crashed { refuses_connections, reason } => {
+                Some((*refuses_connections, *reason))
+            }
             _ => None,
         });
         let has = |status: Status| statuses.contains(&status);
         let is_waiting = |status: &Status| matches!(status, Status::Paused(_) | Status::CutOff);
         let before = self.trouble;
         self.trouble = match stop {
-            Some((refuses_connections, reason)) => Some(Trouble::of_stop(refuses_connections, reason)),
+            Some((refuses_connections, reason)) => {
+                Some(Trouble::of_stop(refuses_connections, reason))
+            }
             None if has(Status::Starting) => Some(Trouble::START),
             None if has(Status::Hung) => Some(Trouble::HANG),
             None => statuses.iter().any(is_waiting).then_some(Trouble::PAUSE),
@@ -113,8 +118,12 @@ impl Server {
             return Vec::new();
         }
         (self.abandoned, self.backlog) = (0.0, 0.0);
-        let cause = if self.has_process { before } else { self.trouble }.map(|trouble| trouble.cause);
-        self.waiting.drain(..).map(|batch| Batch { cause: cause.unwrap_or(batch.cause), ..batch }).collect()
+        let cause =
+            if self.has_process { before } else { self.trouble }.map(|trouble| trouble.cause);
+        self.waiting
+            .drain(..)
+            .map(|batch| Batch { cause: cause.unwrap_or(batch.cause), ..batch })
+            .collect()
     }
 
     pub(super) fn set_removed(&mut self, is_removed: bool) {
@@ -124,7 +133,10 @@ impl Server {
 
     /// A node that has crashed stays out of service for this reason, also when it runs again.
     fn note_cause_of_removal(&mut self) {
-        match self.trouble.filter(|trouble| FailureCause::OF_RIGHT_VERDICTS.contains(&trouble.cause)) {
+        match self
+            .trouble
+            .filter(|trouble| FailureCause::OF_RIGHT_VERDICTS.contains(&trouble.cause))
+        {
             Some(trouble) => self.cause_of_removal = trouble.cause,
             None if self.is_in_service() => self.cause_of_removal = FailureCause::FalsePositive,
             None => (),
@@ -142,8 +154,10 @@ impl Server {
 
     /// It gets what each node in service gets, except the retries that come from itself.
     pub(super) fn receive(&mut self, for_each: &[f64], in_service: usize) {
-        let (is_in_service, others) = (self.is_in_service(), self.others_among(in_service).max(1) as f64);
-        for ((arriving, for_each), own) in self.arriving.iter_mut().zip(for_each).zip(&self.retried) {
+        let (is_in_service, others) =
+            (self.is_in_service(), self.others_among(in_service).max(1) as f64);
+        for ((arriving, for_each), own) in self.arriving.iter_mut().zip(for_each).zip(&self.retried)
+        {
             *arriving = if is_in_service { (for_each - own / others).max(0.0) } else { 0.0 };
         }
     }
@@ -162,11 +176,14 @@ impl Server {
     pub(super) fn is_strained(&self, limits: Limits) -> bool {
         match self.trouble {
             Some(trouble) => trouble.cause == FailureCause::FalsePositive,
-            None => self.is_removed || self.backlog > 0.0 || total(&self.arriving) > limits.capacity,
+            None => {
+                self.is_removed || self.backlog > 0.0 || total(&self.arriving) > limits.capacity
+            }
         }
     }
 
-    /// How many of the requests that arrive in some seconds find room, and how many requests it serves meanwhile.
+    /// How many of the requests that arrive in some seconds find room, and how many requests it
+    /// serves meanwhile.
     fn admitted_and_served(&self, seconds: f64, limits: Limits) -> (f64, f64) {
         let can_serve = self.capacity(limits) * seconds;
         let room = match self.trouble {
@@ -209,7 +226,9 @@ impl Server {
 
     fn admit(&mut self, batch: Batch) {
         match self.waiting.back_mut().filter(|last| last.step == batch.step) {
-            Some(last) => last.attempts.iter_mut().zip(batch.attempts).for_each(|(all, new)| *all += new),
+            Some(last) => {
+                last.attempts.iter_mut().zip(batch.attempts).for_each(|(all, new)| *all += new)
+            }
             None => self.waiting.push_back(batch),
         }
     }
@@ -222,7 +241,10 @@ impl Server {
         while let Some(first) = self.waiting.front_mut().filter(|_| rest > 0.0) {
             let waiting = total(&first.attempts);
             if rest < waiting {
-                return first.attempts.iter_mut().for_each(|requests| *requests *= 1.0 - rest / waiting);
+                return first
+                    .attempts
+                    .iter_mut()
+                    .for_each(|requests| *requests *= 1.0 - rest / waiting);
             }
             rest -= waiting;
             self.waiting.pop_front();
@@ -237,16 +259,23 @@ impl Server {
             self.abandoned += total(&batch.attempts);
         } else {
             self.done += total(&batch.attempts);
-            self.backlog =
-                self.abandoned + self.waiting.iter().map(|batch| total(&batch.attempts)).sum::<f64>();
+            self.backlog = self.abandoned
+                + self.waiting.iter().map(|batch| total(&batch.attempts)).sum::<f64>();
         }
         Some(Batch { cause: self.trouble.map_or(batch.cause, |trouble| trouble.cause), ..batch })
     }
 
-    /// The retries in some seconds that fail, because the other nodes have gone out of service since the last attempt.
-    pub(super) fn retries_without_node(&self, seconds: f64, step: u64, in_service: usize) -> Option<Batch> {
+    /// The retries in some seconds that fail, because the other nodes have gone out of service
+    /// since the last attempt.
+    pub(super) fn retries_without_node(
+        &self,
+        seconds: f64,
+        step: u64,
+        in_service: usize,
+    ) -> Option<Batch> {
         let cause = self.trouble.map_or(FailureCause::Overload, |trouble| trouble.cause);
-        (self.others_among(in_service) == 0).then(|| Batch::of_rates(&self.retried, seconds, step, cause))
+        (self.others_among(in_service) == 0)
+            .then(|| Batch::of_rates(&self.retried, seconds, step, cause))
     }
 
     /// A step of these seconds begins.

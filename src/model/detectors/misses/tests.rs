@@ -20,19 +20,25 @@ fn polled(misses: u32, margin: u64, on_success: OnSuccess) -> Misses {
     }
 }
 
-/// The deadline after one probe per second: `+` is a reply, `-` a miss, `!` a reply after which the node is
-/// trusted again. `None` without a deadline.
+/// The deadline after one probe per second: `+` is a reply, `-` a miss, `!` a reply after which the
+/// node is trusted again. `None` without a deadline.
 fn deadline(detector: &Misses, probes: &str) -> Option<Time> {
     let mut history = detector.start(Time::ZERO);
     for (second, probe) in (1..).zip(probes.chars()) {
         let now = at(second);
         match probe {
-            '-' => {
-                detector.reply_missed(&mut history, MissedReply { requested_at: at(second - 1), since: now })
-            }
+            '-' => detector.reply_missed(
+                &mut history,
+                MissedReply { requested_at: at(second - 1), since: now },
+            ),
             _ => detector.heartbeat_received(
                 &mut history,
-                HeartbeatArrival { sent: now, arrived: now, counts_from: now, exchange_started: now },
+                HeartbeatArrival {
+                    sent: now,
+                    arrived: now,
+                    counts_from: now,
+                    exchange_started: now,
+                },
             ),
         }
         if probe == '!' {
@@ -74,7 +80,9 @@ fn one_reply_is_enough_after_any_number_of_misses() {
 
 #[test]
 fn misses_are_forgotten_when_a_node_is_trusted_again() {
-    for (probes, decrement) in [("---+-", Some(5)), ("---!-", None), ("---!--", None), ("---!---", Some(7))] {
+    for (probes, decrement) in
+        [("---+-", Some(5)), ("---!-", None), ("---!--", None), ("---!---", Some(7))]
+    {
         assert_eq!(deadline(&polled(3, 0, Decrement), probes), decrement.map(at), "after {probes}");
     }
 }
@@ -99,8 +107,14 @@ fn the_announced_interval_replaces_the_configured_one() {
     let announced = Some(MinMax { min: Span::from_secs(4), max: Span::from_secs(6) });
     let (counted, on_success, probe_timeout) = (Some(MissCounting::Announced), None, None);
     let interval = Span::from_secs(5);
-    let detector =
-        Misses { count_by: counted, on_success, probe_timeout, announced, interval, ..polled(3, 1, Reset) };
+    let detector = Misses {
+        count_by: counted,
+        on_success,
+        probe_timeout,
+        announced,
+        interval,
+        ..polled(3, 1, Reset)
+    };
     let mut history = detector.start(at(100));
     assert_eq!(detector.deadline(&history), at(116), "before the first announcement");
     for (now, period, expected) in [(103, 4, 116), (107, 6, 126), (110, 5, 126)] {
@@ -110,9 +124,13 @@ fn the_announced_interval_replaces_the_configured_one() {
             HeartbeatArrival { sent: now, arrived: now, counts_from: now, exchange_started: now },
         );
         detector.next_heartbeat_announced(&mut history, Span::from_secs(period));
-        assert_eq!((detector.silent_since(&history), detector.deadline(&history)), (now, at(expected)));
+        assert_eq!(
+            (detector.silent_since(&history), detector.deadline(&history)),
+            (now, at(expected))
+        );
     }
-    let steady = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss: 0.0 };
+    let steady =
+        SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss: 0.0 };
     let silence = detector.time_to_suspicion(&steady).expect("it is known");
     assert_eq!((silence.min, silence.max), (Span::from_secs(13), Span::from_secs(19)));
 }

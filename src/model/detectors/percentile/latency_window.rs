@@ -1,7 +1,7 @@
 //! The latencies of the messages that arrived within a time window, sorted.
 //!
-//! Percentiles are exact, even for a million values. Sorted chunks of bounded length make adding and removing
-//! a value cheap.
+//! Percentiles are exact, even for a million values. Sorted chunks of bounded length make adding
+//! and removing a value cheap.
 
 use std::collections::VecDeque;
 
@@ -58,7 +58,8 @@ impl LatencyWindow {
         }
     }
 
-    /// The smallest latency that a share `level` of the messages does not exceed (nearest rank). 0 if empty.
+    /// The smallest latency that a share `level` of the messages does not exceed (nearest rank). 0
+    /// if empty.
     pub(super) fn quantile(&self, level: f64) -> u64 {
         /// Corrects rounding errors such as 0.07 × 100 ≠ 7.
         const ROUNDING: f64 = 1e-9;
@@ -73,7 +74,8 @@ impl LatencyWindow {
         0
     }
 
-    /// The index of the first chunk whose last value is at least `latency`, or the number of chunks.
+    /// The index of the first chunk whose last value is at least `latency`, or the number of
+    /// chunks.
     fn chunk_of(&self, latency: u64) -> usize {
         self.chunks.partition_point(|chunk| chunk.last().is_some_and(|last| *last < latency))
     }
@@ -116,7 +118,9 @@ mod tests {
 
     #[test]
     fn percentiles_cover_the_messages_within_the_window() {
-        for (row, window, distinct) in [(0, 7, 1 << 30), (1, 7, 3), (2, 2000, 1 << 30), (3, 2000, 40)] {
+        for (row, window, distinct) in
+            [(0, 7, 1 << 30), (1, 7, 3), (2, 2000, 1 << 30), (3, 2000, 40)]
+        {
             let mut stream = RandomStreams::new(1, 0).of(RandomPurpose::Latency).at(row, 0);
             let (mut latencies, mut all, mut now) = (LatencyWindow::default(), Vec::new(), 0);
             for heartbeat in 0..5000 {
@@ -179,10 +183,14 @@ mod tests {
         assert_eq!(values, latencies.len());
         let bytes: usize = latencies.chunks.iter().map(|chunk| chunk.capacity() * 8).sum::<usize>()
             + latencies.arrivals.capacity() * 16;
-        assert!((bytes as f64) < 1.1 * LatencyWindow::bytes(f64::from(LatencyWindow::MAX_VALUES)), "{bytes}");
+        assert!(
+            (bytes as f64) < 1.1 * LatencyWindow::bytes(f64::from(LatencyWindow::MAX_VALUES)),
+            "{bytes}"
+        );
     }
 
-    /// AP-01: how often the next value exceeds a percentile of the last `count`, for any distribution.
+    /// AP-01: how often the next value exceeds a percentile of the last `count`, for any
+    /// distribution.
     #[test]
     fn ap_01_a_percentile_of_few_values_is_exceeded_more_often() {
         const WINDOWS: u64 = 60_000;
@@ -194,7 +202,9 @@ mod tests {
             (4, 100, 1.0, 0.009_900_99),
         ] {
             assert!(
-                (expected_share - (1.0 - f64::ceil(level * f64::from(count)) / f64::from(count + 1))).abs()
+                (expected_share
+                    - (1.0 - f64::ceil(level * f64::from(count)) / f64::from(count + 1)))
+                .abs()
                     < 1e-7
             );
             let source = RandomStreams::new(1, 0).of(RandomPurpose::Latency);

@@ -33,8 +33,8 @@ fn heartbeat(second: f64, millis: u64) -> HeartbeatArrival {
     HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started: sent }
 }
 
-/// The timeout after each minute, in which every tenth heartbeat takes so many milliseconds and all others
-/// 100.
+/// The timeout after each minute, in which every tenth heartbeat takes so many milliseconds and all
+/// others 100.
 fn timeouts(detector: &Percentile, minutes: &[u64]) -> Vec<f64> {
     let mut history = detector.start(at(0));
     let mut found = Vec::new();
@@ -54,7 +54,11 @@ fn timeouts(detector: &Percentile, minutes: &[u64]) -> Vec<f64> {
 #[test]
 fn ad_01_the_timeout_is_raised_by_half_and_lowered_by_a_quarter() {
     for (what, minutes, known) in [
-        ("latencies vary a lot", &[300, 300, 300, 300, 300][..], &[9.0, 13.5, 20.25, 30.0, 30.0][..]),
+        (
+            "latencies vary a lot",
+            &[300, 300, 300, 300, 300][..],
+            &[9.0, 13.5, 20.25, 30.0, 30.0][..],
+        ),
         ("latencies hardly vary", &[300, 100, 100, 100], &[9.0, 6.75, 5.0625, 4.0]),
         ("between the two limits", &[300, 170, 200, 150], &[9.0, 9.0, 9.0, 9.0]),
         ("just below the limit", &[149, 100, 300], &[4.5, 4.0, 6.0]),
@@ -151,7 +155,11 @@ fn memory_depends_on_the_heartbeats_within_the_window() {
     for (heartbeats, values) in [(0.0, 0.0), (10.0, 10.0), (1e9, 31.0)] {
         assert_eq!(detector.history_bytes(heartbeats), LatencyWindow::bytes(values));
     }
-    assert_eq!(Percentile { max: detector.min, ..detector }.history_bytes(1e9), 0.0, "nothing is learned");
+    assert_eq!(
+        Percentile { max: detector.min, ..detector }.history_bytes(1e9),
+        0.0,
+        "nothing is learned"
+    );
 }
 
 /// The distribution with this mean and standard deviation in milliseconds.
@@ -164,8 +172,8 @@ fn log_normal(mean: f64, deviation: f64) -> LatencyDistribution {
     .expect("it is a distribution")
 }
 
-/// heartbeats in the window; mean and standard deviation of latencies in milliseconds; how often a check
-/// raises and lowers the timeout
+/// heartbeats in the window; mean and standard deviation of latencies in milliseconds; how often a
+/// check raises and lowers the timeout
 const AD_01: [(u32, (f64, f64), f64, f64); 6] = [
     (30, (50.0, 20.0), 0.334_538_5, 0.044_216_59),
     (60, (50.0, 20.0), 0.197_967_6, 0.015_245_07),
@@ -193,7 +201,12 @@ fn ad_01_how_often_chance_changes_the_timeout() {
                 let since = at(arrived.nanos() - distribution.sample(&mut stream).nanos());
                 detector.heartbeat_received(
                     &mut history,
-                    HeartbeatArrival { sent: since, arrived, counts_from: arrived, exchange_started: since },
+                    HeartbeatArrival {
+                        sent: since,
+                        arrived,
+                        counts_from: arrived,
+                        exchange_started: since,
+                    },
                 );
             }
             raises += u32::from(history.timeout > detector.timeout);
@@ -202,8 +215,8 @@ fn ad_01_how_often_chance_changes_the_timeout() {
         for (what, known, found) in [("raised", raised, raises), ("lowered", lowered, lowers)] {
             let count = f64::from(windows);
             // Of rare events, a few may occur by chance.
-            let allowed =
-                4.0 * (known * (1.0 - known) * count).sqrt() + if known * count < 25.0 { 4.0 } else { 0.0 };
+            let allowed = 4.0 * (known * (1.0 - known) * count).sqrt()
+                + if known * count < 25.0 { 4.0 } else { 0.0 };
             let off = (f64::from(found) - known * count).abs();
             assert!(
                 off <= allowed,

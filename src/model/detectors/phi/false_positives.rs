@@ -40,8 +40,8 @@ fn assert_within(errors: f64, found: f64, known: f64, error: f64, what: &str) {
     assert!((found - known).abs() <= errors * error, "{what}: {found} ± {error}, not {known}");
 }
 
-/// distribution, threshold; share of intervals above the timeout, seconds between two of them, mean excess in
-/// seconds
+/// distribution, threshold; share of intervals above the timeout, seconds between two of them, mean
+/// excess in seconds
 const KNOWN_DISTRIBUTIONS: [(IntervalDistribution, f64, [f64; 3]); 6] = [
     (Normal(1.0, 0.1), 1.0, [0.1, 10.0, 0.047_343_18]),
     (Normal(1.0, 0.1), 2.0, [0.01, 100.0, 0.033_886_63]),
@@ -54,7 +54,9 @@ const KNOWN_DISTRIBUTIONS: [(IntervalDistribution, f64, [f64; 3]); 6] = [
 #[test]
 fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
     const INTERVALS: u32 = 2_000_000;
-    for (row, (distribution, threshold, [share, recurrence, excess])) in (0..).zip(KNOWN_DISTRIBUTIONS) {
+    for (row, (distribution, threshold, [share, recurrence, excess])) in
+        (0..).zip(KNOWN_DISTRIBUTIONS)
+    {
         let (mean, deviation) = match distribution {
             Normal(mean, deviation) => (mean, deviation),
             Exponential(mean) => (mean, 0.0),
@@ -84,9 +86,9 @@ fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
 
 /// distribution, window, threshold; share of intervals above the timeout; number of intervals
 ///
-/// The share is higher than 10^−threshold, because mean and standard deviation are only estimates. With a normal
-/// distribution, the next interval follows Student's t distribution (Hahn, "Factors for calculating two-sided prediction
-/// intervals", 1969).
+/// The share is higher than 10^−threshold, because mean and standard deviation are only estimates.
+/// With a normal distribution, the next interval follows Student's t distribution (Hahn, "Factors
+/// for calculating two-sided prediction intervals", 1969).
 const SMALL_WINDOWS: [(IntervalDistribution, u32, f64, f64, u32); 7] = [
     (Normal(1.0, 0.1), 10, 2.0, 0.032_334_76, 300_000),
     (Normal(1.0, 0.1), 10, 3.0, 0.010_437_51, 300_000),
@@ -97,13 +99,14 @@ const SMALL_WINDOWS: [(IntervalDistribution, u32, f64, f64, u32); 7] = [
     (Exponential(1.0), 1000, 3.0, 0.001_024_033, 1_000_000),
 ];
 
-/// Windows overlap, so intervals above the timeout are correlated. The error is therefore estimated from
-/// batches.
+/// Windows overlap, so intervals above the timeout are correlated. The error is therefore estimated
+/// from batches.
 #[test]
 fn a_small_window_causes_more_false_positives() {
     const BATCHES: u32 = 50;
     for (row, (distribution, window, threshold, share, intervals)) in (0..).zip(SMALL_WINDOWS) {
-        let detector = distribution.detector(&format!("window = {window}\nthreshold = {threshold:?}"));
+        let detector =
+            distribution.detector(&format!("window = {window}\nthreshold = {threshold:?}"));
         let mut stream = RandomStreams::new(5, 0).of(RandomPurpose::Latency).at(row, 0);
         let (mut history, mut now) = (detector.start(Time::ZERO), Time::ZERO);
         let mut heartbeat = || {
@@ -111,7 +114,12 @@ fn a_small_window_causes_more_false_positives() {
             let too_late = now > detector.deadline(&history);
             detector.heartbeat_received(
                 &mut history,
-                HeartbeatArrival { sent: now, arrived: now, counts_from: now, exchange_started: now },
+                HeartbeatArrival {
+                    sent: now,
+                    arrived: now,
+                    counts_from: now,
+                    exchange_started: now,
+                },
             );
             too_late
         };
@@ -125,8 +133,8 @@ fn a_small_window_causes_more_false_positives() {
             .collect();
         let batches = f64::from(BATCHES);
         let mean = shares.iter().sum::<f64>() / batches;
-        let variance =
-            shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>() / (batches - 1.0);
+        let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>()
+            / (batches - 1.0);
         let what = format!("{distribution:?} {window} {threshold}");
         assert_within(4.0, mean, share, (variance / batches).sqrt(), &what);
     }

@@ -13,11 +13,13 @@ use crate::base::statistics::special::normal_quantile_of_depth;
 pub enum Model {
     /// Normal, with the learned mean and standard deviation.
     Normal,
-    /// Akka's approximation of the normal distribution by a logistic function. It differs from 3 standard
-    /// deviations on: where the normal distribution gives φ = 8, Akka gives 9.3, and for 10 it gives 12.3.
+    /// Akka's approximation of the normal distribution by a logistic function. It differs from 3
+    /// standard deviations on: where the normal distribution gives φ = 8, Akka gives 9.3, and for
+    /// 10 it gives 12.3.
     ///
-    /// Akka computes exp(−y(1.5976 + 0.070566 y²)), which underflows at y = 21.6, where its φ jumps from
-    /// 323.6 to infinity. Here φ is exact everywhere. So results differ for thresholds above 323.6 only.
+    /// Akka computes exp(−y(1.5976 + 0.070566 y²)), which underflows at y = 21.6, where its φ jumps
+    /// from 323.6 to infinity. Here φ is exact everywhere. So results differ for thresholds above
+    /// 323.6 only.
     Logistic,
     /// Exponential, with the learned mean, as in Cassandra.
     Exponential,
@@ -31,8 +33,8 @@ impl Model {
         self != Model::Exponential
     }
 
-    /// How many standard deviations after the mean φ reaches `threshold`; for `exponential`, how many means
-    /// after the last heartbeat. Always finite.
+    /// How many standard deviations after the mean φ reaches `threshold`; for `exponential`, how
+    /// many means after the last heartbeat. Always finite.
     pub(crate) fn factor(self, threshold: f64) -> f64 {
         /// The cube of the result must fit into a double.
         const DEEPEST: f64 = 1e300;
@@ -54,8 +56,8 @@ fn logistic_exponent(y: f64) -> (f64, f64) {
     (y * (LINEAR + CUBIC * y * y), LINEAR + 3.0 * CUBIC * y * y)
 }
 
-/// The inverse of [`logistic_exponent`], by Newton's method. The curve is odd and gets steeper away from
-/// zero, so the steps approach the root from one side.
+/// The inverse of [`logistic_exponent`], by Newton's method. The curve is odd and gets steeper away
+/// from zero, so the steps approach the root from one side.
 fn logistic_root(exponent: f64) -> f64 {
     /// A safe limit; a few steps are enough.
     const MAX_STEPS: u32 = 100;

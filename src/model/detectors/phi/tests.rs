@@ -58,30 +58,52 @@ fn the_timeouts_of_akka() {
     for (keys, interval, [regular, first]) in AKKA_TIMEOUTS {
         let phi = phi(&format!("distribution = 'logistic'\n{}", keys.replace(", ", "\n")));
         for (heartbeats, known) in [(1, first), (50, regular)] {
-            let arrivals: Vec<u64> = (1..=heartbeats).map(|heartbeat| heartbeat * interval).collect();
+            let arrivals: Vec<u64> =
+                (1..=heartbeats).map(|heartbeat| heartbeat * interval).collect();
             let found = deadline(&phi, &arrivals) * 1e3 - (heartbeats * interval) as f64;
             // The table has seven digits.
-            assert!((found - known).abs() < 0.005, "{keys} after {heartbeats}: {found}, not {known}");
+            assert!(
+                (found - known).abs() < 0.005,
+                "{keys} after {heartbeats}: {found}, not {known}"
+            );
         }
     }
 }
 
-/// With a window of 2, every expected value can be checked by hand. The threshold log₁₀ 2 makes the normal
-/// timeout the mean interval, and the other threshold makes the exponential factor 1.
+/// With a window of 2, every expected value can be checked by hand. The threshold log₁₀ 2 makes the
+/// normal timeout the mean interval, and the other threshold makes the exponential factor 1.
 #[test]
 fn only_the_right_intervals_are_learned() {
     const MEAN: &str = "threshold = 0.3010299956639812\nwindow = 2";
     const ONE: &str = "distribution = 'exponential'\nthreshold = 0.4342944819032518\nwindow = 2";
     let table: [(&str, &str, &str, &[u64], f64); 17] = [
         ("before the first heartbeat, the first estimate counts", MEAN, "", &[], 1.0),
-        ("before the first heartbeat, the first estimate counts", ONE, "first_estimate = '2s'", &[], 2.0),
+        (
+            "before the first heartbeat, the first estimate counts",
+            ONE,
+            "first_estimate = '2s'",
+            &[],
+            2.0,
+        ),
         ("the first heartbeat ends no interval", MEAN, "", &[700], 1.7),
         ("the first heartbeat ends no interval", ONE, "", &[700], 1.7),
-        ("the first estimate counts as an interval: 1.25 and 1.4", MEAN, "", &[600, 2000], 2.0 + 1.325),
+        (
+            "the first estimate counts as an interval: 1.25 and 1.4",
+            MEAN,
+            "",
+            &[600, 2000],
+            2.0 + 1.325,
+        ),
         ("the first estimate counts as an interval: 1 and 1.4", ONE, "", &[600, 2000], 2.0 + 1.2),
         ("the first estimate leaves the window", MEAN, "", &[600, 2000, 2800], 2.8 + 1.1),
         ("the first estimate leaves the window", ONE, "", &[600, 2000, 2800], 2.8 + 1.1),
-        ("acceptable_pause is added", MEAN, "acceptable_pause = '3s'", &[600, 2000, 2800], 2.8 + 4.1),
+        (
+            "acceptable_pause is added",
+            MEAN,
+            "acceptable_pause = '3s'",
+            &[600, 2000, 2800],
+            2.8 + 4.1,
+        ),
         (
             "acceptable_pause is added, not multiplied",
             ONE,
@@ -90,8 +112,20 @@ fn only_the_right_intervals_are_learned() {
             2.0 + 4.2,
         ),
         ("long intervals are learned", ONE, "", &[1000, 2000, 6000], 6.0 + 2.5),
-        ("unless they exceed max_interval", ONE, "max_interval = '3999ms'", &[1000, 2000, 6000], 6.0 + 1.0),
-        ("exactly max_interval is learned", ONE, "max_interval = '4s'", &[1000, 2000, 6000], 6.0 + 2.5),
+        (
+            "unless they exceed max_interval",
+            ONE,
+            "max_interval = '3999ms'",
+            &[1000, 2000, 6000],
+            6.0 + 1.0,
+        ),
+        (
+            "exactly max_interval is learned",
+            ONE,
+            "max_interval = '4s'",
+            &[1000, 2000, 6000],
+            6.0 + 2.5,
+        ),
         (
             "the next interval starts after the long one",
             ONE,
@@ -106,7 +140,13 @@ fn only_the_right_intervals_are_learned() {
             &[1000, 2000, 6000],
             6.0 + 1.0,
         ),
-        ("exactly at the deadline is in time", ONE, "outages = 'skip'", &[1000, 2000, 3000], 3.0 + 1.0),
+        (
+            "exactly at the deadline is in time",
+            ONE,
+            "outages = 'skip'",
+            &[1000, 2000, 3000],
+            3.0 + 1.0,
+        ),
         ("earlier heartbeats are learned", ONE, "outages = 'skip'", &[1000, 2000, 2600], 2.6 + 0.8),
     ];
     for (what, base, keys, heartbeats, known) in table {
@@ -118,12 +158,16 @@ fn only_the_right_intervals_are_learned() {
 #[test]
 fn akka_ignores_outages_and_the_others_learn_them() {
     for (model, skips) in [("normal", false), ("logistic", true), ("exponential", false)] {
-        for (setting, skips) in [("", skips), ("outages = 'skip'", true), ("outages = 'learn'", false)] {
+        for (setting, skips) in
+            [("", skips), ("outages = 'skip'", true), ("outages = 'learn'", false)]
+        {
             let phi = phi(&format!("distribution = '{model}'\n{setting}"));
             let mut heartbeats = regular(100);
             heartbeats.push(400_000);
             let mut history = phi.start(Time::ZERO);
-            heartbeats.iter().for_each(|millis| phi.heartbeat_received(&mut history, heartbeat(at(*millis))));
+            heartbeats
+                .iter()
+                .for_each(|millis| phi.heartbeat_received(&mut history, heartbeat(at(*millis))));
             assert_eq!(history.window.mean() < 1.1e9, skips, "{model} {setting}");
         }
     }
@@ -141,7 +185,8 @@ fn min_deviation_is_the_lower_limit_of_the_deviation() {
         ("min_deviation = '2s'", 400, 2.0),
     ] {
         let phi = phi(&format!("window = 10\n{keys}"));
-        let arrivals: Vec<u64> = (1..=50).map(|heartbeat| heartbeat * 1000 + (heartbeat % 2) * off).collect();
+        let arrivals: Vec<u64> =
+            (1..=50).map(|heartbeat| heartbeat * 1000 + (heartbeat % 2) * off).collect();
         // Intervals are one second plus or minus `off`.
         let known = 50.0 + 1.0 + Model::Normal.factor(8.0) * deviation;
         let found = deadline(&phi, &arrivals);
@@ -162,8 +207,15 @@ fn a_deadline_is_rounded_to_a_nanosecond_and_never_overflows() {
 
     for model in ["normal", "logistic", "exponential"] {
         let forever = phi(&format!("distribution = '{model}'\nthreshold = 1e300"));
-        assert_eq!(forever.deadline(&forever.start(Time::ZERO)), Time::ZERO + Span::LONGEST, "{model}");
-        assert!(forever.deadline(&forever.start(Time::AFTER_ANY_RUN)) >= Time::AFTER_ANY_RUN, "{model}");
+        assert_eq!(
+            forever.deadline(&forever.start(Time::ZERO)),
+            Time::ZERO + Span::LONGEST,
+            "{model}"
+        );
+        assert!(
+            forever.deadline(&forever.start(Time::AFTER_ANY_RUN)) >= Time::AFTER_ANY_RUN,
+            "{model}"
+        );
         let never = phi(&format!("distribution = '{model}'\nthreshold = 1e-300"));
         let silence_timeout = never.deadline(&never.start(Time::ZERO));
         assert_eq!(silence_timeout, Time::ZERO, "{model}: the deadline is never before the start");
@@ -214,7 +266,12 @@ fn the_timeout_without_faults_is_known_in_advance() {
         ("acceptable_pause = '3s'", 0.0, 0.0, Some(4.0 + 0.1 * z)),
         ("", 0.0, 0.2, Some(1.25 + (0.2_f64 / 0.64).sqrt() * z)),
         ("distribution = 'exponential'", 0.1, 0.2, Some(1.25 * 8.0 * LN_10)),
-        ("distribution = 'logistic'", 0.1, 0.0, Some(1.0 + 0.1 * 2f64.sqrt() * Model::Logistic.factor(8.0))),
+        (
+            "distribution = 'logistic'",
+            0.1,
+            0.0,
+            Some(1.0 + 0.1 * 2f64.sqrt() * Model::Logistic.factor(8.0)),
+        ),
         // Unknown: heartbeats that overtake each other, and intervals that are not learned.
         ("", f64::INFINITY, 0.0, None),
         ("", 0.3, 0.0, None),
@@ -243,12 +300,15 @@ fn the_advice_is_a_longer_pause_or_a_lower_threshold() {
             "min_deviation = '1s'",
             "half the threshold saves 1.9 standard deviations of the intervals, at least 1.893s",
         ),
-        ("min_deviation = '0s'", "half the threshold saves 1.9 standard deviations of the intervals"),
+        (
+            "min_deviation = '0s'",
+            "half the threshold saves 1.9 standard deviations of the intervals",
+        ),
         ("distribution = 'exponential'", "half the threshold saves 9.2 mean intervals"),
         (
             "acceptable_pause = '3s'",
-            "an acceptable_pause 1s shorter saves 1s, and half the threshold saves 1.9 standard deviations of the \
-             intervals, at least 190ms",
+            "an acceptable_pause 1s shorter saves 1s, and half the threshold saves 1.9 standard \
+             deviations of the intervals, at least 190ms",
         ),
     ] {
         assert_eq!(phi(keys).to_detect_sooner(Span::SECOND), sooner);

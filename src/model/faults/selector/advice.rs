@@ -68,7 +68,10 @@ impl SelectorAdvice<'_> {
             (true, self.members()),
             (cluster.monitors > 0, "m0".to_owned()),
             // Without regions, all members are in a single one called `all`.
-            (cluster.coordinators > 0 && regions.is_some(), format!("c-{}-0", region.unwrap_or("all"))),
+            (
+                cluster.coordinators > 0 && regions.is_some(),
+                format!("c-{}-0", region.unwrap_or("all")),
+            ),
             (cluster.globals > 0, "g0".to_owned()),
         ];
         words.into_iter().filter(|(is_available, _)| *is_available).map(|(_, word)| word).collect()
@@ -131,7 +134,8 @@ mod tests {
 
     /// The help that `selector` gets.
     fn advice(cluster: &str, topology: &str, selector: &str) -> String {
-        let page = refusal(cluster, topology, selector).unwrap_or_else(|| panic!("{selector} is valid"));
+        let page =
+            refusal(cluster, topology, selector).unwrap_or_else(|| panic!("{selector} is valid"));
         page.lines()
             .filter_map(|line| line.trim_start().strip_prefix("= help: "))
             .collect::<Vec<_>>()
@@ -152,27 +156,40 @@ mod tests {
         ] {
             for (wrong, right) in [
                 ("kind = 'crash'\nnodes = []", "kind = 'crash'\nnodes = '{}'"),
-                ("kind = 'crash'\nnodes = ['n0', 'no such node']", "kind = 'crash'\nnodes = ['n0', '{}']"),
+                (
+                    "kind = 'crash'\nnodes = ['n0', 'no such node']",
+                    "kind = 'crash'\nnodes = ['n0', '{}']",
+                ),
                 (
                     "kind = 'degrade'\nloss = 0.1\nlinks = { from = [], to = 'n0' }",
                     "kind = 'degrade'\nloss = 0.1\nlinks = { from = '{}', to = 'n0' }",
                 ),
             ] {
                 let advice = advice(cluster, topology, &format!("{FAULT}{wrong}"));
-                let split = advice.split_once(", or one of ").or_else(|| advice.split_once(" can hold "));
+                let split =
+                    advice.split_once(", or one of ").or_else(|| advice.split_once(" can hold "));
                 let (_, words) = split.unwrap_or_else(|| panic!("{advice}"));
                 for word in words.split(", ") {
                     let right = format!("{FAULT}{}", right.replace("{}", word));
-                    assert_eq!(refusal(cluster, topology, &right), None, "{cluster} {topology} {word}");
+                    assert_eq!(
+                        refusal(cluster, topology, &right),
+                        None,
+                        "{cluster} {topology} {word}"
+                    );
                 }
             }
-            let advice =
-                advice(cluster, topology, &format!("{FAULT}kind = 'partition'\ngroups = [[], 'n0']"));
+            let advice = advice(
+                cluster,
+                topology,
+                &format!("{FAULT}kind = 'partition'\ngroups = [[], 'n0']"),
+            );
             let (example, words) = advice.split_once("; a group can hold ").expect(&advice);
             let groups = example.strip_prefix("write ").expect(example);
             let right = format!("{FAULT}kind = 'partition'\n{groups}");
             assert_eq!(refusal(cluster, topology, &right), None, "{groups}");
-            assert!(!words.contains("each") && !words.contains("random") && !words.contains("leader"));
+            assert!(
+                !words.contains("each") && !words.contains("random") && !words.contains("leader")
+            );
         }
     }
 

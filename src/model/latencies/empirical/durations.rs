@@ -26,7 +26,12 @@ impl DurationFileError {
     }
 
     /// An error in a line, counted from 1.
-    pub(super) fn line(file: &str, line: usize, reason: &str, help: impl Into<String>) -> DurationFileError {
+    pub(super) fn line(
+        file: &str,
+        line: usize,
+        reason: &str,
+        help: impl Into<String>,
+    ) -> DurationFileError {
         DurationFileError::file(format!("line {line} of {}: {reason}", file.escape_debug()), help)
     }
 }
@@ -48,9 +53,13 @@ impl Unit {
     }
 }
 
-/// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion. `item`
-/// is `line` or `cell`, for error messages.
-pub(super) fn parse_duration(text: &str, unit: Option<Unit>, item: &str) -> Result<Span, (String, String)> {
+/// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion.
+/// `item` is `line` or `cell`, for error messages.
+pub(super) fn parse_duration(
+    text: &str,
+    unit: Option<Unit>,
+    item: &str,
+) -> Result<Span, (String, String)> {
     let quoted_text = quoted(text);
     let error = |reason: String, help: String| Err((reason, help));
     match (text.parse::<f64>(), unit) {
@@ -73,15 +82,18 @@ pub(super) fn parse_duration(text: &str, unit: Option<Unit>, item: &str) -> Resu
                 ParseSpanError::TooPrecise(_) | ParseSpanError::TooLong => why.to_string(),
                 _ => format!("{quoted_text} is not a duration"),
             };
-            let help =
-                format!("write one duration per {item}, such as 12.3ms; put # before headings and comments");
+            let help = format!(
+                "write one duration per {item}, such as 12.3ms; put # before headings and comments"
+            );
             error(reason, help)
         }),
         (Err(_), Some(_)) => {
             let help = if text.parse::<Span>().is_ok() {
                 format!("the {item}s contain units: leave out unit")
             } else {
-                format!("write one number per {item}, such as 12.3; put # before headings and comments")
+                format!(
+                    "write one number per {item}, such as 12.3; put # before headings and comments"
+                )
             };
             error(format!("{quoted_text} is not a number"), help)
         }

@@ -1,5 +1,5 @@
-//! Values one per line, or in a column of a table. Blank lines and lines that start with `#` are skipped. Any
-//! other heading is an error, unless it names the column.
+//! Values one per line, or in a column of a table. Blank lines and lines that start with `#` are
+//! skipped. Any other heading is an error, unless it names the column.
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 
@@ -9,7 +9,11 @@ use crate::base::config::closest_match;
 use crate::base::units::time::Span;
 
 /// Reads one value per line.
-pub(super) fn read_lines(file: &str, text: &str, unit: Option<Unit>) -> Result<Vec<Span>, DurationFileError> {
+pub(super) fn read_lines(
+    file: &str,
+    text: &str,
+    unit: Option<Unit>,
+) -> Result<Vec<Span>, DurationFileError> {
     let mut durations = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();
@@ -58,9 +62,12 @@ pub(super) fn read_column(
             Ok(value) => durations.push(value),
             Err((reason, help)) => {
                 let is_first = durations.is_empty();
-                let help = if is_first && matches!(column, Column::Numbered(_)) && row.get(position).is_some()
+                let help = if is_first
+                    && matches!(column, Column::Numbered(_))
+                    && row.get(position).is_some()
                 {
-                    "if this line is a heading, write the name of the column: column = \"…\"".to_owned()
+                    "if this line is a heading, write the name of the column: column = \"…\""
+                        .to_owned()
                 } else {
                     help
                 };
@@ -72,10 +79,15 @@ pub(super) fn read_column(
 }
 
 /// The index of the named column in `heading`.
-fn column_index(file: &str, heading: &StringRecord, column: &Column) -> Result<usize, DurationFileError> {
+fn column_index(
+    file: &str,
+    heading: &StringRecord,
+    column: &Column,
+) -> Result<usize, DurationFileError> {
     let Column::Named(name) = column else { return Ok(0) };
     let file_name = file.escape_debug();
-    let error = |reason: String, help: String| Err(DurationFileError { key: "column", reason, help });
+    let error =
+        |reason: String, help: String| Err(DurationFileError { key: "column", reason, help });
     let mut places =
         heading.iter().enumerate().filter(|(_, cell)| cell == name).map(|(position, _)| position);
     match (places.next(), places.next()) {
@@ -87,8 +99,8 @@ fn column_index(file: &str, heading: &StringRecord, column: &Column) -> Result<u
         (None, _) => {
             let listed: Vec<String> = heading.iter().take(20).map(quoted).collect();
             let closest = closest_match(name, heading.iter());
-            let closest =
-                closest.map_or(String::new(), |closest| format!("did you mean {}? ", quoted(closest)));
+            let closest = closest
+                .map_or(String::new(), |closest| format!("did you mean {}? ", quoted(closest)));
             let help = format!("{closest}the columns are {}", listed.join(", "));
             error(format!("{file_name} has no column {}", quoted(name)), help)
         }
@@ -109,14 +121,15 @@ fn cell_of(row: &StringRecord, position: usize) -> Result<&str, (String, String)
                 1 => "1 cell".to_owned(),
                 count => format!("{count} cells"),
             };
-            let help = "check the separator (comma for csv, tab for tsv) and the number of cells in each row";
+            let help = "check the separator (comma for csv, tab for tsv) and the number of cells \
+                in each row";
             Err((format!("there is no column {number} in a row of {cells}"), help.to_owned()))
         }
     }
 }
 
-/// The line of `text` in which `row` starts, counted from 1. The position given by the CSV reader may be
-/// before skipped lines.
+/// The line of `text` in which `row` starts, counted from 1. The position given by the CSV reader
+/// may be before skipped lines.
 fn line_of(text: &str, row: &StringRecord) -> usize {
     let start = row.position().map_or(0, |position| position.byte() as usize).min(text.len());
     let mut row_start = start;

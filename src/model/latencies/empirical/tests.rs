@@ -33,9 +33,19 @@ fn a_column_is_found_by_its_name_or_its_number() {
     let named = |name: &str| Column::Named(name.to_owned());
     for (format, text, column, nanos) in [
         (Format::Csv, "a,b\n1,2\n3,4\n", named("b"), &[2_000, 4_000][..]),
-        (Format::Csv, "# first\n\n a , b \r\n 1 , 2 \r\n\r\n#x\r\n3,4", named("b"), &[2_000, 4_000]),
+        (
+            Format::Csv,
+            "# first\n\n a , b \r\n 1 , 2 \r\n\r\n#x\r\n3,4",
+            named("b"),
+            &[2_000, 4_000],
+        ),
         (Format::Csv, "1,2\n3,4\n", Column::Numbered(1), &[1_000, 3_000]),
-        (Format::Csv, "\u{feff}\"pause, us\",b\n\"1\",\"x\ny\"\n2,z\n", named("pause, us"), &[1_000, 2_000]),
+        (
+            Format::Csv,
+            "\u{feff}\"pause, us\",b\n\"1\",\"x\ny\"\n2,z\n",
+            named("pause, us"),
+            &[1_000, 2_000],
+        ),
         (Format::Csv, "1,2\n3\n", Column::Numbered(1), &[1_000, 3_000]),
         (Format::Tsv, "a\tb, c\n1\t2\n", named("b, c"), &[2_000]),
         (Format::Tsv, "1\t2.5\n", Column::Numbered(2), &[2_500]),
@@ -51,16 +61,32 @@ fn an_invalid_column_is_reported_with_its_line() {
         ("", named("b"), "file: log holds no rows"),
         ("a,b\n", named("b"), "file: log holds no rows"),
         ("a,pause_ms\n1,2\n", named("pause"), "column: log has no column `pause`"),
-        ("a,pause_ms\n1,2\n", named("pausems"), "did you mean `pause_ms`? the columns are `a`, `pause_ms`"),
+        (
+            "a,pause_ms\n1,2\n",
+            named("pausems"),
+            "did you mean `pause_ms`? the columns are `a`, `pause_ms`",
+        ),
         ("b,b\n1,2\n", named("b"), "column: log has more than one column `b`"),
         ("a;b\n1;2\n", named("b"), "the columns are `a;b`"),
-        ("a,b\n1,2\n\n# x\n3\n", named("b"), "line 5 of log: there is no column 2 in a row of 1 cell"),
+        (
+            "a,b\n1,2\n\n# x\n3\n",
+            named("b"),
+            "line 5 of log: there is no column 2 in a row of 1 cell",
+        ),
         ("1,2\n", Column::Numbered(3), "line 1 of log: there is no column 3 in a row of 2 cells"),
-        ("a,b\n1,2\n", Column::Numbered(2), "line 1 of log: `b` is not a number = if this line is a heading"),
+        (
+            "a,b\n1,2\n",
+            Column::Numbered(2),
+            "line 1 of log: `b` is not a number = if this line is a heading",
+        ),
         ("a,b\n1,\n", named("b"), "line 2 of log: column 2 is empty"),
         ("a,b\r\n1,2\r\n\r\n3,NA\r\n", named("b"), "line 4 of log: `NA` is not a number"),
         ("a,b\n1,-2\n", named("b"), "line 2 of log: `-2` is not a valid duration"),
-        ("a,b\n1,2ms\n", named("b"), "line 2 of log: `2ms` is not a number = the cells contain units"),
+        (
+            "a,b\n1,2ms\n",
+            named("b"),
+            "line 2 of log: `2ms` is not a number = the cells contain units",
+        ),
         ("a,b\n\"x\ny\",1\n3,4 5\n", named("b"), "line 4 of log: `4 5` is not a number"),
     ] {
         let error = in_column(Format::Csv, text, column).expect_err(text);
@@ -85,7 +111,11 @@ fn the_description_names_the_source() {
 #[test]
 fn keys_without_meaning_in_a_format_are_refused() {
     for (keys, reason, help) in [
-        ("format = \"pings\"", "\"pings\" is not a valid value of `format`", "did you mean \"ping\"?"),
+        (
+            "format = \"pings\"",
+            "\"pings\" is not a valid value of `format`",
+            "did you mean \"ping\"?",
+        ),
         (
             "format = \"gc\"",
             "\"gc\" is not a valid value of `format`",
@@ -95,13 +125,28 @@ fn keys_without_meaning_in_a_format_are_refused() {
         ("column = 2", "format \"lines\" has no columns", "format = \"csv\" or format = \"tsv\""),
         ("format = \"ping\"\ncolumn = 2", "format \"ping\" has no columns", "leave it out"),
         ("format = \"ping\"\nunit = \"ms\"", "format \"ping\" contains units", "leave unit out"),
-        ("format = \"jvm-gc\"\nunit = \"ms\"", "format \"jvm-gc\" contains units", "leave unit out"),
-        ("format = \"csv\"\ncolumn = 0", "expected the name or number of a column, found 0", "column = 3"),
-        ("format = \"csv\"\ncolumn = \" \"", "expected the name or number of a column", "column = 3"),
+        (
+            "format = \"jvm-gc\"\nunit = \"ms\"",
+            "format \"jvm-gc\" contains units",
+            "leave unit out",
+        ),
+        (
+            "format = \"csv\"\ncolumn = 0",
+            "expected the name or number of a column, found 0",
+            "column = 3",
+        ),
+        (
+            "format = \"csv\"\ncolumn = \" \"",
+            "expected the name or number of a column",
+            "column = 3",
+        ),
         ("format = \"csv\"\ncolumn = 1.5", "expected the name or number of a column", "column = 3"),
     ] {
         let page = distribution("1ms,64 bytes from a: seq=1 time=1 ms", keys).expect_err(keys);
-        assert!(page.contains(reason) && page.contains(help), "expected {reason} … {help} in\n{page}");
+        assert!(
+            page.contains(reason) && page.contains(help),
+            "expected {reason} … {help} in\n{page}"
+        );
         assert!(page.contains("1 error in"), "one error is reported once\n{page}");
     }
 }

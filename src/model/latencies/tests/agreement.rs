@@ -43,7 +43,8 @@ fn draws_follow_the_mean() {
         let distribution = distribution(keys);
         let seconds: Vec<f64> = draws(&distribution).into_iter().map(Span::seconds).collect();
         let mean = seconds.iter().sum::<f64>() / DRAWS as f64;
-        let squares: f64 = seconds.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
+        let squares: f64 =
+            seconds.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
         let error = (squares / DRAWS as f64).sqrt() / (DRAWS as f64).sqrt();
         let (difference, allowed) = ((mean - distribution.mean()).abs(), 4.0 * error + 1e-9);
         assert!(
@@ -93,7 +94,8 @@ fn the_cdf_reaches_each_level_at_its_quantile() {
 fn the_mean_is_the_area_above_the_cdf() {
     for (keys, _) in DISTRIBUTIONS {
         for cap in ["5.5ms", "17ms", "60ms", "900ms"] {
-            let lines = keys.lines().filter(|line| !line.starts_with("cap")).collect::<Vec<_>>().join("\n");
+            let lines =
+                keys.lines().filter(|line| !line.starts_with("cap")).collect::<Vec<_>>().join("\n");
             let distribution = distribution(&format!("cap = \"{cap}\"\n{lines}"));
             let top = distribution.quantile(1.0);
             // Cubic steps are finer near zero, where some densities are infinite.
@@ -109,7 +111,11 @@ fn the_mean_is_the_area_above_the_cdf() {
                 .sum();
             let mean = distribution.quantile(0.0) + area;
             let difference = (mean - distribution.mean()).abs();
-            assert!(difference < 2e-5 * mean, "{distribution}: area {mean}, mean {}", distribution.mean());
+            assert!(
+                difference < 2e-5 * mean,
+                "{distribution}: area {mean}, mean {}",
+                distribution.mean()
+            );
         }
     }
 }
@@ -156,8 +162,8 @@ fn extreme_parameters_give_valid_numbers() {
         "kind = \"weibull\"\nscale = \"1ns\"\nshape = 1000",
         "kind = \"pareto\"\nscale = \"3650d\"\nshape = 0.01",
         "kind = \"pareto\"\nscale = \"1ns\"\nshape = 1000",
-        "kind = \"mixture\"\nparts = [{ weight = 1e-9, kind = \"pareto\", scale = \"3650d\", shape = 0.01 }, \
-         { weight = 1e9, kind = \"constant\", value = \"0s\" }]",
+        "kind = \"mixture\"\nparts = [{ weight = 1e-9, kind = \"pareto\", scale = \"3650d\", \
+         shape = 0.01 }, { weight = 1e9, kind = \"constant\", value = \"0s\" }]",
     ] {
         for cap in ["", "\ncap = \"3650d\"", "\ncap = \"1ms\""] {
             if !cap.is_empty() && keys.contains("floor") {
@@ -188,7 +194,10 @@ fn the_tail_is_one_minus_the_cdf() {
             let duration = distribution.quantile(level);
             for seconds in [0.0, 0.5 * duration, duration, 1.5 * duration] {
                 let sum = distribution.cdf(seconds) + distribution.tail(seconds);
-                assert!((sum - 1.0).abs() < 1e-11, "{distribution}: at {seconds} the two add up to {sum}");
+                assert!(
+                    (sum - 1.0).abs() < 1e-11,
+                    "{distribution}: at {seconds} the two add up to {sum}"
+                );
             }
         }
     }

@@ -9,7 +9,12 @@ use crate::engine::protocol::Latency;
 fn errors_name_the_line() {
     let folder = tempfile::tempdir().unwrap();
     for (bytes, unit, reason, help) in [
-        (&b""[..], "", "durations.txt holds no durations", "write one duration per line, such as 12.3ms"),
+        (
+            &b""[..],
+            "",
+            "durations.txt holds no durations",
+            "write one duration per line, such as 12.3ms",
+        ),
         (b"# only\n\n", "", "durations.txt holds no durations", "write one duration per line"),
         (
             b"latency\n1ms\n",
@@ -17,9 +22,24 @@ fn errors_name_the_line() {
             "line 1 of durations.txt: `latency` is not a duration",
             "put # before headings",
         ),
-        (b"1ms\n\n12.3\n", "", "line 3 of durations.txt: `12.3` is a number without a unit", "unit = \"ms\""),
-        (b"1ms,2ms\n", "", "line 1 of durations.txt: `1ms,2ms` is not a duration", "one duration per line"),
-        (b"1ms\n1,5ms\n", "", "line 2 of durations.txt: `1,5ms` is not a duration", "one duration per line"),
+        (
+            b"1ms\n\n12.3\n",
+            "",
+            "line 3 of durations.txt: `12.3` is a number without a unit",
+            "unit = \"ms\"",
+        ),
+        (
+            b"1ms,2ms\n",
+            "",
+            "line 1 of durations.txt: `1ms,2ms` is not a duration",
+            "one duration per line",
+        ),
+        (
+            b"1ms\n1,5ms\n",
+            "",
+            "line 2 of durations.txt: `1,5ms` is not a duration",
+            "one duration per line",
+        ),
         (b"0.5ns\n", "", "`0.5ns` is finer than a nanosecond", "one duration per line"),
         (b"3651d\n", "", "at most ten years", "one duration per line"),
         (b"1ms\nab\xff\n", "", "line 2 of durations.txt is not UTF-8", "plain text"),
@@ -37,7 +57,12 @@ fn errors_name_the_line() {
             "line 1 of durations.txt: `1e300` is not a valid duration",
             "between 0 and ten years",
         ),
-        (b"nan\n", "s", "line 1 of durations.txt: `nan` is not a valid duration", "between 0 and ten years"),
+        (
+            b"nan\n",
+            "s",
+            "line 1 of durations.txt: `nan` is not a valid duration",
+            "between 0 and ten years",
+        ),
         (b"12.3ms\n", "ms", "line 1 of durations.txt: `12.3ms` is not a number", "leave out unit"),
         (b"ms\n", "ms", "line 1 of durations.txt: `ms` is not a number", "put # before headings"),
         (
@@ -53,7 +78,10 @@ fn errors_name_the_line() {
             keys += &format!("unit = \"{unit}\"\n");
         }
         let page = read_in(folder.path(), &keys).expect_err(reason);
-        assert!(page.contains(reason) && page.contains(help), "expected {reason} … {help} in\n{page}");
+        assert!(
+            page.contains(reason) && page.contains(help),
+            "expected {reason} … {help} in\n{page}"
+        );
         assert!(page.contains("1 error in"), "one error is reported once\n{page}");
     }
 }
@@ -71,8 +99,8 @@ fn missing_and_huge_files_are_refused() {
         ("huge.txt", "huge.txt is larger than 64 MiB"),
         ("a\\u0000b", "a\\0b cannot be read"),
     ] {
-        let page =
-            read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"{file}\"")).expect_err(reason);
+        let page = read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"{file}\""))
+            .expect_err(reason);
         assert!(page.contains(reason), "expected {reason} in\n{page}");
     }
 }
@@ -90,9 +118,11 @@ fn files_from_all_systems_are_read() {
     ] {
         fs::write(folder.path().join("durations.txt"), bytes).unwrap();
         let unit = if unit.is_empty() { String::new() } else { format!("unit = \"{unit}\"") };
-        let distribution =
-            read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"durations.txt\"\n{unit}"))
-                .unwrap();
+        let distribution = read_in(
+            folder.path(),
+            &format!("kind = \"empirical\"\nfile = \"durations.txt\"\n{unit}"),
+        )
+        .unwrap();
         assert!(
             (distribution.mean() - mean).abs() <= 1e-12 * mean,
             "{distribution}: mean {}",

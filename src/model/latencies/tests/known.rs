@@ -117,7 +117,12 @@ const EXPECTED_VALUES: &[Row] = &[
         0.026_630_204_727_226,
     ),
     ("kind = \"empirical\"\nfile = \"durations.txt\"", (0.0015, 0.6), (0.8, 0.0123), 0.053_24),
-    ("kind = \"empirical\"\nfile = \"numbers.txt\"\nunit = \"ms\"", (0.2, 0.75), (0.5, 0.001), 0.066_05),
+    (
+        "kind = \"empirical\"\nfile = \"numbers.txt\"\nunit = \"ms\"",
+        (0.2, 0.75),
+        (0.5, 0.001),
+        0.066_05,
+    ),
     (
         "kind = \"mixture\"\nparts = [{ weight = 9, kind = \"constant\", value = \"1ms\" }, \
       { weight = 1, kind = \"uniform\", min = \"0s\", max = \"10ms\" }]",
@@ -164,7 +169,11 @@ fn levels_0_and_1_are_the_lowest_and_highest_latency() {
         ),
     ] {
         let distribution = distribution(keys);
-        assert_eq!((distribution.quantile(0.0), distribution.quantile(1.0)), (min, max), "{distribution}");
+        assert_eq!(
+            (distribution.quantile(0.0), distribution.quantile(1.0)),
+            (min, max),
+            "{distribution}"
+        );
         assert!(
             distribution.mean() == mean || (distribution.mean() - mean).abs() < 1e-12,
             "{distribution}: mean {}",
@@ -184,12 +193,16 @@ fn draws_never_change() {
             wrong += &format!("{distribution}: {draws:?}\n");
         }
     }
-    assert!(wrong.is_empty(), "this changes every result, so it needs a new engine revision\n{wrong}");
+    assert!(
+        wrong.is_empty(),
+        "this changes every result, so it needs a new engine revision\n{wrong}"
+    );
 }
 
 #[test]
 fn rare_draws_never_change() {
-    // Only rare draws reach the logarithms and exponentials in the ziggurat algorithm of `rand_distr`.
+    // Only rare draws reach the logarithms and exponentials in the ziggurat algorithm of
+    // `rand_distr`.
     let sum = |keys: &str| {
         let distribution = distribution(keys);
         let source = RandomStreams::new(2, 0).of(RandomPurpose::Latency);
@@ -227,6 +240,9 @@ fn extremely_rare_latencies_have_an_exact_tail() {
         ("kind = \"gamma\"\nmean = \"20ms\"\nshape = 2.0", 1.0, -41.425_127),
     ] {
         let found = libm::log10(distribution(keys).tail(seconds));
-        assert!((found - known).abs() < 5e-6 * known.abs().max(1.0), "{keys}: {found}, not {known}");
+        assert!(
+            (found - known).abs() < 5e-6 * known.abs().max(1.0),
+            "{keys}: {found}, not {known}"
+        );
     }
 }

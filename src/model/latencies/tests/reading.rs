@@ -6,7 +6,11 @@ use crate::engine::protocol::Latency;
 
 /// keys; error message; suggestion
 const WRONG: &[(&str, &str, &str)] = &[
-    ("value = \"1ms\"", "[latency] needs `kind`", "It can be constant, uniform, normal, log-normal"),
+    (
+        "value = \"1ms\"",
+        "[latency] needs `kind`",
+        "It can be constant, uniform, normal, log-normal",
+    ),
     ("kind = \"lognormal\"", "\"lognormal\" is not a latency kind", "did you mean \"log-normal\"?"),
     ("kind = \"constant\"", "latency kind \"constant\" needs `value`", "write value = \"10ms\""),
     ("kind = \"constant\"\nvalue = 10", "expected a duration, found 10", "write value = \"10s\""),
@@ -15,7 +19,11 @@ const WRONG: &[(&str, &str, &str)] = &[
         "`flor` is not a key of",
         "did you mean `floor`?",
     ),
-    ("kind = \"constant\"\nvalue = \"1ms\"\ncap = \"0s\"", "cap 0s must exceed floor 0s", "raise cap"),
+    (
+        "kind = \"constant\"\nvalue = \"1ms\"\ncap = \"0s\"",
+        "cap 0s must exceed floor 0s",
+        "raise cap",
+    ),
     (
         "kind = \"constant\"\nvalue = \"1ms\"\nfloor = \"2ms\"\ncap = \"2ms\"",
         "cap 2ms must exceed floor 2ms",
@@ -38,13 +46,21 @@ const WRONG: &[(&str, &str, &str)] = &[
         "expected a number from 0.01 to 1000, found 0.001",
         "",
     ),
-    ("kind = \"gamma\"\nmean = \"1s\"\nshape = -1", "expected a number from 0.01 to 1000, found -1", ""),
+    (
+        "kind = \"gamma\"\nmean = \"1s\"\nshape = -1",
+        "expected a number from 0.01 to 1000, found -1",
+        "",
+    ),
     (
         "kind = \"weibull\"\nscale = \"1s\"\nshape = 1001",
         "expected a number from 0.01 to 1000, found 1001",
         "",
     ),
-    ("kind = \"pareto\"\nscale = \"1s\"\nshape = inf", "expected a number from 0.01 to 1000, found inf", ""),
+    (
+        "kind = \"pareto\"\nscale = \"1s\"\nshape = inf",
+        "expected a number from 0.01 to 1000, found inf",
+        "",
+    ),
     ("kind = \"pareto\"\nscale = \"1s\"", "needs `shape`", "write shape = 2.0"),
     (
         "kind = \"log-normal\"",
@@ -56,14 +72,26 @@ const WRONG: &[(&str, &str, &str)] = &[
         "needs `median` and `p99`, or",
         "write median = \"2ms\" and p99 = \"40ms\", or median",
     ),
-    ("kind = \"log-normal\"\nmean = \"1ms\"\nsigma = 1", "`sigma` and `mean` exclude each other", "or"),
+    (
+        "kind = \"log-normal\"\nmean = \"1ms\"\nsigma = 1",
+        "`sigma` and `mean` exclude each other",
+        "or",
+    ),
     (
         "kind = \"log-normal\"\nmedian = \"1ms\"\np99 = \"2ms\"\nsigma = 1",
         "`median`, `p99` and `sigma` exclude each other",
         "write median = \"2ms\" and p99 = \"40ms\", or median",
     ),
-    ("kind = \"log-normal\"\nmedian = \"1ms\"\np99 = \"1ms\"", "p99 1ms must exceed median 1ms", "raise p99"),
-    ("kind = \"log-normal\"\nmedian = \"0s\"\nsigma = 1", "expected a duration above 0", "write median = "),
+    (
+        "kind = \"log-normal\"\nmedian = \"1ms\"\np99 = \"1ms\"",
+        "p99 1ms must exceed median 1ms",
+        "raise p99",
+    ),
+    (
+        "kind = \"log-normal\"\nmedian = \"0s\"\nsigma = 1",
+        "expected a duration above 0",
+        "write median = ",
+    ),
     (
         "kind = \"log-normal\"\nmedian = \"1ms\"\nsigma = 0",
         "expected a number from 0.000001 to 20, found 0",
@@ -82,7 +110,11 @@ const WRONG: &[(&str, &str, &str)] = &[
     ("kind = \"empirical\"", "needs `file`", "write file = \"durations.txt\""),
     ("kind = \"empirical\"\nfile = 3", "expected a text in quotes, found 3", ""),
     ("kind = \"mixture\"", "latency kind \"mixture\" needs `parts`", "write parts = [{ kind ="),
-    ("kind = \"mixture\"\nparts = []", "expected a list of tables, found an empty list", "write parts = [{"),
+    (
+        "kind = \"mixture\"\nparts = []",
+        "expected a list of tables, found an empty list",
+        "write parts = [{",
+    ),
     (
         "kind = \"mixture\"\nparts = { weight = 1 }",
         "expected a list of tables, found a table",
@@ -100,7 +132,8 @@ const WRONG: &[(&str, &str, &str)] = &[
         "weight = 1",
     ),
     (
-        "kind = \"mixture\"\nparts = [{ weight = 1, kind = \"mixture\", parts = [{ weight = 1, kind = \"gama\" }] }]",
+        "kind = \"mixture\"\nparts = [{ weight = 1, kind = \"mixture\", parts = [{ weight = 1, \
+         kind = \"gama\" }] }]",
         "\"gama\" is not a latency kind",
         "did you mean \"gamma\"?",
     ),
@@ -110,15 +143,20 @@ const WRONG: &[(&str, &str, &str)] = &[
 fn each_error_is_reported_once_with_a_suggestion() {
     for (keys, reason, help) in WRONG {
         let page = read_in(&folder(), keys).expect_err(keys);
-        assert!(page.contains(reason) && page.contains(help), "expected {reason} … {help} in\n{page}");
+        assert!(
+            page.contains(reason) && page.contains(help),
+            "expected {reason} … {help} in\n{page}"
+        );
         assert!(page.contains("1 error in"), "one error is reported once\n{page}");
     }
 }
 
 #[test]
 fn all_errors_are_reported_together() {
-    let page =
-        read_in(&folder(), "kind = \"gamma\"\nmean = 1\nshape = 0\nfloor = \"x\"\ncap = true\nbase = 1");
+    let page = read_in(
+        &folder(),
+        "kind = \"gamma\"\nmean = 1\nshape = 0\nfloor = \"x\"\ncap = true\nbase = 1",
+    );
     assert!(page.as_ref().is_err_and(|page| page.contains("5 errors in")), "{page:?}");
 }
 
@@ -157,9 +195,10 @@ fn a_distribution_in_a_scenario_can_be_read_back() {
         let document = crate::base::config::Document::parse("resolved.toml", &printed).unwrap();
         let latency = document.root().get(&["latency".to_owned()]).expect("it was written");
         let diagnostics = crate::base::error::Diagnostics::default();
-        let read_back = crate::base::config::read_table(latency, "latency", &diagnostics, |table| {
-            super::LatencyDistribution::read(table, &folder().as_path().into())
-        });
+        let read_back =
+            crate::base::config::read_table(latency, "latency", &diagnostics, |table| {
+                super::LatencyDistribution::read(table, &folder().as_path().into())
+            });
         assert_eq!(diagnostics.count(), 0, "{printed}");
         assert_eq!(
             read_back.map(|distribution| distribution.to_string()),
@@ -174,8 +213,14 @@ fn a_distribution_describes_itself() {
     for (keys, line) in [
         ("kind = \"constant\"\nvalue = \"10ms\"", "constant 10ms"),
         ("kind = \"uniform\"\nmin = \"5ms\"\nmax = \"15ms\"", "uniform from 5ms to 15ms"),
-        ("kind = \"normal\"\nmean = \"5ms\"\ndeviation = \"1ms\"", "normal, mean 5ms, deviation 1ms"),
-        ("kind = \"log-normal\"\nmedian = \"50ms\"\nsigma = 0.4", "log-normal, median 50ms, sigma 0.4"),
+        (
+            "kind = \"normal\"\nmean = \"5ms\"\ndeviation = \"1ms\"",
+            "normal, mean 5ms, deviation 1ms",
+        ),
+        (
+            "kind = \"log-normal\"\nmedian = \"50ms\"\nsigma = 0.4",
+            "log-normal, median 50ms, sigma 0.4",
+        ),
         (
             "kind = \"exponential\"\nmean = \"5ms\"\nfloor = \"1ms\"\ncap = \"1s\"",
             "exponential, mean 5ms, floor 1ms, cap 1s",
@@ -183,7 +228,10 @@ fn a_distribution_describes_itself() {
         ("kind = \"gamma\"\nmean = \"5ms\"\nshape = 2", "gamma, mean 5ms, shape 2"),
         ("kind = \"weibull\"\nscale = \"5ms\"\nshape = 2", "weibull, scale 5ms, shape 2"),
         ("kind = \"pareto\"\nscale = \"5ms\"\nshape = 2", "pareto, scale 5ms, shape 2"),
-        ("kind = \"empirical\"\nfile = \"durations.txt\"", "empirical, 5 durations from durations.txt"),
+        (
+            "kind = \"empirical\"\nfile = \"durations.txt\"",
+            "empirical, 5 durations from durations.txt",
+        ),
         (
             "kind = \"mixture\"\nparts = [{ weight = 2, kind = \"constant\", value = \"1ms\" }, \
              { weight = 1, kind = \"exponential\", mean = \"1s\" }]",

@@ -3,8 +3,8 @@
 use super::*;
 use crate::base::statistics::ComparisonEstimate;
 
-/// A run with crashes that are detected after these times in seconds, with so many wrong opinions and messages, and with
-/// `wrong_s` seconds of wrong opinions.
+/// A run with crashes that are detected after these times in seconds, with so many wrong opinions
+/// and messages, and with `wrong_s` seconds of wrong opinions.
 fn run(detection: &[u64], wrong_opinions: u64, sent: u64, wrong_s: u128) -> RunRecord {
     let mut run = quiet_run();
     let crash = |seconds: &u64| {
@@ -34,8 +34,8 @@ fn run(detection: &[u64], wrong_opinions: u64, sent: u64, wrong_s: u128) -> RunR
 fn all(reference: &[RunRecord], other: &[RunRecord], are_paired: bool) -> Vec<MetricDifference> {
     let [first, second] =
         [reference, other].map(|records| (Estimates::of(records), RunContributions::of(records)));
-    let [first, second] =
-        [&first, &second].map(|(estimates, parts)| ScenarioMetrics { estimates, contributions: parts });
+    let [first, second] = [&first, &second]
+        .map(|(estimates, parts)| ScenarioMetrics { estimates, contributions: parts });
     metric_differences(first, second, are_paired)
 }
 
@@ -66,9 +66,16 @@ fn differences_and_ratios_agree_with_the_values() {
                 assert!(apart.abs() <= 1e-9 * value.abs().max(1.0), "{name}: {gap:?}");
             }
             if let Some(gap) = ratio {
-                assert!((gap.estimate.value / (value / reference) - 1.0).abs() <= 1e-9, "{name}: {gap:?}");
+                assert!(
+                    (gap.estimate.value / (value / reference) - 1.0).abs() <= 1e-9,
+                    "{name}: {gap:?}"
+                );
             }
-            assert_eq!(ratio.is_some(), value > 0.0 && reference > 0.0 && value.is_finite(), "{name}");
+            assert_eq!(
+                ratio.is_some(),
+                value > 0.0 && reference > 0.0 && value.is_finite(),
+                "{name}"
+            );
         }
     }
 }
@@ -82,7 +89,10 @@ fn totals_are_compared_over_all_runs() {
     // 200 and 240 more: a standard error of 20 for the mean, of 40 for the total.
     let half = 12.706_204_736_174_7 * 40.0;
     let (low, high) = ends(sent.difference).expect("two runs");
-    assert!((low - (440.0 - half)).abs() < 1e-9 && (high - (440.0 + half)).abs() < 1e-9, "{low} {high}");
+    assert!(
+        (low - (440.0 - half)).abs() < 1e-9 && (high - (440.0 + half)).abs() < 1e-9,
+        "{low} {high}"
+    );
     let (low, high) = ends(sent.ratio).expect("two runs");
     assert!(low == high && (low - 3.0).abs() < 1e-12, "{low} {high}");
     assert_eq!(sent.method, Some(IntervalMethod::Paired));
@@ -111,18 +121,27 @@ fn without_events_in_either_scenario_the_difference_is_zero_without_an_interval(
     let wrong_opinions = one(&all, "wrong_opinions");
     let (low, high) = ends(wrong_opinions.difference).expect("it is a count");
     assert!((high - 3.688_879).abs() < 1e-5 && low == -high, "{low} {high}");
-    assert_eq!((wrong_opinions.method, value(wrong_opinions.ratio)), (Some(IntervalMethod::Counts), None));
+    assert_eq!(
+        (wrong_opinions.method, value(wrong_opinions.ratio)),
+        (Some(IntervalMethod::Counts), None)
+    );
     let certain = one(&all, "detection_s_mean");
-    assert_eq!((ends(certain.difference), certain.method), (Some((0.0, 0.0)), Some(IntervalMethod::Paired)));
+    assert_eq!(
+        (ends(certain.difference), certain.method),
+        (Some((0.0, 0.0)), Some(IntervalMethod::Paired))
+    );
 }
 
 #[test]
 fn rare_events_are_compared_by_their_counts() {
     let (none, some) = (run(&[], 0, 1, 0), run(&[], 12, 1, 3));
     let all = all(&[none], &[some], true);
-    for name in
-        ["wrong_opinions", "wrong_opinions_per_pair_day", "false_positives", "false_positives_per_node_day"]
-    {
+    for name in [
+        "wrong_opinions",
+        "wrong_opinions_per_pair_day",
+        "false_positives",
+        "false_positives_per_node_day",
+    ] {
         let found = one(&all, name);
         let (low, high) = ends(found.ratio).expect("one run is enough for an exact limit");
         assert!((low - 3.53).abs() < 0.01 && high.is_infinite(), "{name} {low} {high}");
@@ -178,7 +197,11 @@ fn with_different_numbers_of_runs_only_rates_are_compared() {
     }
     for name in ["wrong_opinions_per_pair_day", "messages_per_s", "detection_s_mean"] {
         let rate = one(&all, name);
-        assert_eq!((rate.method, rate.no_interval_reason), (Some(IntervalMethod::Unpaired), None), "{name}");
+        assert_eq!(
+            (rate.method, rate.no_interval_reason),
+            (Some(IntervalMethod::Unpaired), None),
+            "{name}"
+        );
     }
     assert_eq!(one(&all, "leaderless_s").no_interval_reason, Some(NoIntervalReason::MissingValue));
 }

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::NetworkReadContext;
 use crate::base::config::{
-    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, optional,
+    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType,
+    optional,
 };
 use crate::base::units::time::Span;
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
@@ -17,12 +18,14 @@ crate::table! {
         pub latency: LatencyDistribution = optional::<LatencyDistribution>().or("1 ms")
             => latency.unwrap_or_else(|| context.default.latency.clone()),
         /// The probability that a message is lost.
-        pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`") => loss.unwrap_or(context.default.loss),
+        pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
+            => loss.unwrap_or(context.default.loss),
         /// The probability that a message arrives twice. Not with `"tcp"`.
         pub duplicate: f64 = optional::<f64>().between(0, 1).or("`0.0`")
             => duplicate.unwrap_or(context.default.duplicate),
         /// Additional losses that come in bursts.
-        pub bursts: Option<BurstLoss> = optional::<BurstLoss>() => bursts.or(context.default.bursts),
+        pub bursts: Option<BurstLoss> = optional::<BurstLoss>()
+            => bursts.or(context.default.bursts),
         /// Lost messages are gone, or are sent again.
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.default.transport),
@@ -62,15 +65,16 @@ impl DeliveryConfig {
         }
         let is_tcp = self.transport == TransportKind::Tcp;
         if table.has("rto") && !is_tcp {
-            let reason = "`rto` has no effect with transport = \"udp\", which never sends a message again";
+            let reason =
+                "`rto` has no effect with transport = \"udp\", which never sends a message again";
             table.report("rto", reason, "write transport = \"tcp\", or delete rto");
         }
         if is_tcp && !table.has("duplicate") {
             self.duplicate = 0.0;
         }
         if is_tcp && self.duplicate > 0.0 {
-            let reason =
-                "`duplicate` has no effect with transport = \"tcp\", which never delivers a message twice";
+            let reason = "`duplicate` has no effect with transport = \"tcp\", which never delivers \
+                a message twice";
             table.report("duplicate", reason, "delete duplicate, or write transport = \"udp\"");
         }
     }

@@ -1,5 +1,5 @@
-//! Settings that users of a system have, but that its preset lacks. They get a note instead of an error, so that a whole
-//! configuration can be entered.
+//! Settings that users of a system have, but that its preset lacks. They get a note instead of an
+//! error, so that a whole configuration can be entered.
 
 use crate::base::config::{Document, Table, TableReader, parse_path, required};
 use crate::model::scenario::{Description, Scenario};

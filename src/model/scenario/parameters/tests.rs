@@ -3,7 +3,8 @@
 use crate::base::config::Document;
 use crate::model::scenario::{Scenario, built_in, full_path};
 
-/// A system with these arguments of `--set`, separated by spaces. Names can have any of their spellings.
+/// A system with these arguments of `--set`, separated by spaces. Names can have any of their
+/// spellings.
 fn read(system: &str, sets: &str) -> Result<Scenario, String> {
     let system = built_in::find(system).expect(system);
     let mut document = Document::parse(system.path, system.text)?;
@@ -24,16 +25,18 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
             };
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             // Twice as much would break a rule of the system.
-            let is_limited = ["leader-elect-renew-deadline", "loop_wait", "retry_timeout", "quorum"]
-                .contains(&&**name)
-                || name.ends_with(".probe_timeout");
+            let is_limited =
+                ["leader-elect-renew-deadline", "loop_wait", "retry_timeout", "quorum"]
+                    .contains(&&**name)
+                    || name.ends_with(".probe_timeout");
             let value = match default {
                 0.0 => 1000.0,
                 ..1.0 => default - parameter.step,
                 _ if is_limited => default / 2.0,
                 _ => default * 2.0,
             };
-            let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
+            let change =
+                format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
             assert_eq!(with(value).changed_parameters()[0], change);
         }
     }
@@ -54,13 +57,14 @@ fn a_parameter_sets_the_keys_that_depend_on_it() {
         (
             "zookeeper-session",
             "sessionTimeout=45s",
-            "detector.timeout=45s topology.interval=15s network.reconnect_after=15s network.connect_timeout=15s",
+            "detector.timeout=45s topology.interval=15s network.reconnect_after=15s \
+             network.connect_timeout=15s",
         ),
         (
             "etcd-raft",
             "heartbeat-interval=300 election-timeout=2s",
-            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] detector.timeout=3.3s \
-             topology.tick=300ms network.connect_timeout=3s",
+            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] \
+             detector.timeout=3.3s topology.tick=300ms network.connect_timeout=3s",
         ),
     ] {
         let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();
@@ -78,7 +82,11 @@ fn settings_are_accepted_as_configurations_write_them() {
         ("akka-cluster", "akka.cluster.failure-detector.threshold=12", "detector.threshold=12.0"),
         ("eureka", "eureka.instance.lease-renewal-interval-in-seconds=10", "topology.interval=10s"),
         ("memberlist-lan", "SuspicionMult=6", "topology.suspicion_mult=6"),
-        ("kubernetes-liveness", "livenessProbe.initialDelaySeconds=30", "verdict.initial_delay=30s"),
+        (
+            "kubernetes-liveness",
+            "livenessProbe.initialDelaySeconds=30",
+            "verdict.initial_delay=30s",
+        ),
         ("consul-check", "failures_before_critical=0", ""),
     ] {
         let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();
@@ -108,7 +116,11 @@ fn what_the_system_refuses_is_an_error() {
         ("cassandra", "phi=9", "use phi_convict_threshold"),
         ("cassandra", "detector={kind='misses'} phi_convict_threshold=9", "has no effect"),
         ("kubernetes-liveness", "periodSeconds=1500ms", "must be a multiple of 1"),
-        ("kubernetes-liveness", "startupProbe.periodSeconds=5", "is not a parameter of this system"),
+        (
+            "kubernetes-liveness",
+            "startupProbe.periodSeconds=5",
+            "is not a parameter of this system",
+        ),
         ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
         ("etcd-raft", "heartbeat-interval=300", "at least 5 times heartbeat-interval"),
         ("etcd-raft", "rules.0.when=timeout<1s", "this is not a parameter"),
@@ -157,7 +169,9 @@ fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
             ["# kube-controller-manager", "--node-monitor-grace-period=30s"]
         );
     }
-    assert!(read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty());
+    assert!(
+        read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty()
+    );
 }
 
 #[test]

@@ -17,12 +17,24 @@ fn values_at(sweep: &str, path: &str) -> Vec<String> {
 #[test]
 fn a_case_sets_several_keys_under_one_name() {
     for (sweep, path, values) in [
-        ("[sweep.cases.quiet]\n[sweep.cases.bad]\n'network.loss' = 0.1", "network.loss", &["", "0.1"][..]),
+        (
+            "[sweep.cases.quiet]\n[sweep.cases.bad]\n'network.loss' = 0.1",
+            "network.loss",
+            &["", "0.1"][..],
+        ),
         ("[sweep.cases.b]\nseed = 1\n[sweep.cases.a]\nseed = 2", "seed", &["1", "2"]),
         // Nested tables continue the path, tables in braces are values.
         ("sweep.cases = { a = { 'network.loss' = 0.1 } }", "network.loss", &["0.1"]),
-        ("[sweep.cases.a.detector]\nmisses = 7", "detector", &["{ kind = \"misses\", misses = 7 }"]),
-        ("[sweep.cases.a]\ndetector.misses = 7", "detector", &["{ kind = \"misses\", misses = 7 }"]),
+        (
+            "[sweep.cases.a.detector]\nmisses = 7",
+            "detector",
+            &["{ kind = \"misses\", misses = 7 }"],
+        ),
+        (
+            "[sweep.cases.a]\ndetector.misses = 7",
+            "detector",
+            &["{ kind = \"misses\", misses = 7 }"],
+        ),
         ("[sweep.cases.a]\ndetector = { kind = 'phi' }", "detector", &["{ kind = \"phi\" }"]),
         // Whole tables are set before their keys.
         (
@@ -49,8 +61,8 @@ fn a_case_sets_several_keys_under_one_name() {
 
 #[test]
 fn cases_are_the_first_axis_and_labelled_by_their_names() {
-    let cases =
-        "[sweep]\nseed = [1, 2]\n[sweep.cases.quiet]\n[sweep.cases.\"GC pauses\"]\n'network.loss' = 0.1";
+    let cases = "[sweep]\nseed = [1, 2]\n[sweep.cases.quiet]\n[sweep.cases.\"GC pauses\"]\n\
+        'network.loss' = 0.1";
     let (_, sweep) = extract(cases, &[], &[]).expect("a sweep");
     assert_eq!(sweep.columns(), ["case", "seed"]);
     assert_eq!(labels(&sweep), ["quiet,1", "quiet,2", "GC pauses,1", "GC pauses,2"]);
@@ -67,7 +79,11 @@ fn cases_are_the_first_axis_and_labelled_by_their_names() {
 #[test]
 fn cases_keep_the_traffic_if_they_set_only_detector_and_verdict() {
     for (cases, detectors) in [
-        ("[sweep.cases.a]\n'detector.misses' = 4\n[sweep.cases.b]\n'verdict.confirm_after' = '1s'", true),
+        (
+            "[sweep.cases.a]\n'detector.misses' = 4\n[sweep.cases.b]\n\
+             'verdict.confirm_after' = '1s'",
+            true,
+        ),
         ("[sweep.cases.a]\n[sweep.cases.b]\n'detector.misses' = 4", true),
         ("[sweep.cases.a]\n'detector.misses' = 4\n[sweep.cases.b]\n'network.loss' = 0.1", false),
         ("[sweep.cases.a]\n'network.loss' = 0.1", false),
@@ -93,14 +109,19 @@ fn errors_in_cases_have_a_position() {
             "a.toml:7:1: `seed` is swept and also set in the case `a`",
         ),
         (
-            "[sweep]\n'detector.misses' = [1]\n[sweep.cases.a]\ndetector = { kind = 'misses', misses = 1 }",
+            "[sweep]\n'detector.misses' = [1]\n[sweep.cases.a]\n\
+             detector = { kind = 'misses', misses = 1 }",
             "a.toml:7:1: `detector.misses` is swept and also set in the case `a`",
         ),
         (
-            "[sweep]\ndetector = [{ kind = 'misses', misses = 1 }]\n[sweep.cases.a]\n'detector.misses' = 1",
+            "[sweep]\ndetector = [{ kind = 'misses', misses = 1 }]\n[sweep.cases.a]\n\
+             'detector.misses' = 1",
             "a.toml:7:1: `detector` is swept and also set in the case `a`",
         ),
-        ("[sweep.cases.a]\n'seed' = 1\n'seed ' = 2", "a.toml:6:1: `seed` is set twice in the case `a`"),
+        (
+            "[sweep.cases.a]\n'seed' = 1\n'seed ' = 2",
+            "a.toml:6:1: `seed` is set twice in the case `a`",
+        ),
         (
             "[sweep.cases.a]\nnetwork = { loss = 0.1 }\n'network.loss' = 0.2",
             "a.toml:6:1: `network.loss` is set twice in the case `a`",
@@ -130,8 +151,10 @@ fn an_argument_that_every_case_overrides_is_rejected() {
         let text = format!("{}{cases}", super::SMALL);
         let mut document = crate::base::config::Document::parse("a.toml", &text).expect("TOML");
         document.set("seed=7").expect("a value");
-        let error =
-            super::Sweep::extract(&mut document, &[], &[]).err().map(String::from).unwrap_or_default();
+        let error = super::Sweep::extract(&mut document, &[], &[])
+            .err()
+            .map(String::from)
+            .unwrap_or_default();
         assert_eq!(
             error.contains("`--set seed=7` has no effect: every case sets `seed`"),
             is_rejected,

@@ -8,7 +8,10 @@ fn errors_have_a_position_a_reason_and_help() {
         ("sweep = 3", &["a.toml:4:1: [sweep] must be a table, found 3"][..]),
         ("[sweep]", &["a.toml:4:2: the sweep has no values", "write a path and its values"]),
         ("[sweep]\nwhere = 'true'", &["the sweep has no values"]),
-        ("[sweep]\nseed = []", &["a.toml:5:8: the list of values is empty", "write a list such as"]),
+        (
+            "[sweep]\nseed = []",
+            &["a.toml:5:8: the list of values is empty", "write a list such as"],
+        ),
         ("[sweep]\nseed = 3", &["a.toml:5:8: expected several values, found 3"]),
         ("[sweep]\nseed = true", &["expected several values, found true"]),
         ("[sweep]\ntopology = {}", &["expected several values, found a table"]),
@@ -17,7 +20,10 @@ fn errors_have_a_position_a_reason_and_help() {
         ("[sweep]\nseed = [1, 2, 1]", &["a.toml:5:15: 1 appears twice"]),
         ("[sweep]\n'network.loss' = [0, 0.0]", &["0.0 appears twice"]),
         ("[sweep]\nduration = ['60s', '1m']", &["a.toml:5:20: \"1m\" appears twice"]),
-        ("[sweep]\ndetector = [{ kind = 'phi' }, { kind = 'phi' }]", &["{ kind = \"phi\" } appears twice"]),
+        (
+            "[sweep]\ndetector = [{ kind = 'phi' }, { kind = 'phi' }]",
+            &["{ kind = \"phi\" } appears twice"],
+        ),
         ("[sweep]\n'seed' = [1]\n'seed ' = [2]", &["a.toml:6:1: `seed` is swept twice"]),
         ("[sweep]\n'a.b' = [1]\na.b = [2]", &["`a.b` is swept twice", "one list"]),
         ("[sweep]\n'a..b' = [1]", &["a.toml:5:1: `a..b` is not a path"]),
@@ -25,17 +31,33 @@ fn errors_have_a_position_a_reason_and_help() {
         ("[sweep]\nsweep.seed = [1]", &["a.toml:5:7: a sweep cannot sweep itself"]),
         (
             "[sweep]\ndetector = [{ kind = 'misses', misses = 3 }]\n'detector.misses' = [4]",
-            &["a.toml:6:1: `detector.misses` is swept and also contained in the values of `detector`"],
+            &["a.toml:6:1: `detector.misses` is swept and also contained in the values of \
+                 `detector`"],
         ),
         (
             "[sweep]\na = '0..9999'\nb = '0..9999'",
             &["a.toml:4:2: 10000 × 10000 combinations are more than the limit of 10000000"],
         ),
-        ("[sweep]\nseed = [1]\nwhere = 3", &["a.toml:6:9: expected a condition in quotes, found 3"]),
-        ("[sweep]\nseed = [1]\nwhere = []", &["expected a condition in quotes, found an empty list"]),
-        ("[sweep]\nseed = [1]\nwhere = 'seed ='", &["a.toml:6:15: `=` is not a valid operator", "write =="]),
-        ("[sweep]\nseed = [1]\nwhere = \"a ==\\u0020\"", &["a.toml:6:9: the condition is incomplete"]),
-        ("[sweep]\nseed = [1]\nwhere = ['true', 'seed <']", &["a.toml:6:25: the condition is incomplete"]),
+        (
+            "[sweep]\nseed = [1]\nwhere = 3",
+            &["a.toml:6:9: expected a condition in quotes, found 3"],
+        ),
+        (
+            "[sweep]\nseed = [1]\nwhere = []",
+            &["expected a condition in quotes, found an empty list"],
+        ),
+        (
+            "[sweep]\nseed = [1]\nwhere = 'seed ='",
+            &["a.toml:6:15: `=` is not a valid operator", "write =="],
+        ),
+        (
+            "[sweep]\nseed = [1]\nwhere = \"a ==\\u0020\"",
+            &["a.toml:6:9: the condition is incomplete"],
+        ),
+        (
+            "[sweep]\nseed = [1]\nwhere = ['true', 'seed <']",
+            &["a.toml:6:25: the condition is incomplete"],
+        ),
         // All errors are reported at once.
         (
             "[sweep]\nseed = []\n'a..b' = [1]\nwhere = 3",
@@ -68,9 +90,13 @@ fn an_error_in_an_argument_shows_the_argument() {
 
 #[test]
 fn arguments_without_effect_are_rejected() {
-    let text = format!("{}[sweep]\n'topology.interval' = ['1s', '2s']\ndetector = '1..2'", super::SMALL);
+    let text =
+        format!("{}[sweep]\n'topology.interval' = ['1s', '2s']\ndetector = '1..2'", super::SMALL);
     for (set, words) in [
-        ("topology.interval=3s", "`--set topology.interval=3s` has no effect: `topology.interval` is swept"),
+        (
+            "topology.interval=3s",
+            "`--set topology.interval=3s` has no effect: `topology.interval` is swept",
+        ),
         ("detector.misses=4", "`detector` is swept"),
     ] {
         let mut document = crate::base::config::Document::parse("a.toml", &text).expect("TOML");
@@ -102,7 +128,10 @@ fn an_error_in_a_cell_points_to_the_axis() {
         ),
         ("[sweep]\n'topology.interval' = '0s..2s step 1s'", &["5:23: expected a duration above 0"]),
         ("[sweep]\n'faults.0.at' = ['1m']", &["a.toml:5:1: [[faults]] must be a list of tables"]),
-        ("[sweep]\n'duration.minutes' = [1]", &["a.toml:5:1: expected a duration above 0, found a table"]),
+        (
+            "[sweep]\n'duration.minutes' = [1]",
+            &["a.toml:5:1: expected a duration above 0, found a table"],
+        ),
         (
             "[sweep]\n'detector.kind' = ['phi', 'fi']",
             &["a.toml:3:", "`misses` is not a key of detector kind"],

@@ -13,8 +13,10 @@ fn parsed(text: &str) -> Result<Formula, FormulaError> {
 
 /// Evaluates the condition `text` for a document with values of all types.
 fn evaluate(text: &str) -> Result<Option<bool>, FormulaError> {
-    let document = "timeout = '10s'\ninterval = '5s'\nloss = 0.3\nnodes = 40\nname = 'five'\nfast = true\n\
-        list = [1, 2]\n[detector]\nkind = 'phi'\nthreshold = 8\n[regions]\nus-east = 3\n[[faults]]\nat = '1m'\n";
+    let document = "timeout = '10s'\ninterval = '5s'\nloss = 0.3\nnodes = 40\nname = 'five'\n\
+        fast = true\n\
+        list = [1, 2]\n[detector]\nkind = 'phi'\nthreshold = 8\n[regions]\nus-east = 3\n\
+        [[faults]]\nat = '1m'\n";
     parsed(text)?.matches(Document::parse("a.toml", document).expect("TOML").root())
 }
 
@@ -99,8 +101,16 @@ fn errors_in_conditions_have_a_position() {
         ("timeout > 1e999", 10..15, "is not a number"),
         ("timeout % 2 == 0", 8..9, "`%` is not a valid operator"),
         ("timeout > 3", 0..11, "`>` cannot be used with the duration 10s and the number 3"),
-        ("2 * (timeout + 3) > 1s", 4..17, "`+` cannot be used with the duration 10s and the number 3"),
-        ("timeout * interval > 1s", 0..18, "`*` cannot be used with the duration 10s and the duration 5s"),
+        (
+            "2 * (timeout + 3) > 1s",
+            4..17,
+            "`+` cannot be used with the duration 10s and the number 3",
+        ),
+        (
+            "timeout * interval > 1s",
+            0..18,
+            "`*` cannot be used with the duration 10s and the duration 5s",
+        ),
         ("name < 'six'", 0..12, "`<` cannot be used with the text 'five' and the text 'six'"),
         ("list < 1", 0..8, "`<` cannot be used with a list and the number 1"),
         ("detector + 1 == 2", 0..12, "`+` cannot be used with a table and the number 1"),
@@ -117,8 +127,8 @@ fn errors_in_conditions_have_a_position() {
 
 #[test]
 fn conditions_exclude_only_cells_that_have_their_paths() {
-    let detectors = "detector = [{ kind = 'timeout', timeout = '2s' }, { kind = 'timeout', timeout = '6s' }, \
-        { kind = 'phi' }, { kind = 'misses' }]\n";
+    let detectors = "detector = [{ kind = 'timeout', timeout = '2s' }, { kind = 'timeout', \
+        timeout = '6s' }, { kind = 'phi' }, { kind = 'misses' }]\n";
     for (condition, selected) in [
         ("where = 'detector.timeout > 3s'", &[1, 2, 3][..]),
         ("where = 'detector.timeout > 3s and true'", &[1, 2, 3]),
@@ -136,18 +146,21 @@ fn conditions_exclude_only_cells_that_have_their_paths() {
         );
     }
     let (document, sweep) =
-        extract(&format!("[sweep]\n{detectors}"), &[], &["detector.timeout > 3s"]).expect("a sweep");
+        extract(&format!("[sweep]\n{detectors}"), &[], &["detector.timeout > 3s"])
+            .expect("a sweep");
     let input_files = input_files();
-    let selected = sweep.cells(&document, &input_files).filter_map(Result::ok).map(|(position, _)| position);
+    let selected =
+        sweep.cells(&document, &input_files).filter_map(Result::ok).map(|(position, _)| position);
     assert_eq!(selected.collect::<Vec<_>>(), [1, 2, 3], "--where works like where");
 }
 
 #[test]
 fn excluded_cells_may_be_invalid() {
-    let sweep = "[sweep]\nwarmup = ['0s', '5m']\nduration = ['1m', '10m']\nwhere = 'warmup < duration'";
+    let sweep =
+        "[sweep]\nwarmup = ['0s', '5m']\nduration = ['1m', '10m']\nwhere = 'warmup < duration'";
     assert_eq!(selected_positions(sweep).as_deref(), Ok(&[0, 1, 3][..]));
-    let page =
-        selected_positions(sweep.split("where").next().expect("the axes")).expect_err("an invalid cell");
+    let page = selected_positions(sweep.split("where").next().expect("the axes"))
+        .expect_err("an invalid cell");
     assert!(page.contains("must be shorter than duration (1m)"), "{page}");
     assert!(page.ends_with("the error is in the cell warmup = 5m, duration = 1m"), "{page}");
     assert!(page.contains("a.toml:5:17\n"), "the value of the axis is shown: {page}");
@@ -176,9 +189,10 @@ fn paths_that_no_cell_has_are_reported() {
         assert!(shows(&page, words) && page.contains(help), "{condition}\n{page}");
     }
     // One cell with the path is enough, even if it is excluded or has the path only by default.
-    for condition in
-        ["where = 'detector.timeout > 9s'", "where = \"detector.kind != 'phi' or detector.window < 5\""]
-    {
+    for condition in [
+        "where = 'detector.timeout > 9s'",
+        "where = \"detector.kind != 'phi' or detector.window < 5\"",
+    ] {
         assert_eq!(
             selected_positions(&format!("{axes}{condition}"))
                 .map(|selected_positions| selected_positions.len()),
@@ -186,9 +200,12 @@ fn paths_that_no_cell_has_are_reported() {
             "{condition}"
         );
     }
-    let page =
-        selected_positions(&format!("{axes}where = 'detector.timeout > 3'")).expect_err("units are mixed");
-    assert!(shows(&page, "a.toml:6:10: `>` cannot be used with the duration 2s and the number 3"), "{page}");
+    let page = selected_positions(&format!("{axes}where = 'detector.timeout > 3'"))
+        .expect_err("units are mixed");
+    assert!(
+        shows(&page, "a.toml:6:10: `>` cannot be used with the duration 2s and the number 3"),
+        "{page}"
+    );
     assert!(
         page.ends_with("the error is in the cell detector.kind = timeout, detector.timeout = 2s"),
         "{page}"
@@ -198,9 +215,10 @@ fn paths_that_no_cell_has_are_reported() {
 #[test]
 fn documents_and_resolved_scenarios_give_the_same_result() {
     let document =
-        Document::parse("a.toml", &format!("{SMALL}[verdict]\nconfirm_after = '1000ms'")).expect("");
-    let resolved =
-        toml::Value::try_from(Scenario::read(&document, input_files()).expect("valid")).expect("TOML");
+        Document::parse("a.toml", &format!("{SMALL}[verdict]\nconfirm_after = '1000ms'"))
+            .expect("");
+    let resolved = toml::Value::try_from(Scenario::read(&document, input_files()).expect("valid"))
+        .expect("TOML");
     for text in [
         "topology.interval == 1s",
         "topology.kind == 'centralized'",
@@ -274,9 +292,13 @@ fn random_texts_do_not_cause_panics() {
         decided > 500 && rejected > 10_000,
         "the test needs both: {decided} decided, {rejected} rejected"
     );
-    for deep in
-        ["(".repeat(900), "not ".repeat(900), "-".repeat(900), "1 + ".repeat(100_000), "1+".repeat(499) + "1"]
-    {
+    for deep in [
+        "(".repeat(900),
+        "not ".repeat(900),
+        "-".repeat(900),
+        "1 + ".repeat(100_000),
+        "1+".repeat(499) + "1",
+    ] {
         assert!(evaluate(&deep).is_err(), "the depth is limited");
     }
 }

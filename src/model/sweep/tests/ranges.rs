@@ -126,7 +126,9 @@ fn random_ranges_ascend_from_start_to_end() {
             ValueKind::Integer(Some(number)) => number,
             other => panic!("{range}: {other:?}"),
         });
-        assert!(numbers.clone().zip(numbers.skip(1)).all(|(a, b)| b - a == (1 + more / count) as i64));
+        assert!(
+            numbers.clone().zip(numbers.skip(1)).all(|(a, b)| b - a == (1 + more / count) as i64)
+        );
     }
 }
 
@@ -183,7 +185,10 @@ fn random_texts_do_not_cause_panics() {
             Ok(kinds) => {
                 read += 1;
                 assert!((1..=Sweep::MAX_VALUES).contains(&kinds.len()), "{text}");
-                assert!(kinds.iter().all(|kind| !matches!(kind, ValueKind::Integer(None))), "{text}");
+                assert!(
+                    kinds.iter().all(|kind| !matches!(kind, ValueKind::Integer(None))),
+                    "{text}"
+                );
             }
             Err((reason, help)) => assert!(!reason.is_empty() && !help.is_empty(), "{text}"),
         }

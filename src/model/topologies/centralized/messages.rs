@@ -23,9 +23,11 @@ pub(super) enum Message {
 pub(crate) struct PackedMessage(u32);
 
 /// The names of the kinds of messages. Packed messages contain the index.
-pub(super) const MESSAGE_KINDS: &[&str] = &["heartbeat", "reply", "vote", "role", "role_request", "leave"];
+pub(super) const MESSAGE_KINDS: &[&str] =
+    &["heartbeat", "reply", "vote", "role", "role_request", "leave"];
 
-/// The upper three bits are the kind. The rest is the content: a number, or a node and one more bit.
+/// The upper three bits are the kind. The rest is the content: a number, or a node and one more
+/// bit.
 const CONTENT_BITS: u32 = 29;
 const CONTENT_MASK: u32 = (1 << CONTENT_BITS) - 1;
 /// After this number, heartbeats are numbered from the start again.
@@ -97,6 +99,9 @@ mod tests {
                 (message, kind)
             );
         }
-        assert_eq!(PackedMessage::pack(Message::Heartbeat(CONTENT_MASK + 1)).unpack(), Message::Heartbeat(0));
+        assert_eq!(
+            PackedMessage::pack(Message::Heartbeat(CONTENT_MASK + 1)).unpack(),
+            Message::Heartbeat(0)
+        );
     }
 }

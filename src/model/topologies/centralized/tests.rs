@@ -11,7 +11,8 @@ const THREE: Cluster = Cluster::monitored(2, 3);
 const N1: NodeId = NodeId(1);
 
 fn config() -> Centralized {
-    let (heartbeat_schedule, monitors) = (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
+    let (heartbeat_schedule, monitors) =
+        (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
     Centralized {
         has_leaves: false,
         heartbeat_schedule,
@@ -60,7 +61,13 @@ impl TestNode {
     fn receive(&mut self, millis: u64, from: NodeId, message: Message) -> String {
         self.recorder.take_output();
         let TestNode { config, recorder, state } = self;
-        config.on_message(state, recorder.at(millis), from, time(millis - 10), PackedMessage::pack(message));
+        config.on_message(
+            state,
+            recorder.at(millis),
+            from,
+            time(millis - 10),
+            PackedMessage::pack(message),
+        );
         recorder.take_output()
     }
 
@@ -107,7 +114,9 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
     let mut member = TestNode::start(config, CLUSTER, N1, 0);
     // The monitor replies at 7 s to a heartbeat of 6.99 s. The reply arrives at 7.01 s.
     let output = monitor_state.receive(7_000, N1, Message::Heartbeat(1));
-    let [received, announced, reply] = output.lines().collect::<Vec<_>>()[..] else { panic!("{output}") };
+    let [received, announced, reply] = output.lines().collect::<Vec<_>>()[..] else {
+        panic!("{output}")
+    };
     assert_eq!((received, reply), ("heartbeat from n1, sent 6.99s", "to n1: Reply(1)"));
     let period = announced
         .strip_prefix("next heartbeat from n1 ")
@@ -115,7 +124,9 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
         .and_then(|period| period.parse().ok());
     let period: Span = period.expect("it is a time span");
     assert!((Span::from_millis(4_500)..=Span::from_millis(5_500)).contains(&period), "{period}");
-    let Some(RoleState::Member(member_state)) = member.state.as_deref_mut() else { panic!("it is a member") };
+    let Some(RoleState::Member(member_state)) = member.state.as_deref_mut() else {
+        panic!("it is a member")
+    };
     (member_state.last_heartbeat, member_state.is_acknowledged) = (1, false);
     let next = time(7_010) + period;
     assert_eq!(
@@ -136,12 +147,18 @@ fn monitors_declare_a_member_dead_when_a_quorum_agrees() {
     let config = || Centralized { monitors: Monitors::with_quorum(2, 3), ..config() };
     let (m0, m1, m2) = (THREE.monitor(0), THREE.monitor(1), THREE.monitor(2));
     let mut member = TestNode::start(config(), THREE, N1, 0);
-    assert_eq!(member.timer(5_000), "to m0: Heartbeat(0)\nto m1: Heartbeat(0)\nto m2: Heartbeat(0)");
+    assert_eq!(
+        member.timer(5_000),
+        "to m0: Heartbeat(0)\nto m1: Heartbeat(0)\nto m2: Heartbeat(0)"
+    );
     let mut first = TestNode::start(config(), THREE, m0, 0);
     first.recorder.take_output();
     let vote = "Monitor(Vote(Vote { subject: NodeId(1), dead: true }))";
     let refresh = "wake at 1s for MonitorTimer";
-    assert_eq!(first.verdict(N1, Opinion::Dead), format!("to m1: {vote}\nto m2: {vote}\n{refresh}"));
+    assert_eq!(
+        first.verdict(N1, Opinion::Dead),
+        format!("to m1: {vote}\nto m2: {vote}\n{refresh}")
+    );
     assert_eq!(first.receive(9_000, m1, vote_on(N1, true)), "declare n1 dead");
     assert_eq!(first.receive(9_001, m2, vote_on(N1, true)), "");
     assert_eq!(first.receive(9_002, m1, vote_on(N1, false)), "");
@@ -193,10 +210,17 @@ fn with_a_fixed_delay_the_next_heartbeat_waits_for_the_reply() {
     };
     let mut member = TestNode::start(lease(), CLUSTER, N1, 0);
     let timeout = member.timer(0);
-    assert!(timeout.starts_with("to m0: Heartbeat(1)\nwake at 2.000000001s for HeartbeatTimer"), "{timeout}");
+    assert!(
+        timeout.starts_with("to m0: Heartbeat(1)\nwake at 2.000000001s for HeartbeatTimer"),
+        "{timeout}"
+    );
     let next = "wake at 5.02s for HeartbeatTimer(DueTime(Time(5020000000)))";
     assert_eq!(member.receive(20, CLUSTER.monitor(0), Message::Reply(1)), next);
-    assert_eq!(member.receive(25, CLUSTER.monitor(0), Message::Reply(1)), "", "the same reply again");
+    assert_eq!(
+        member.receive(25, CLUSTER.monitor(0), Message::Reply(1)),
+        "",
+        "the same reply again"
+    );
     assert_eq!(member.timer(2_000), "", "the timeout is outdated");
     assert!(member.timer(5_020).starts_with("to m0: Heartbeat(2)"));
     assert_eq!(
@@ -217,7 +241,11 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
     let mut first = TestNode::start(with_standbys(), THREE, m0, 0);
     let expected = "wake at 5s for MonitorTimer\nto m1: Monitor(ActiveMonitor(NodeId(2)))\n\
                     to m2: Monitor(ActiveMonitor(NodeId(2)))\nwatch n0\nwatch n1";
-    assert_eq!(first.recorder.take_output(), expected, "at the start, members know that m0 is active");
+    assert_eq!(
+        first.recorder.take_output(),
+        expected,
+        "at the start, members know that m0 is active"
+    );
     let mut second = TestNode::start(with_standbys(), THREE, m1, 0);
     assert_eq!(second.recorder.take_output(), "wake at 10.000000001s for MonitorTimer");
     assert_eq!(
@@ -264,10 +292,12 @@ fn members_send_heartbeats_to_the_active_monitor() {
     assert_eq!(member.timer(0), "to m0: Heartbeat(1)");
     assert_eq!(member.receive(10_050, m1, role(m1)), "");
     assert_eq!(member.timer(15_000), "to m1: Heartbeat(2)");
-    let requests = "to m0: Monitor(RoleRequest)\nto m1: Monitor(RoleRequest)\nto m2: Monitor(RoleRequest)";
+    let requests =
+        "to m0: Monitor(RoleRequest)\nto m1: Monitor(RoleRequest)\nto m2: Monitor(RoleRequest)";
     let mut restarted = TestNode::start(with_standbys(), THREE, N1, 20_000);
-    let expected =
-        format!("wake at 20s and every 5s for HeartbeatTimer(DueTime(Time(20000000000)))\n{requests}");
+    let expected = format!(
+        "wake at 20s and every 5s for HeartbeatTimer(DueTime(Time(20000000000)))\n{requests}"
+    );
     assert_eq!(restarted.recorder.take_output(), expected);
     let acknowledged = Centralized { acknowledge: true, ..with_standbys() };
     let mut member = TestNode::start(acknowledged, THREE, N1, 0);
@@ -278,11 +308,15 @@ fn members_send_heartbeats_to_the_active_monitor() {
 #[test]
 fn monitors_that_members_watch_send_heartbeats_to_all_of_them() {
     for acknowledge in [false, true] {
-        let config =
-            || Centralized { monitors: Monitors::one().watched_by_members(), acknowledge, ..config() };
+        let config = || Centralized {
+            monitors: Monitors::one().watched_by_members(),
+            acknowledge,
+            ..config()
+        };
         let m0 = CLUSTER.monitor(0);
         let mut monitor = TestNode::start(config(), CLUSTER, m0, 0);
-        let expected = "watch n0\nwatch n1\nwake at 0s and every 5s for HeartbeatTimer(DueTime(Time(0)))";
+        let expected =
+            "watch n0\nwatch n1\nwake at 0s and every 5s for HeartbeatTimer(DueTime(Time(0)))";
         assert_eq!(monitor.recorder.take_output(), expected);
         assert_eq!(monitor.timer(5_000), "to n0: Heartbeat(0)\nto n1: Heartbeat(0)");
         let mut member = TestNode::start(config(), CLUSTER, N1, 0);

@@ -1,7 +1,8 @@
 //! A table with the heartbeat counters of all members.
 //!
-//! Gossip spends most of its time merging tables, so they are small. A table has the lower 16 bits of each counter. The
-//! upper 16 bits follow only once a counter needs them, which is after 18 hours with an interval of a second.
+//! Gossip spends most of its time merging tables, so they are small. A table has the lower 16 bits
+//! of each counter. The upper 16 bits follow only once a counter needs them, which is after 18
+//! hours with an interval of a second.
 
 use smallvec::smallvec;
 
@@ -17,7 +18,8 @@ pub(super) struct Counters {
 /// The counter of a member in the words of a table.
 #[inline]
 pub(super) fn counter_in(words: &[u16], members: usize, member: usize) -> u32 {
-    u32::from(words[member]) | words.get(members + member).map_or(0, |upper| u32::from(*upper) << 16)
+    u32::from(words[member])
+        | words.get(members + member).map_or(0, |upper| u32::from(*upper) << 16)
 }
 
 impl Counters {
@@ -53,8 +55,8 @@ impl Counters {
         }
     }
 
-    /// Copies the higher counters of `newer.len()` members, starting at `first`. Sets `newer[i]` to zero unless the
-    /// counter has increased.
+    /// Copies the higher counters of `newer.len()` members, starting at `first`. Sets `newer[i]` to
+    /// zero unless the counter has increased.
     #[inline(never)]
     pub(super) fn merge(&mut self, theirs: &[u16], first: usize, newer: &mut [u16]) {
         if theirs.len() > self.words.len() {
@@ -78,7 +80,9 @@ impl Counters {
         let uppers = upper[first..].iter_mut().zip(&their_upper[first..]);
         for (((lower, their_lower), newer), (upper, their_upper)) in entries.zip(uppers) {
             // Without branches, the compiler can vectorize this loop.
-            *newer = u16::from((*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower));
+            *newer = u16::from(
+                (*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower),
+            );
             *lower ^= (*lower ^ *their_lower) & newer.wrapping_neg();
             *upper = (*upper).max(*their_upper);
         }
@@ -92,7 +96,9 @@ mod tests {
     #[test]
     fn the_higher_counter_wins_whether_or_not_it_fits_into_16_bits() {
         let values = [0, 1, 32_768, 65_535, 65_536, 65_537, 131_071, 131_072, u32::MAX];
-        for (mine, theirs) in values.into_iter().flat_map(|mine| values.map(|theirs| (mine, theirs))) {
+        for (mine, theirs) in
+            values.into_iter().flat_map(|mine| values.map(|theirs| (mine, theirs)))
+        {
             let [mut my_table, their_table] = [mine, theirs].map(|counter| {
                 let mut table = Counters::new(3);
                 table.set(1, counter);

@@ -1,7 +1,9 @@
-//! Gossip with digests: a digest, a reply with newer entries and a list of wanted entries, and a delta with those.
+//! Gossip with digests: a digest, a reply with newer entries and a list of wanted entries, and a
+//! delta with those.
 //!
-//! The payload of a digest is the table of its sender. That of a delta is a table in which entries that are not sent are
-//! zero. A reply has one word per member that says whether its entry is wanted, followed by such a table.
+//! The payload of a digest is the table of its sender. That of a delta is a table in which entries
+//! that are not sent are zero. A reply has one word per member that says whether its entry is
+//! wanted, followed by such a table.
 
 use std::cmp::Ordering;
 
@@ -16,8 +18,8 @@ const SAME: u16 = 0;
 const WANTED: u16 = 1;
 const INCLUDED: u16 = 2;
 
-/// How many entries a message has, in three bytes. This keeps messages small, and is enough because every member has
-/// a table of all others.
+/// How many entries a message has, in three bytes. This keeps messages small, and is enough because
+/// every member has a table of all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EntryCount([u8; 3]);
 
@@ -33,7 +35,8 @@ impl EntryCount {
     }
 }
 
-/// Replies to a digest with the entries that are newer here, and a list of those that are newer there.
+/// Replies to a digest with the entries that are newer here, and a list of those that are newer
+/// there.
 pub(super) fn reply_to_digest(
     counters: &mut Counters,
     context: &mut impl Context<Gossip>,
@@ -79,8 +82,9 @@ fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -
     if !followed.is_sample() {
         return marks.iter().filter(|mark| counts(**mark)).count();
     }
-    let weight =
-        |(entry, mark): (usize, &u16)| usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
+    let weight = |(entry, mark): (usize, &u16)| {
+        usize::from(counts(*mark)) * followed.weight_at(entry) as usize
+    };
     marks.iter().enumerate().map(weight).sum()
 }
 

@@ -53,16 +53,23 @@ impl Partners {
         self.selected.iter().map(|partner| NodeId(*partner))
     }
 
-    /// Chooses additional partners, as Cassandra does (Lakshman and Malik, "Cassandra", 2010): an excluded member, so
-    /// that its return is noticed, and a seed, unless one was chosen already. The more members are excluded, the more
-    /// likely is one of them.
-    pub(super) fn select_extra(&self, all: Seeds, me: NodeId, random: &mut Random) -> [Option<NodeId>; 2] {
+    /// Chooses additional partners, as Cassandra does (Lakshman and Malik, "Cassandra", 2010): an
+    /// excluded member, so that its return is noticed, and a seed, unless one was chosen already.
+    /// The more members are excluded, the more likely is one of them.
+    pub(super) fn select_extra(
+        &self,
+        all: Seeds,
+        me: NodeId,
+        random: &mut Random,
+    ) -> [Option<NodeId>; 2] {
         let Seeds { seeds, members } = all;
         // Always four random numbers, so that they do not depend on each other.
-        let [to_excluded, which_excluded, to_seed, which_seed] = [(); 4].map(|()| random.fraction());
+        let [to_excluded, which_excluded, to_seed, which_seed] =
+            [(); 4].map(|()| random.fraction());
         let excluded = self.excluded.len() as u32 - 1;
         let trusted = members - 1 - excluded;
-        let one_of = |count: u32, fraction: f64| ((f64::from(count) * fraction) as u32).min(count - 1);
+        let one_of =
+            |count: u32, fraction: f64| ((f64::from(count) * fraction) as u32).min(count - 1);
         let contacts_excluded = to_excluded * f64::from(trusted + 1) < f64::from(excluded);
         let excluded_partner = contacts_excluded.then(|| {
             let position = one_of(excluded, which_excluded);
@@ -71,7 +78,8 @@ impl Partners {
         });
         let others = seeds - u32::from(me.0 < seeds);
         let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
-        let contacts_seed = others > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability());
+        let contacts_seed =
+            others > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability());
         let seed_partner = contacts_seed.then(|| {
             let seed = one_of(others, which_seed);
             NodeId(seed + u32::from(me.0 <= seed))
@@ -86,7 +94,8 @@ impl Seeds {
         f64::from(self.seeds) / f64::from(self.members - 1)
     }
 
-    /// How many seeds a member contacts in a round besides its `fanout` partners, on average over all members.
+    /// How many seeds a member contacts in a round besides its `fanout` partners, on average over
+    /// all members.
     pub(super) fn extra_contact_probability(self, fanout: u32) -> f64 {
         let Seeds { seeds, members } = self;
         if seeds == 0 {
@@ -107,9 +116,14 @@ impl Seeds {
     }
 }
 
-/// Chooses `count` different numbers below `bound` (Floyd's algorithm: Bentley and Floyd, "Programming pearls",
-/// 1987).
-fn draw_distinct(partners: &mut Members, count: u32, bound: u32, mut below: impl FnMut(u32) -> u32) {
+/// Chooses `count` different numbers below `bound` (Floyd's algorithm: Bentley and Floyd,
+/// "Programming pearls", 1987).
+fn draw_distinct(
+    partners: &mut Members,
+    count: u32,
+    bound: u32,
+    mut below: impl FnMut(u32) -> u32,
+) {
     partners.clear();
     for last in bound - count..bound {
         let drawn = below(last + 1);
@@ -142,7 +156,8 @@ mod tests {
         assert!(drawn.iter().all(|count| (5_804..=6_196).contains(count)), "{drawn:?}");
     }
 
-    /// How often member 2 chooses each of six members in 10,000 rounds: as a partner, and as an additional partner.
+    /// How often member 2 chooses each of six members in 10,000 rounds: as a partner, and as an
+    /// additional partner.
     fn count_contacts(partners: &mut Partners, seeds: u32, fanout: u32) -> ([u32; 6], [u32; 6]) {
         let (mut drawn, mut extra, mut stream) = ([0; 6], [0; 6], stream());
         for _ in 0..10_000 {
@@ -224,7 +239,10 @@ mod tests {
             (1, 6, 2, 5.0 / 6.0 * (0.8 * 0.75) * 0.2),
         ] {
             let actual = Seeds { seeds, members }.extra_contact_probability(fanout);
-            assert!((actual - expected).abs() < 1e-12, "{seeds} of {members}: {actual}, not {expected}");
+            assert!(
+                (actual - expected).abs() < 1e-12,
+                "{seeds} of {members}: {actual}, not {expected}"
+            );
         }
     }
 }

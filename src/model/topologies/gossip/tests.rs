@@ -53,7 +53,10 @@ fn in_each_round_a_member_increments_its_counter_and_contacts_different_partners
         let lines: Vec<&str> = output.lines().collect();
         assert_eq!(lines.len(), 2);
         assert_ne!(lines[0], lines[1], "two different partners");
-        assert!(lines.iter().all(|line| line.ends_with(message) && !line.contains("n1")), "{output}");
+        assert!(
+            lines.iter().all(|line| line.ends_with(message) && !line.contains("n1")),
+            "{output}"
+        );
     }
 }
 
@@ -72,7 +75,13 @@ fn a_table_exchange_and_a_request_are_answered_with_the_merged_table() {
     let config = config(ExchangeMode::PushPull);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     let payload_id = member.payload_id(&[8, 2, 4, 6]);
-    config.on_message(&mut state, member.at(50), NodeId(0), Time::ZERO, Message::TableExchange(payload_id));
+    config.on_message(
+        &mut state,
+        member.at(50),
+        NodeId(0),
+        Time::ZERO,
+        Message::TableExchange(payload_id),
+    );
     let expected = "heartbeats from n0, sent 0s\nto n0: Table(PayloadId(1)) with [8, 3, 5, 6]";
     assert_eq!(member.take_output(), expected);
     config.on_message(&mut state, member.at(60), NodeId(3), Time::ZERO, Message::TableRequest);
@@ -92,11 +101,15 @@ fn a_reply_to_a_digest_contains_newer_entries_and_requests_the_others() {
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     config.on_timer(&mut state, member.at(3_000), RoundTimer(DueTime(Time::ZERO)));
     let output = member.take_output();
-    assert!(output.lines().all(|line| line.ends_with("Digest(PayloadId(0)) with [7, 4, 5, 6]")), "{output}");
+    assert!(
+        output.lines().all(|line| line.ends_with("Digest(PayloadId(0)) with [7, 4, 5, 6]")),
+        "{output}"
+    );
     let digest = member.payload_id(&[8, 2, 5, 9]);
     config.on_message(&mut state, member.at(3_050), NodeId(3), Time::ZERO, Message::Digest(digest));
     // It requests n0 and n3, and sends its own newer entry. No heartbeat has been received yet.
-    let expected = "to n3: DigestReply(EntryCount([3, 0, 0]), PayloadId(2)) with [1, 2, 0, 1, 0, 4, 0, 0]";
+    let expected =
+        "to n3: DigestReply(EntryCount([3, 0, 0]), PayloadId(2)) with [1, 2, 0, 1, 0, 4, 0, 0]";
     assert_eq!(member.take_output(), expected);
     assert_eq!(state.counters.words(), [7, 4, 5, 6]);
 }
@@ -108,8 +121,8 @@ fn newer_entries_of_a_reply_are_merged_and_requested_ones_are_sent() {
     let reply = member.payload_id(&[2, 1, 1, 2, 9, 0, 0, 8]);
     let message = Message::DigestReply(EntryCount::new(4), reply);
     config.on_message(&mut state, member.at(50), NodeId(3), Time::ZERO, message);
-    let expected =
-        "heartbeats from n0 n3, sent 0s\nto n3: Delta(EntryCount([2, 0, 0]), PayloadId(1)) with [0, 3, 5, 0]";
+    let expected = "heartbeats from n0 n3, sent 0s\n\
+        to n3: Delta(EntryCount([2, 0, 0]), PayloadId(1)) with [0, 3, 5, 0]";
     assert_eq!(member.take_output(), expected);
     assert_eq!(state.counters.words(), [9, 3, 5, 8]);
     // Without a request there is no delta.
@@ -123,7 +136,8 @@ fn newer_entries_of_a_reply_are_merged_and_requested_ones_are_sent() {
 fn a_delta_ends_the_exchange() {
     let config = config(ExchangeMode::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
-    // n1 is the member itself. A higher counter from before a restart is no heartbeat, but it continues from there.
+    // n1 is the member itself. A higher counter from before a restart is no heartbeat, but it
+    // continues from there.
     let delta = member.payload_id(&[9, 12, 4, 0]);
     let message = Message::Delta(EntryCount::new(3), delta);
     config.on_message(&mut state, member.at(50), NodeId(3), Time::ZERO, message);

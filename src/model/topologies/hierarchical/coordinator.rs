@@ -1,5 +1,5 @@
-//! A coordinator. If it is active, it watches the members of its region, and reports to the global monitors and the
-//! standbys. If it is a standby, it remembers these reports for a takeover.
+//! A coordinator. If it is active, it watches the members of its region, and reports to the global
+//! monitors and the standbys. If it is a standby, it remembers these reports for a takeover.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -27,7 +27,8 @@ pub(crate) struct Coordinator {
     roster: Roster,
     /// If standby: the members that the active coordinator considers dead.
     reported_deaths: ReportedDeaths,
-    /// Whether members must be told that it is active. The first active coordinator is known to all.
+    /// Whether members must be told that it is active. The first active coordinator is known to
+    /// all.
     took_over: bool,
 }
 
@@ -51,14 +52,18 @@ enum Contact {
 
 impl Coordinator {
     /// Starts as active coordinator or as standby.
-    pub(super) fn start(config: &Hierarchical, context: &mut impl Context<Hierarchical>) -> Coordinator {
+    pub(super) fn start(
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+    ) -> Coordinator {
         let (me, cluster) = (context.me(), context.cluster());
         let region = config.regions[config.region_number(cluster, me)].clone();
         let coordinators = config.coordinators_of(cluster, NodeId(region.start));
         let (failover_state, action) = match &config.failover {
             None => (None, Some(FailoverAction::TakeOver)),
             Some(failover) => {
-                let (failover_state, action) = failover.start(context, coordinators, Timer::Failover);
+                let (failover_state, action) =
+                    failover.start(context, coordinators, Timer::Failover);
                 (Some(failover_state), action)
             }
         };
@@ -78,7 +83,8 @@ impl Coordinator {
         coordinator
     }
 
-    /// Receives the heartbeat of a member. `is_query` is true if the member asks which coordinator is active.
+    /// Receives the heartbeat of a member. `is_query` is true if the member asks which coordinator
+    /// is active.
     #[inline]
     pub(super) fn on_heartbeat(
         &mut self,
@@ -148,8 +154,11 @@ impl Coordinator {
         }
         // Soon after a takeover, the state of some members is not known yet.
         let complete = self.roster.unknown == 0;
-        let list =
-            DeadList { dead: context.store_payload(&self.dead), count: self.dead.len() as u32, complete };
+        let list = DeadList {
+            dead: context.store_payload(&self.dead),
+            count: self.dead.len() as u32,
+            complete,
+        };
         self.send_to_observers(context, Message::Report(list));
         if self.took_over {
             self.announce_to_members(context);
@@ -159,15 +168,20 @@ impl Coordinator {
     /// Sends a message to the global monitors and the standbys.
     fn send_to_observers(&self, context: &mut impl Context<Hierarchical>, message: Message) {
         let (me, globals) = (context.me(), context.cluster().nodes_with_role(NodeRole::Global));
-        for receiver in
-            globals.chain(self.failover_state.iter().flat_map(|failover_state| failover_state.others(me)))
+        for receiver in globals
+            .chain(self.failover_state.iter().flat_map(|failover_state| failover_state.others(me)))
         {
             context.send(receiver, message);
         }
     }
 
     /// A standby receives the report of the active coordinator.
-    pub(super) fn on_report(&mut self, context: &mut impl Context<Hierarchical>, sent: Time, list: DeadList) {
+    pub(super) fn on_report(
+        &mut self,
+        context: &mut impl Context<Hierarchical>,
+        sent: Time,
+        list: DeadList,
+    ) {
         if self.is_standby() {
             for (subject, dead) in
                 self.reported_deaths.apply_list(sent, context.payload(list.dead), list.complete)
@@ -200,11 +214,13 @@ impl Coordinator {
         context: &mut impl Context<Hierarchical>,
         active_node: NodeId,
     ) {
-        let Some((failover, failover_state)) = config.failover.as_ref().zip(self.failover_state.as_mut())
+        let Some((failover, failover_state)) =
+            config.failover.as_ref().zip(self.failover_state.as_mut())
         else {
             return;
         };
-        let action = failover.on_active_announced(failover_state, context, active_node, Timer::Failover);
+        let action =
+            failover.on_active_announced(failover_state, context, active_node, Timer::Failover);
         self.apply_failover(action, context);
     }
 
@@ -214,7 +230,8 @@ impl Coordinator {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
-        let Some((failover, failover_state)) = config.failover.as_ref().zip(self.failover_state.as_mut())
+        let Some((failover, failover_state)) =
+            config.failover.as_ref().zip(self.failover_state.as_mut())
         else {
             return;
         };
@@ -222,7 +239,11 @@ impl Coordinator {
         self.apply_failover(action, context);
     }
 
-    fn apply_failover(&mut self, action: Option<FailoverAction>, context: &mut impl Context<Hierarchical>) {
+    fn apply_failover(
+        &mut self,
+        action: Option<FailoverAction>,
+        context: &mut impl Context<Hierarchical>,
+    ) {
         match action {
             Some(FailoverAction::TakeOver) => {
                 self.took_over = true;
@@ -243,10 +264,13 @@ impl Coordinator {
 
     fn take_over(&mut self, context: &mut impl Context<Hierarchical>) {
         self.region.clone().for_each(|member| context.watch(NodeId(member)));
-        // Members that the previous coordinator considered dead stay dead until they send a heartbeat.
+        // Members that the previous coordinator considered dead stay dead until they send a
+        // heartbeat.
         self.inherited = self.reported_deaths.dead().collect();
         self.dead = self.reported_deaths.dead().collect();
-        self.dead.iter().for_each(|member| context.consider_dead(*member, SuspicionReason::ReportedByOther));
+        self.dead
+            .iter()
+            .for_each(|member| context.consider_dead(*member, SuspicionReason::ReportedByOther));
         self.reported_deaths = ReportedDeaths::new();
         self.roster = Roster::new(&self.region);
     }
@@ -254,7 +278,8 @@ impl Coordinator {
     /// Tells the other coordinators of the region that it is active.
     fn announce_to_coordinators(&self, context: &mut impl Context<Hierarchical>) {
         let me = context.me();
-        for other in self.failover_state.iter().flat_map(|failover_state| failover_state.others(me)) {
+        for other in self.failover_state.iter().flat_map(|failover_state| failover_state.others(me))
+        {
             context.send(other, Message::ActiveCoordinator(me));
         }
     }
@@ -294,7 +319,8 @@ impl Roster {
 
     fn update(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         let position = member.0.wrapping_sub(region.start) as usize;
-        let Some(known) = self.contacts.get_mut(position).filter(|known| **known != Contact::Alive) else {
+        let Some(known) = self.contacts.get_mut(position).filter(|known| **known != Contact::Alive)
+        else {
             return;
         };
         self.unknown -= u32::from(*known == Contact::Unknown);

@@ -1,4 +1,5 @@
-//! A global monitor. It learns from coordinators which members are dead, and watches the coordinators itself.
+//! A global monitor. It learns from coordinators which members are dead, and watches the
+//! coordinators itself.
 
 use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
@@ -31,7 +32,8 @@ struct Region {
     last_coordinator: NodeId,
     /// When that report arrived.
     last_report_at: Time,
-    /// Whether a timer for the next report is set. There is none while that coordinator is considered dead.
+    /// Whether a timer for the next report is set. There is none while that coordinator is
+    /// considered dead.
     expects_report: bool,
     /// The members that the active coordinator considers dead.
     reported_deaths: ReportedDeaths,
@@ -46,7 +48,8 @@ impl Global {
         let timeout = (now + config.uplink.report_timeout()).just_after();
         let mut regions = Vec::with_capacity(config.regions.len());
         for (number, members) in (0..).zip(&config.regions) {
-            let first_coordinator = NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
+            let first_coordinator =
+                NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
             context.wake_at(timeout, Timer::ReportTimeout(number));
             regions.push(Region {
                 last_coordinator: first_coordinator,
@@ -65,14 +68,16 @@ impl Global {
         }
     }
 
-    /// The run begins without a member, and everybody knows that. Reports and votes could arrive after it has joined.
+    /// The run begins without a member, and everybody knows that. Reports and votes could arrive
+    /// after it has joined.
     pub(super) fn begin_without(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
         member: NodeId,
     ) {
-        let (me, cluster, vote) = (context.me(), context.cluster(), Vote { subject: member, dead: true });
+        let (me, cluster, vote) =
+            (context.me(), context.cluster(), Vote { subject: member, dead: true });
         let coordinator = NodeId(config.coordinators_of(cluster, member).start);
         self.on_reported_verdict(config, context, coordinator, Time::ZERO, vote);
         if config.quorum.needs_votes() {
@@ -104,7 +109,8 @@ impl Global {
         }
     }
 
-    /// Declares a coordinator dead if its report is late. The members of its region keep their status.
+    /// Declares a coordinator dead if its report is late. The members of its region keep their
+    /// status.
     pub(super) fn on_report_timeout(
         &mut self,
         config: &Hierarchical,
@@ -119,7 +125,10 @@ impl Global {
         }
         region.expects_report = false;
         self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
-        context.consider_dead(region.last_coordinator, SuspicionReason::Silence(region.last_report_at));
+        context.consider_dead(
+            region.last_coordinator,
+            SuspicionReason::Silence(region.last_report_at),
+        );
     }
 
     /// A coordinator has sent the list of all dead members.
@@ -132,8 +141,11 @@ impl Global {
         list: DeadList,
     ) {
         let region = config.region_number(context.cluster(), coordinator);
-        let changes =
-            self.regions[region].reported_deaths.apply_list(sent, context.payload(list.dead), list.complete);
+        let changes = self.regions[region].reported_deaths.apply_list(
+            sent,
+            context.payload(list.dead),
+            list.complete,
+        );
         for (subject, dead) in changes {
             self.adopt_opinion(config, context, Vote { subject, dead });
         }
@@ -155,19 +167,30 @@ impl Global {
     }
 
     /// Takes over the opinion of a coordinator, and votes accordingly.
-    fn adopt_opinion(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>, vote: Vote) {
+    fn adopt_opinion(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        vote: Vote,
+    ) {
         let me = context.me();
         adopt_opinion(context, vote.subject, vote.dead);
         config.quorum.count_vote(&mut self.quorum_state, context, me, vote);
         if config.quorum.needs_votes() {
-            for other in context.cluster().nodes_with_role(NodeRole::Global).filter(|other| *other != me) {
+            for other in
+                context.cluster().nodes_with_role(NodeRole::Global).filter(|other| *other != me)
+            {
                 context.send(other, Message::Vote(vote));
             }
         }
     }
 
     /// Repeats all votes to the other global monitors.
-    pub(super) fn send_votes(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>) {
+    pub(super) fn send_votes(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+    ) {
         let (me, cluster) = (context.me(), context.cluster());
         self.remove_silent_voters(config, context);
         let dead: Vec<NodeId> =
@@ -177,20 +200,26 @@ impl Global {
             .regions
             .iter()
             .all(|region| region.reported_deaths.has_full_list() || !region.expects_report);
-        let list = DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
+        let list =
+            DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
         for other in cluster.nodes_with_role(NodeRole::Global).filter(|other| *other != me) {
             context.send(other, Message::VoteList(list));
         }
     }
 
     /// Removes the votes of global monitors that have fallen silent.
-    fn remove_silent_voters(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>) {
+    fn remove_silent_voters(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+    ) {
         let (now, timeout) = (context.now(), config.uplink.interval.times(VOTE_LIFETIME_INTERVALS));
         for (voter, last_vote_at) in
             context.cluster().nodes_with_role(NodeRole::Global).zip(self.last_vote_at.clone())
         {
             if voter != context.me() && now > last_vote_at + timeout {
-                self.votes_by_global[context.cluster().number(voter) as usize] = ReportedDeaths::new();
+                self.votes_by_global[context.cluster().number(voter) as usize] =
+                    ReportedDeaths::new();
                 config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
             }
         }
@@ -223,10 +252,18 @@ impl Global {
     ) {
         let number = context.cluster().number(voter) as usize;
         self.last_vote_at[number] = context.now();
-        let changes =
-            self.votes_by_global[number].apply_list(sent, context.payload(list.dead), list.complete);
+        let changes = self.votes_by_global[number].apply_list(
+            sent,
+            context.payload(list.dead),
+            list.complete,
+        );
         for (subject, dead) in changes {
-            config.quorum.count_vote(&mut self.quorum_state, context, voter, Vote { subject, dead });
+            config.quorum.count_vote(
+                &mut self.quorum_state,
+                context,
+                voter,
+                Vote { subject, dead },
+            );
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The members that another node considers dead, from single verdicts and complete lists.
 //!
-//! Messages can be lost or overtake each other. For each member, the message that was sent last counts. So a list
-//! also replaces verdicts that were lost.
+//! Messages can be lost or overtake each other. For each member, the message that was sent last
+//! counts. So a list also replaces verdicts that were lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,14 +36,22 @@ impl ReportedDeaths {
         if dead { self.dead.insert(subject) } else { self.dead.remove(&subject) }
     }
 
-    /// Applies a list of dead members, which must be sorted by id. If it is `complete`, all other members are alive.
-    pub(super) fn apply_list(&mut self, sent: Time, list: &[NodeId], complete: bool) -> StatusChanges {
+    /// Applies a list of dead members, which must be sorted by id. If it is `complete`, all other
+    /// members are alive.
+    pub(super) fn apply_list(
+        &mut self,
+        sent: Time,
+        list: &[NodeId],
+        complete: bool,
+    ) -> StatusChanges {
         if self.last_full_list.is_some_and(|newest| sent < newest) {
             return StatusChanges::new(); // A newer list has arrived first.
         }
-        let is_outdated = |subject: &NodeId| self.changed_at.get(subject).is_none_or(|newest| *newest < sent);
-        let is_alive =
-            |subject: &NodeId| complete && list.binary_search(subject).is_err() && is_outdated(subject);
+        let is_outdated =
+            |subject: &NodeId| self.changed_at.get(subject).is_none_or(|newest| *newest < sent);
+        let is_alive = |subject: &NodeId| {
+            complete && list.binary_search(subject).is_err() && is_outdated(subject)
+        };
         let mut changes: StatusChanges =
             self.dead.iter().copied().filter(is_alive).map(|subject| (subject, false)).collect();
         let is_new = |subject: &NodeId| !self.dead.contains(subject) && is_outdated(subject);
@@ -96,7 +104,10 @@ mod tests {
         assert_eq!(reported_deaths.apply_list(at(10), &[A], true), [(B, false)]);
         assert!(!reported_deaths.apply_verdict(at(9), B, true), "the list is newer");
         assert_eq!(reported_deaths.apply_list(at(9), &[B], true), [], "an old list");
-        assert!(reported_deaths.apply_verdict(at(10), A, false), "sent at the same time, but arrived later");
+        assert!(
+            reported_deaths.apply_verdict(at(10), A, false),
+            "sent at the same time, but arrived later"
+        );
         let changes = reported_deaths.apply_list(at(11), &[A, B], true);
         assert_eq!(changes, [(A, true), (B, true)], "the list replaces lost verdicts");
         assert_eq!(reported_deaths.dead().collect::<Vec<_>>(), [A, B]);

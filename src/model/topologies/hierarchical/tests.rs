@@ -65,8 +65,15 @@ impl TestNode {
     }
 
     /// Receives a list of dead members.
-    fn receive_list(&mut self, millis: u64, from: &str, dead: &[NodeId], complete: bool) -> &mut TestNode {
-        let list = DeadList { dead: self.recorder.payload_id(dead), count: dead.len() as u32, complete };
+    fn receive_list(
+        &mut self,
+        millis: u64,
+        from: &str,
+        dead: &[NodeId],
+        complete: bool,
+    ) -> &mut TestNode {
+        let list =
+            DeadList { dead: self.recorder.payload_id(dead), count: dead.len() as u32, complete };
         self.receive(
             millis,
             from,
@@ -92,7 +99,10 @@ impl TestNode {
 
 fn named(config: &Hierarchical, name: &str) -> NodeId {
     let cluster = config.cluster(MEMBERS);
-    (0..cluster.nodes()).map(NodeId).find(|node| cluster.name(*node).to_string() == name).expect("it exists")
+    (0..cluster.nodes())
+        .map(NodeId)
+        .find(|node| cluster.name(*node).to_string() == name)
+        .expect("it exists")
 }
 
 const N0: NodeId = NodeId(0);
@@ -109,7 +119,10 @@ fn a_member_sends_heartbeats_to_the_coordinator_of_its_region() {
     for (member, coordinator) in [("n0", "c0"), ("n1", "c0"), ("n2", "c1")] {
         let mut member = TestNode::start(UPLINK, member, 0);
         assert_eq!(member.output(), "wake at 0s and every 2s for Periodic(DueTime(Time(0)))");
-        assert_eq!(member.timer(0, PERIODIC_TIMER).output(), format!("to {coordinator}: Heartbeat"));
+        assert_eq!(
+            member.timer(0, PERIODIC_TIMER).output(),
+            format!("to {coordinator}: Heartbeat")
+        );
     }
 }
 
@@ -128,11 +141,12 @@ fn a_coordinator_reports_a_dead_member_at_once_or_with_the_next_report() {
             "heartbeat from n0, sent 90ms"
         );
         assert_eq!(coordinator.verdict(6_001, N1, Opinion::Dead).output(), at_once);
-        let report =
-            "to g0: Report(DeadList { dead: PayloadId(0), count: 1, complete: true }) with [NodeId(1)]";
+        let report = "to g0: Report(DeadList { dead: PayloadId(0), count: 1, complete: true }) \
+            with [NodeId(1)]";
         assert_eq!(coordinator.timer(10_000, PERIODIC_TIMER).output(), report);
         coordinator.verdict(12_000, N1, Opinion::Trusted).output();
-        let report = "to g0: Report(DeadList { dead: PayloadId(1), count: 0, complete: true }) with []";
+        let report =
+            "to g0: Report(DeadList { dead: PayloadId(1), count: 0, complete: true }) with []";
         assert_eq!(coordinator.timer(15_000, PERIODIC_TIMER).output(), report);
     }
 }
@@ -161,10 +175,18 @@ fn a_global_monitor_declares_members_dead_according_to_the_newest_report() {
     let alive = "trust n1; declare n1 alive";
     assert_eq!(global.receive(2_000, "c0", verdict_on(N1, true)).output(), dead);
     assert_eq!(global.receive_list(2_500, "c0", &[N1], true).output(), "", "no change");
-    assert_eq!(global.receive_list(2_600, "c1", &[], true).output(), "", "a report about another region");
+    assert_eq!(
+        global.receive_list(2_600, "c1", &[], true).output(),
+        "",
+        "a report about another region"
+    );
     assert_eq!(global.receive_list(3_000, "c0", &[], true).output(), alive);
     assert_eq!(global.receive(2_900, "c0", verdict_on(N1, true)).output(), "", "an old verdict");
-    assert_eq!(global.receive_list(8_000, "c0", &[N1], true).output(), dead, "the verdict was lost");
+    assert_eq!(
+        global.receive_list(8_000, "c0", &[N1], true).output(),
+        dead,
+        "the verdict was lost"
+    );
     assert_eq!(global.receive_list(13_000, "c0", &[], false).output(), "", "an incomplete report");
     assert_eq!(global.receive(13_500, "c0", verdict_on(N1, false)).output(), alive);
 }
@@ -177,7 +199,10 @@ fn a_silent_coordinator_is_considered_dead_but_its_members_are_not() {
         global.timer(15_001, Timer::ReportTimeout(0)).output(),
         "wake at 20.000000001s for ReportTimeout(0)"
     );
-    assert_eq!(global.timer(20_001, Timer::ReportTimeout(0)).output(), "consider c0 dead, silent since 5s");
+    assert_eq!(
+        global.timer(20_001, Timer::ReportTimeout(0)).output(),
+        "consider c0 dead, silent since 5s"
+    );
     let expected = "wake at 45.000000001s for ReportTimeout(0); trust c0";
     assert_eq!(global.receive_list(30_000, "c0", &[N1], false).output(), expected);
 }
@@ -186,7 +211,8 @@ fn a_silent_coordinator_is_considered_dead_but_its_members_are_not() {
 fn global_monitors_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees() {
     let mut global = TestNode::start(TWO_GLOBALS, "g0", 0);
     assert!(global.output().starts_with("wake at 0s and every 5s for Periodic"));
-    let vote = "consider n1 dead, reported by others; to g1: Vote(Vote { subject: NodeId(1), dead: true })";
+    let vote = "consider n1 dead, reported by others; to g1: Vote(Vote { subject: NodeId(1), dead: \
+        true })";
     assert_eq!(global.receive(2_000, "c0", verdict_on(N1, true)).output(), vote);
     let second_vote = Message::Vote(Vote { subject: N1, dead: true });
     assert_eq!(global.receive(2_010, "g1", second_vote).output(), "declare n1 dead");
@@ -195,8 +221,13 @@ fn global_monitors_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees
         "",
         "there is only one vote for n2"
     );
-    let list = "to g1: VoteList(DeadList { dead: PayloadId(1), count: 1, complete: false }) with [NodeId(1)]";
-    assert_eq!(global.timer(5_000, PERIODIC_TIMER).output(), list, "no complete report has arrived yet");
+    let list = "to g1: VoteList(DeadList { dead: PayloadId(1), count: 1, complete: false }) with \
+        [NodeId(1)]";
+    assert_eq!(
+        global.timer(5_000, PERIODIC_TIMER).output(),
+        list,
+        "no complete report has arrived yet"
+    );
     global.receive_list(5_500, "c0", &[N1], true).receive_list(5_600, "c1", &[], true).output();
     assert!(global.timer(10_000, PERIODIC_TIMER).output().contains("complete: true"));
     let expected = "declare n1 alive";
@@ -216,7 +247,11 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         second.receive(5_010, "n0", Message::Heartbeat).output(),
         format!("to n0: ActiveCoordinator({c0:?})")
     );
-    assert_eq!(second.receive(5_020, "n0", Message::HeartbeatQuery).output(), "", "c0 answers queries");
+    assert_eq!(
+        second.receive(5_020, "n0", Message::HeartbeatQuery).output(),
+        "",
+        "c0 answers queries"
+    );
     assert_eq!(
         second.receive(5_030, "c0", verdict_on(N1, true)).output(),
         "consider n1 dead, reported by others"
@@ -229,8 +264,9 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         (
             7_010_000_001,
             format!(
-                "wake at 9.010000001s for Failover; watch n0; watch n1; consider n1 dead, reported by others; \
-                 to c0: ActiveCoordinator({c1:?}); to n0: ActiveCoordinator({c1:?}); to n1: ActiveCoordinator({c1:?})"
+                "wake at 9.010000001s for Failover; watch n0; watch n1; consider n1 dead, reported \
+                 by others; to c0: ActiveCoordinator({c1:?}); to n0: ActiveCoordinator({c1:?}); to \
+                 n1: ActiveCoordinator({c1:?})"
             ),
         ),
     ] {
@@ -238,13 +274,22 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         second.config.on_timer(&mut second.node, &mut second.recorder, Timer::Failover);
         assert_eq!(second.output(), expected);
     }
-    assert_eq!(second.receive(8_000, "n0", Message::Heartbeat).output(), "heartbeat from n0, sent 7.99s");
-    let list = "Report(DeadList { dead: PayloadId(0), count: 1, complete: false }) with [NodeId(1)]";
+    assert_eq!(
+        second.receive(8_000, "n0", Message::Heartbeat).output(),
+        "heartbeat from n0, sent 7.99s"
+    );
+    let list =
+        "Report(DeadList { dead: PayloadId(0), count: 1, complete: false }) with [NodeId(1)]";
     let report = format!("to g0: {list}; to c0: {list}; to n1: ActiveCoordinator({c1:?})");
     assert_eq!(second.timer(10_000, PERIODIC_TIMER).output(), report);
     let verdict = "Verdict(Vote { subject: NodeId(1), dead: false })";
-    let expected = format!("heartbeat from n1, sent 10.19s; trust n1; to g0: {verdict}; to c0: {verdict}");
-    assert_eq!(second.receive(10_200, "n1", Message::Heartbeat).output(), expected, "n1 is alive after all");
+    let expected =
+        format!("heartbeat from n1, sent 10.19s; trust n1; to g0: {verdict}; to c0: {verdict}");
+    assert_eq!(
+        second.receive(10_200, "n1", Message::Heartbeat).output(),
+        expected,
+        "n1 is alive after all"
+    );
     second.receive(10_500, "c0", Message::ActiveCoordinator(c0));
     assert!(second.output().ends_with("unwatch n0; unwatch n1"), "c0 has priority");
 }
@@ -256,11 +301,17 @@ fn a_member_follows_the_newest_announcement_and_asks_all_coordinators_after_a_re
     member.output();
     assert_eq!(member.timer(0, PERIODIC_TIMER).output(), "to c0: Heartbeat");
     assert_eq!(
-        member.receive(5_000, "c1", Message::ActiveCoordinator(c1)).timer(6_000, PERIODIC_TIMER).output(),
+        member
+            .receive(5_000, "c1", Message::ActiveCoordinator(c1))
+            .timer(6_000, PERIODIC_TIMER)
+            .output(),
         "to c1: Heartbeat"
     );
     assert_eq!(
-        member.receive(4_000, "c0", Message::ActiveCoordinator(c0)).timer(8_000, PERIODIC_TIMER).output(),
+        member
+            .receive(4_000, "c0", Message::ActiveCoordinator(c0))
+            .timer(8_000, PERIODIC_TIMER)
+            .output(),
         "to c1: Heartbeat"
     );
     let mut restarted = TestNode::start(TWO_COORDINATORS, "n0", 20_000);

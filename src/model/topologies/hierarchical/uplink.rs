@@ -9,7 +9,8 @@ use crate::model::topologies::TopologyReadContext;
 crate::table! {
     /// How coordinators report to the global monitors.
     pub(super) struct Uplink(context: TopologyReadContext<'_>) {
-        /// The time between two reports of a coordinator. One to five times the heartbeat interval is usual.
+        /// The time between two reports of a coordinator. One to five times the heartbeat interval
+        /// is usual.
         pub(super) interval: Span = optional::<Span>().above(0).or("that of the topology")
             => interval.unwrap_or(context.heartbeat_schedule.interval),
         /// Reports a dead node immediately, or with the next regular report.
@@ -25,7 +26,8 @@ crate::table! {
 pub(super) enum Reporting {
     /// At once. Periodic reports repeat it.
     Event,
-    /// With the next periodic report: half an interval later on average, but without additional messages.
+    /// With the next periodic report: half an interval later on average, but without additional
+    /// messages.
     Periodic,
 }
 

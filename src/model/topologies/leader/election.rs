@@ -10,7 +10,11 @@ use crate::engine::rng::RandomPurpose;
 
 impl Leader {
     /// Starts the election timeout again, with a new random duration.
-    pub(super) fn reset_election_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn reset_election_timer(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         state.election_deadline = self.election_deadline(state, context, context.now());
         self.schedule_election_check(state, context);
     }
@@ -23,12 +27,13 @@ impl Leader {
         start: Time,
     ) -> Time {
         let MinMax { min, max } = self.election_timeout;
-        let random = context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
+        let random =
+            context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
         start.max(state.abstains_until) + min + (max - min).fraction(random)
     }
 
-    /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the timeout is in
-    /// time.
+    /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the
+    /// timeout is in time.
     fn schedule_election_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         let check_at = state.election_deadline.just_after();
         if check_at < state.next_election_check {
@@ -37,7 +42,11 @@ impl Leader {
     }
 
     /// Starts an election if the election timeout has expired. The leader is then considered dead.
-    pub(super) fn on_election_timeout(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn on_election_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         if context.now() < state.next_election_check {
             return; // This timer is outdated.
         }
@@ -53,7 +62,11 @@ impl Leader {
     }
 
     /// Gives up the present leader, and tries to replace it.
-    pub(super) fn look_for_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn look_for_leader(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         if let Some(leader) = state.leader.take() {
             state.dead.add(leader);
             context.consider_dead(leader, SuspicionReason::Silence(state.leader_sent_at));
@@ -102,29 +115,41 @@ impl Leader {
         term: u32,
     ) {
         let voters = state.votes_received.as_slice();
-        let is_highest = voters.len() >= majority(context.cluster()) && voters.last() == Some(&context.me());
+        let is_highest =
+            voters.len() >= majority(context.cluster()) && voters.last() == Some(&context.me());
         match self.candidate {
             _ if term != state.term => (),
-            CandidateRule::First if state.role == ElectionRole::Candidate => request_votes(state, context),
-            CandidateRule::Highest if state.in_pre_vote && is_highest => self.start_election(state, context),
+            CandidateRule::First if state.role == ElectionRole::Candidate => {
+                request_votes(state, context)
+            }
+            CandidateRule::Highest if state.in_pre_vote && is_highest => {
+                self.start_election(state, context)
+            }
             CandidateRule::First | CandidateRule::Highest => (),
         }
     }
 
     /// Another member has no leader either.
-    fn count_pre_vote(&self, state: &mut MemberState, context: &mut impl Context<Self>, voter: NodeId) {
+    fn count_pre_vote(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        voter: NodeId,
+    ) {
         if !self.count_vote(state, context, Some(voter)) {
             return;
         }
         match self.candidate {
             CandidateRule::First => self.start_election(state, context),
             CandidateRule::Highest => {
-                context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+                context
+                    .wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
             }
         }
     }
 
-    /// Counts a vote, and returns whether there is a majority. With `None`, a new count starts with its own vote.
+    /// Counts a vote, and returns whether there is a majority. With `None`, a new count starts with
+    /// its own vote.
     fn count_vote(
         &self,
         state: &mut MemberState,
@@ -179,7 +204,8 @@ impl Leader {
         term: u32,
     ) {
         let is_possible = term > state.term || term == state.term && !state.has_voted;
-        let granted = is_possible && self.may_vote(state, context) && !self.has_live_leader(state, context);
+        let granted =
+            is_possible && self.may_vote(state, context) && !self.has_live_leader(state, context);
         context.send(from, Message::PreVote(if granted { term } else { state.term }, granted));
         if granted && self.candidate == CandidateRule::Highest {
             if !state.in_pre_vote {
@@ -210,7 +236,12 @@ impl Leader {
     }
 
     /// Becomes a follower if another member knows a newer term.
-    pub(super) fn observe_term(&self, state: &mut MemberState, context: &mut impl Context<Self>, term: u32) {
+    pub(super) fn observe_term(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        term: u32,
+    ) {
         if term > state.term {
             state.term = term;
             state.has_voted = !self.may_vote(state, context);
@@ -218,7 +249,8 @@ impl Leader {
         }
     }
 
-    /// After a restart, a member does not know whether it has voted. It waits until that election must be over.
+    /// After a restart, a member does not know whether it has voted. It waits until that election
+    /// must be over.
     pub(super) fn may_vote(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
         context.now() >= state.abstains_until
     }
@@ -229,19 +261,28 @@ impl Leader {
             || state.leader.is_some() && context.now() <= self.leader_lease_end(state)
     }
 
-    /// Until when a follower refuses to vote against its leader. That is about the minimum election timeout.
+    /// Until when a follower refuses to vote against its leader. That is about the minimum election
+    /// timeout.
     fn leader_lease_end(&self, state: &MemberState) -> Time {
         let (received, min) = (state.leader_received_at, self.election_timeout.min);
         if self.heartbeats == HeartbeatSenders::All {
-            // A candidate may have had its last reply an interval earlier, without having missed anything.
+            // A candidate may have had its last reply an interval earlier, without having missed
+            // anything.
             return received + (min - self.heartbeat_schedule.interval);
         }
-        // It waits for its next tick. Its election timeout also ends with a tick, which gives their phase.
+        // It waits for its next tick. Its election timeout also ends with a tick, which gives their
+        // phase.
         let beyond_min = state.election_deadline.nanos().saturating_sub((received + min).nanos());
-        received + min + self.tick.map_or(Span::ZERO, |tick| Span::from_nanos(beyond_min % tick.nanos()))
+        received
+            + min
+            + self.tick.map_or(Span::ZERO, |tick| Span::from_nanos(beyond_min % tick.nanos()))
     }
 
-    pub(super) fn become_follower(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn become_follower(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         state.in_pre_vote = false;
         let role = std::mem::replace(&mut state.role, ElectionRole::Follower);
         if role != ElectionRole::Follower {

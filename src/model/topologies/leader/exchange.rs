@@ -11,7 +11,8 @@ use crate::engine::protocol::exchange::{
 use crate::engine::protocol::{Context, ElectionRole, Topology};
 
 impl Leader {
-    /// The exchange of a leader whom all living members follow, if they agree which members are dead.
+    /// The exchange of a leader whom all living members follow, if they agree which members are
+    /// dead.
     pub(super) fn heartbeat_exchange(
         &self,
         view: &ClusterView<'_, MemberState>,
@@ -47,7 +48,8 @@ impl Leader {
         let kind = Self::message_kind(&Message::HeartbeatReply(leader.term));
         (living >= majority(view.cluster)).then(|| Exchange {
             extra_bytes: BYTES_PER_NODE * leader.dead.as_slice().len() as u64,
-            // An election timer starts when the heartbeat arrives, or when a restarted member may vote again.
+            // An election timer starts when the heartbeat arrives, or when a restarted member may
+            // vote again.
             reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout: Some(max + max) }),
             protocol_timeout: Some(RoundDeadline { first, after_previous: min }),
             ..self.heartbeat_schedule.exchange(view.me, due_time)
@@ -61,8 +63,8 @@ impl Leader {
         context: &mut impl Context<Self>,
         rounds: &RoundTimes,
     ) {
-        let mine =
-            &rounds.receivers[rounds.receivers.partition_point(|receiver| receiver.node < context.me())];
+        let mine = &rounds.receivers
+            [rounds.receivers.partition_point(|receiver| receiver.node < context.me())];
         let mut next_check = state.next_election_check;
         for (&sent, &arrived) in rounds.sent.iter().zip(&mine.arrived) {
             if next_check <= arrived {
@@ -92,7 +94,8 @@ impl Leader {
         loop {
             let mut are_all_recorded = true;
             for receiver in &rounds.receivers {
-                let before_check = receiver.replied.partition_point(|replied| *replied < next_check);
+                let before_check =
+                    receiver.replied.partition_point(|replied| *replied < next_check);
                 are_all_recorded &= before_check == receiver.replied.len();
                 if let Some(replied) = receiver.replied[..before_check].last() {
                     state.last_replies[receiver.node.index()] = *replied;
@@ -101,8 +104,10 @@ impl Leader {
             if are_all_recorded {
                 break;
             }
-            next_check =
-                self.next_quorum_check(state.majority_replied_since(majority(context.cluster())), next_check);
+            next_check = self.next_quorum_check(
+                state.majority_replied_since(majority(context.cluster())),
+                next_check,
+            );
         }
         if next_check != state.next_quorum_check {
             state.next_quorum_check = context.wake_at(next_check, Timer::CheckQuorum);

@@ -41,9 +41,9 @@ impl Leader {
         }
     }
 
-    /// Becomes leader. The nodes that it considers dead are now declared dead for the cluster, and it watches all
-    /// others. It watches a dead node again as soon as a message arrives from it, unless its own detector has
-    /// declared it dead.
+    /// Becomes leader. The nodes that it considers dead are now declared dead for the cluster, and
+    /// it watches all others. It watches a dead node again as soon as a message arrives from it,
+    /// unless its own detector has declared it dead.
     pub(super) fn become_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.role = ElectionRole::Leader;
         state.leader = None;
@@ -101,7 +101,8 @@ impl Leader {
     fn broadcast_leadership(&self, state: &MemberState, context: &mut impl Context<Self>) {
         let dead = state.dead.as_slice();
         let count = dead.len() as u32;
-        let dead_nodes = if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
+        let dead_nodes =
+            if count == 0 { None } else { Some(DeadNodes(context.store_payload(dead), count)) };
         others(context.cluster(), context.me())
             .for_each(|other| context.send(other, Message::Heartbeat(state.term, dead_nodes)));
     }
@@ -124,8 +125,9 @@ impl Leader {
         self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
     }
 
-    /// Whether a message is no reason to trust its sender. If all members send heartbeats, a follower may receive
-    /// those of a node that the leader considers dead. Then the opinion of the leader counts.
+    /// Whether a message is no reason to trust its sender. If all members send heartbeats, a
+    /// follower may receive those of a node that the leader considers dead. Then the opinion of the
+    /// leader counts.
     pub(super) fn defers_to_leader(&self, state: &MemberState, message: Message) -> bool {
         self.heartbeats == HeartbeatSenders::All
             && state.leader.is_some()
@@ -152,7 +154,8 @@ impl Leader {
         context.send(from, reply);
     }
 
-    /// A reply of the leader restarts the election timeout. Only a heartbeat can establish a new leader.
+    /// A reply of the leader restarts the election timeout. Only a heartbeat can establish a new
+    /// leader.
     pub(super) fn on_leader_reply(
         &self,
         state: &mut MemberState,
@@ -185,10 +188,12 @@ impl Leader {
             let is_new_leader = state.leader != Some(from);
             let is_newest = is_new_leader || sent >= state.dead_nodes_sent_at;
             state.leader = Some(from);
-            // If all members send heartbeats, only the replies of a known leader count, as in MongoDB.
+            // If all members send heartbeats, only the replies of a known leader count, as in
+            // MongoDB.
             if is_new_leader || self.heartbeats == HeartbeatSenders::Leader {
                 state.leader_received_at = context.now();
-                state.leader_sent_at = if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
+                state.leader_sent_at =
+                    if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
                 self.reset_election_timer(state, context);
             }
             if std::mem::take(&mut state.verdicts_stand) {
@@ -219,7 +224,9 @@ impl Leader {
         if state.received_dead == state.dead {
             return;
         }
-        for node in state.received_dead.as_slice().iter().filter(|node| !state.dead.contains(**node)) {
+        for node in
+            state.received_dead.as_slice().iter().filter(|node| !state.dead.contains(**node))
+        {
             context.consider_dead(*node, SuspicionReason::ReportedByOther);
         }
         std::mem::swap(&mut state.received_dead, &mut state.dead);
@@ -244,14 +251,20 @@ impl Leader {
     }
 
     /// As leader: remembers that a member has replied in this term.
-    fn record_reply(&self, state: &mut MemberState, context: &impl Context<Self>, from: NodeId, term: u32) {
+    fn record_reply(
+        &self,
+        state: &mut MemberState,
+        context: &impl Context<Self>,
+        from: NodeId,
+        term: u32,
+    ) {
         if self.check_quorum && state.role == ElectionRole::Leader && term == state.term {
             state.last_replies[from.index()] = context.now();
         }
     }
 
-    /// Sets the timer for the next quorum check. `replied_at` is the last time at which a majority had replied. A
-    /// reply exactly at the timeout is in time.
+    /// Sets the timer for the next quorum check. `replied_at` is the last time at which a majority
+    /// had replied. A reply exactly at the timeout is in time.
     fn schedule_quorum_check(
         &self,
         state: &mut MemberState,
@@ -262,19 +275,25 @@ impl Leader {
             context.wake_at(self.next_quorum_check(replied_at, context.now()), Timer::CheckQuorum);
     }
 
-    /// A leader that counts ticks checks once in each period. Others check as soon as the replies are too old.
+    /// A leader that counts ticks checks once in each period. Others check as soon as the replies
+    /// are too old.
     pub(super) fn next_quorum_check(&self, replied_at: Time, now: Time) -> Time {
         let start = if self.tick.is_some() { now } else { replied_at };
         (start + self.quorum_period()).just_after()
     }
 
-    /// The minimum election timeout. That of a follower begins between two ticks, so it is up to a tick shorter.
+    /// The minimum election timeout. That of a follower begins between two ticks, so it is up to a
+    /// tick shorter.
     fn quorum_period(&self) -> Span {
         self.election_timeout.min + self.tick.unwrap_or_default()
     }
 
     /// Steps down if no majority has replied within the minimum election timeout.
-    pub(super) fn on_quorum_check(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn on_quorum_check(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
             return; // This timer is outdated.
         }

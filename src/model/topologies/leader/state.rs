@@ -32,10 +32,11 @@ pub(crate) struct MemberState {
     pub(super) abstains_until: Time,
     /// The nodes that it considers dead.
     pub(super) dead: SortedNodes,
-    /// Those of them that its own detector declared dead while it was the leader. The others were reported, or were
-    /// its leader.
+    /// Those of them that its own detector declared dead while it was the leader. The others were
+    /// reported, or were its leader.
     pub(super) detected_dead: SortedNodes,
-    /// Whether the deaths that it declared as leader are still in force. They are until it follows another leader.
+    /// Whether the deaths that it declared as leader are still in force. They are until it follows
+    /// another leader.
     pub(super) verdicts_stand: bool,
     /// A buffer for the list of dead nodes from the leader.
     pub(super) received_dead: SortedNodes,
@@ -77,8 +78,14 @@ impl MemberState {
 
     /// Moves all timeouts by the time for which the process was paused.
     pub(super) fn postpone_timeouts(&mut self, delay: Span) {
-        let times = [&mut self.election_deadline, &mut self.leader_received_at, &mut self.next_quorum_check];
-        for time in times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER) {
+        let times = [
+            &mut self.election_deadline,
+            &mut self.leader_received_at,
+            &mut self.next_quorum_check,
+        ];
+        for time in
+            times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER)
+        {
             *time += delay;
         }
     }

@@ -65,9 +65,19 @@ impl TestNode {
     }
 
     /// Receives a heartbeat with a list of dead nodes.
-    fn receive_dead_nodes(&mut self, millis: u64, from: NodeId, term: u32, dead: &[NodeId]) -> String {
+    fn receive_dead_nodes(
+        &mut self,
+        millis: u64,
+        from: NodeId,
+        term: u32,
+        dead: &[NodeId],
+    ) -> String {
         let payload_id = self.member.payload_id(dead);
-        self.receive(millis, from, Message::Heartbeat(term, Some(DeadNodes(payload_id, dead.len() as u32))))
+        self.receive(
+            millis,
+            from,
+            Message::Heartbeat(term, Some(DeadNodes(payload_id, dead.len() as u32))),
+        )
     }
 
     /// Lets a timer expire a nanosecond after this time in milliseconds.
@@ -78,7 +88,8 @@ impl TestNode {
         self.member.take_output()
     }
 
-    /// The same for an election timeout that was started by a timer, which is another nanosecond later.
+    /// The same for an election timeout that was started by a timer, which is another nanosecond
+    /// later.
     fn election_timeout(&mut self, millis: u64) -> String {
         self.member.now = time(millis).just_after().just_after();
         self.config.on_timer(&mut self.state, &mut self.member, Timer::ElectionTimeout);
@@ -135,8 +146,9 @@ fn after_the_election_timeout_a_member_becomes_a_candidate_in_a_new_term() {
 fn a_candidate_with_a_majority_of_all_members_becomes_leader() {
     let mut node = TestNode::of(config(), N0);
     node.timer(3_000, Timer::ElectionTimeout);
-    let expected = "watch n1\nwatch n2\nrole Leader\nto n1: Heartbeat(1, None)\nto n2: Heartbeat(1, None)\n\
-                    wake at 4.02s for Heartbeat(DueTime(Time(4020000000)))";
+    let expected = "watch n1\nwatch n2\nrole Leader\nto n1: Heartbeat(1, None)\n\
+        to n2: Heartbeat(1, None)\n\
+        wake at 4.02s for Heartbeat(DueTime(Time(4020000000)))";
     assert_eq!(node.receive(3_020, N1, Message::Vote(1, true)), expected);
     assert_eq!(
         node.receive(3_030, N2, Message::Vote(1, true)),
@@ -156,7 +168,10 @@ fn a_vote_counts_once_and_only_in_its_term() {
     assert_eq!(node.receive(6_010, N1, Message::Vote(1, true)), "", "a vote of the previous term");
     assert_eq!(node.receive(6_020, N2, Message::Vote(2, false)), "", "the vote is not granted");
     assert_eq!(node.receive(6_030, N2, Message::Vote(2, true)), "");
-    assert!(node.receive(6_040, NodeId(3), Message::Vote(2, true)).contains("role Leader"), "three of five");
+    assert!(
+        node.receive(6_040, NodeId(3), Message::Vote(2, true)).contains("role Leader"),
+        "three of five"
+    );
 }
 
 #[test]
@@ -169,7 +184,10 @@ fn after_a_split_vote_a_new_term_starts() {
         "it has voted for itself"
     );
     let output = node.election_timeout(6_000);
-    assert!(output.starts_with("role Candidate\n") && output.ends_with("to n2: VoteRequest(2)"), "{output}");
+    assert!(
+        output.starts_with("role Candidate\n") && output.ends_with("to n2: VoteRequest(2)"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -183,20 +201,30 @@ fn a_member_votes_once_per_term_and_then_restarts_its_election_timeout() {
         "to n2: Vote(2, true)",
         "a new term, a new vote"
     );
-    assert_eq!(node.receive(2_300, N0, Message::VoteRequest(1)), "to n0: Vote(2, false)", "an old term");
+    assert_eq!(
+        node.receive(2_300, N0, Message::VoteRequest(1)),
+        "to n0: Vote(2, false)",
+        "an old term"
+    );
 }
 
 #[test]
 fn a_heartbeat_is_answered_and_restarts_the_election_timeout() {
     let mut node = TestNode::of(config(), N1);
     assert_eq!(node.receive(1_000, N0, Message::Heartbeat(1, None)), "to n0: HeartbeatReply(1)");
-    assert_eq!(node.timer(3_000, Timer::ElectionTimeout), "wake at 4.000000001s for ElectionTimeout");
+    assert_eq!(
+        node.timer(3_000, Timer::ElectionTimeout),
+        "wake at 4.000000001s for ElectionTimeout"
+    );
     assert_eq!(
         node.receive(4_000, N0, Message::Heartbeat(1, None)),
         "to n0: HeartbeatReply(1)",
         "exactly at the timeout is in time"
     );
-    assert_eq!(node.timer(4_000, Timer::ElectionTimeout), "wake at 7.000000001s for ElectionTimeout");
+    assert_eq!(
+        node.timer(4_000, Timer::ElectionTimeout),
+        "wake at 7.000000001s for ElectionTimeout"
+    );
 }
 
 #[test]
@@ -241,7 +269,10 @@ fn a_leader_sends_heartbeats_and_counts_replies_as_heartbeats() {
     let expected = "to n1: Heartbeat(1, None)\nto n2: Heartbeat(1, None)\n\
                     wake at 5.02s for Heartbeat(DueTime(Time(5020000000)))";
     assert_eq!(node.heartbeat_timer(4_020), expected);
-    assert_eq!(node.receive(4_040, N1, Message::HeartbeatReply(1)), "heartbeat from n1, sent 4.03s");
+    assert_eq!(
+        node.receive(4_040, N1, Message::HeartbeatReply(1)),
+        "heartbeat from n1, sent 4.03s"
+    );
     assert_eq!(node.heartbeat_timer(4_020), "", "an outdated timer");
     assert_eq!(node.timer(6_000, Timer::ElectionTimeout), "", "a leader has no election timeout");
 }
@@ -251,8 +282,9 @@ fn heartbeats_of_the_leader_contain_the_dead_nodes() {
     let mut node = leader(config());
     assert_eq!(node.verdict(N2, Opinion::Dead), "declare n2 dead");
     assert!(
-        node.heartbeat_timer(4_020)
-            .starts_with("to n1: Heartbeat(1, Some(DeadNodes(PayloadId(0), 1))) with [NodeId(2)]\n")
+        node.heartbeat_timer(4_020).starts_with(
+            "to n1: Heartbeat(1, Some(DeadNodes(PayloadId(0), 1))) with [NodeId(2)]\n"
+        )
     );
     assert_eq!(
         node.receive(4_100, N2, Message::HeartbeatReply(1)),
@@ -271,7 +303,11 @@ fn followers_take_over_the_list_of_dead_nodes() {
         output, "consider n2 dead, reported by others\nto n0: HeartbeatReply(1)",
         "except for themselves"
     );
-    assert_eq!(node.receive_dead_nodes(3_000, N0, 1, &[N2]), "to n0: HeartbeatReply(1)", "no change");
+    assert_eq!(
+        node.receive_dead_nodes(3_000, N0, 1, &[N2]),
+        "to n0: HeartbeatReply(1)",
+        "no change"
+    );
     assert_eq!(
         node.receive(3_100, N2, Message::VoteRequest(1)),
         "trust n2\nto n2: Vote(1, false)",
@@ -281,7 +317,10 @@ fn followers_take_over_the_list_of_dead_nodes() {
         node.receive_dead_nodes(4_000, N0, 1, &[N2]),
         "consider n2 dead, reported by others\nto n0: HeartbeatReply(1)"
     );
-    assert_eq!(node.receive(5_000, N0, Message::Heartbeat(1, None)), "trust n2\nto n0: HeartbeatReply(1)");
+    assert_eq!(
+        node.receive(5_000, N0, Message::Heartbeat(1, None)),
+        "trust n2\nto n0: HeartbeatReply(1)"
+    );
 }
 
 #[test]
@@ -310,7 +349,11 @@ fn a_new_leader_declares_the_old_one_dead() {
                     wake at 5.02s for Heartbeat(DueTime(Time(5020000000)))";
     assert_eq!(node.receive(4_020, N2, Message::Vote(2, true)), expected);
     let expected = "trust n0\ndeclare n0 alive\nwatch n0\nheartbeat from n0, sent 4.49s";
-    assert_eq!(node.receive(4_500, N0, Message::HeartbeatReply(2)), expected, "n0 is alive after all");
+    assert_eq!(
+        node.receive(4_500, N0, Message::HeartbeatReply(2)),
+        expected,
+        "n0 is alive after all"
+    );
     assert!(node.heartbeat_timer(5_020).starts_with("to n0: Heartbeat(2, None)\n"));
 }
 
@@ -343,13 +386,16 @@ fn a_former_leader_revokes_a_death_when_the_node_sends_a_message() {
 #[test]
 fn with_pre_vote_a_new_term_needs_a_majority_of_pre_votes() {
     let mut node = TestNode::of(with_pre_vote(), N0);
-    let expected =
-        "wake at 6.000000002s for ElectionTimeout\nto n1: PreVoteRequest(1)\nto n2: PreVoteRequest(1)";
+    let expected = "wake at 6.000000002s for ElectionTimeout\nto n1: PreVoteRequest(1)\n\
+        to n2: PreVoteRequest(1)";
     assert_eq!(node.timer(3_000, Timer::ElectionTimeout), expected);
     assert_eq!(node.receive(3_010, N2, Message::PreVote(0, false)), "");
     assert_eq!((node.state.term, node.state.in_pre_vote), (0, true));
     let output = node.receive(3_020, N1, Message::PreVote(1, true));
-    assert!(output.starts_with("role Candidate\n") && output.ends_with("to n2: VoteRequest(1)"), "{output}");
+    assert!(
+        output.starts_with("role Candidate\n") && output.ends_with("to n2: VoteRequest(1)"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -411,7 +457,8 @@ fn with_check_quorum_a_leader_steps_down_if_no_majority_replies() {
         "exactly at the timeout is in time"
     );
     node.election_timeout(6_000);
-    let expected = "role Follower\nunwatch n1\nunwatch n2\nwake at 14.050000002s for ElectionTimeout";
+    let expected =
+        "role Follower\nunwatch n1\nunwatch n2\nwake at 14.050000002s for ElectionTimeout";
     assert_eq!(node.timer(11_050, Timer::CheckQuorum), expected);
     assert_eq!(node.heartbeat_timer(11_120), "");
 }
@@ -452,7 +499,8 @@ fn a_restarted_member_follows_the_leader() {
 #[test]
 fn a_single_member_becomes_leader_without_votes() {
     let alone = Cluster::of_peers(1);
-    let mut node = TestNode { member: Recorder::new(alone, N0), ..TestNode::of(with_check_quorum(), N0) };
+    let mut node =
+        TestNode { member: Recorder::new(alone, N0), ..TestNode::of(with_check_quorum(), N0) };
     let output = node.timer(3_000, Timer::ElectionTimeout);
     assert!(output.contains("role Leader"), "{output}");
     assert_eq!(node.timer(6_000, Timer::CheckQuorum), "");

@@ -11,8 +11,8 @@ use crate::engine::protocol::cluster::NodeId;
 #[derive(Debug)]
 pub(crate) struct Store {
     record: Record,
-    /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its holder has renewed it, or
-    /// must have given up.
+    /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its
+    /// holder has renewed it, or must have given up.
     waits_until: Time,
     /// Former holders that have been silent since they lost the lease.
     dead: BTreeSet<NodeId>,
@@ -54,19 +54,31 @@ impl Store {
     }
 
     /// The detector of the store has declared a node dead.
-    pub(super) fn on_expiry(&mut self, lease: &Lease, context: &mut impl Context<Lease>, node: NodeId) {
+    pub(super) fn on_expiry(
+        &mut self,
+        lease: &Lease,
+        context: &mut impl Context<Lease>,
+        node: NodeId,
+    ) {
         if self.record.holder == Some(node) {
             self.hand_over(lease, context, None);
         }
     }
 
-    /// Takes the lease from its holder, which is the verdict of the cluster, and gives it to another node or to nobody.
-    fn hand_over(&mut self, lease: &Lease, context: &mut impl Context<Lease>, holder: Option<NodeId>) {
+    /// Takes the lease from its holder, which is the verdict of the cluster, and gives it to
+    /// another node or to nobody.
+    fn hand_over(
+        &mut self,
+        lease: &Lease,
+        context: &mut impl Context<Lease>,
+        holder: Option<NodeId>,
+    ) {
         if let Some(previous) = self.record.holder {
             self.dead.insert(previous);
             context.declare_dead(previous);
         }
-        (self.record, self.waits_until) = (Record { holder, written: context.now() }, context.now());
+        (self.record, self.waits_until) =
+            (Record { holder, written: context.now() }, context.now());
         let reply = Message::Record(self.record);
         if lease.store_watches() {
             holder.into_iter().for_each(|holder| context.watch(holder));

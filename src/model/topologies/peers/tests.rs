@@ -48,7 +48,8 @@ fn with_direction_pull_members_probe_each_other() {
     let (mut member, mut state) = started(&config, N[2]);
     member.take_output();
     config.on_timer(&mut state, member.at(1_000), Timer::Heartbeat(DueTime(time(1_000))));
-    let expected = "to n1: Request\nto n0: Request\nwake at 1.300000001s for ProbeTimeout(Time(1000000000))";
+    let expected =
+        "to n1: Request\nto n0: Request\nwake at 1.300000001s for ProbeTimeout(Time(1000000000))";
     assert_eq!(member.take_output(), expected);
     let reply = Message::Reply(time(1_000));
     config.on_message(&mut state, member.at(1_200), N[0], time(1_100), reply);
@@ -65,7 +66,13 @@ fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let (mut member, mut state) = started(&config, N[2]);
     member.take_output();
     for expected in ["no reply from n1 since 1.05s", ""] {
-        config.on_connection_refused(&mut state, member.at(1_050), N[1], time(1_000), Message::Request);
+        config.on_connection_refused(
+            &mut state,
+            member.at(1_050),
+            N[1],
+            time(1_000),
+            Message::Request,
+        );
         assert_eq!(member.take_output(), expected);
     }
 }
@@ -100,7 +107,9 @@ fn a_vote_that_arrives_after_its_withdrawal_does_not_count() {
     let (mut member, mut state) = started(&config, N[2]);
     config.on_verdict(&mut state, &mut member, N[1], Opinion::Dead);
     member.take_output();
-    for (sent, dead, expected) in [(200, false, ""), (100, true, ""), (300, true, "declare n1 dead")] {
+    for (sent, dead, expected) in
+        [(200, false, ""), (100, true, ""), (300, true, "declare n1 dead")]
+    {
         let vote = Message::Vote(Vote { subject: N[1], dead });
         config.on_message(&mut state, member.at(500), N[3], time(sent), vote);
         assert_eq!(member.take_output(), expected, "sent at {sent} ms");
@@ -109,13 +118,17 @@ fn a_vote_that_arrives_after_its_withdrawal_does_not_count() {
 
 #[test]
 fn all_members_choose_the_same_random_observers_and_each_has_as_many() {
-    let config =
-        Peers { observer_choice: Some(ObserverChoice::Random), ..config(HeartbeatDirection::Push, 1) };
+    let config = Peers {
+        observer_choice: Some(ObserverChoice::Random),
+        ..config(HeartbeatDirection::Push, 1)
+    };
     let (mut heartbeats, mut watched) = (Vec::new(), Vec::new());
     for me in N {
         let (mut member, mut state) = started(&config, me);
         let output = member.take_output();
-        watched.extend(output.lines().filter_map(|line| Some((line.strip_prefix("watch ")?.to_owned(), me))));
+        watched.extend(
+            output.lines().filter_map(|line| Some((line.strip_prefix("watch ")?.to_owned(), me))),
+        );
         config.on_timer(&mut state, &mut member, Timer::Heartbeat(DueTime(Time::ZERO)));
         for number in 0..2 {
             heartbeats.push((CLUSTER.name(me).to_string(), config.observer(&state, me, number)));
@@ -124,5 +137,8 @@ fn all_members_choose_the_same_random_observers_and_each_has_as_many() {
     heartbeats.sort();
     watched.sort();
     assert_eq!(heartbeats, watched);
-    assert!(watched.chunks(2).all(|two| two[0].0 == two[1].0 && two[0].1 != two[1].1), "{watched:?}");
+    assert!(
+        watched.chunks(2).all(|two| two[0].0 == two[1].0 && two[0].1 != two[1].1),
+        "{watched:?}"
+    );
 }

@@ -1,8 +1,9 @@
 //! Failover: of several observers, one is active and the others are standbys.
 //!
-//! The first one is active when the run starts. The active node announces itself every interval. A standby takes over
-//! when it has received no announcement for `takeover_timeout`. There is no vote: after lost messages, two nodes can
-//! be active until one receives the announcement of the other.
+//! The first one is active when the run starts. The active node announces itself every interval. A
+//! standby takes over when it has received no announcement for `takeover_timeout`. There is no
+//! vote: after lost messages, two nodes can be active until one receives the announcement of the
+//! other.
 //!
 //! The functions return a [`FailoverAction`]. The topology carries it out and sends the messages.
 
@@ -21,7 +22,8 @@ crate::table! {
         /// How often the active node announces itself.
         #[serde(skip)]
         interval: Span => context.heartbeat_schedule.interval,
-        /// How long the active node may be silent before a standby replaces it; at least `interval`.
+        /// How long the active node may be silent before a standby replaces it; at least
+        /// `interval`.
         takeover_timeout: Span = optional::<Span>().above(0).or("3 intervals")
             => takeover_timeout.unwrap_or(interval.times(3)),
         /// How much longer the takeover takes, as with an election, fencing or the end of a lease.
@@ -68,8 +70,9 @@ impl Failover {
         let Failover { interval, takeover_timeout, .. } = *self;
         if takeover_timeout < interval {
             let reason = format!(
-                "a takeover_timeout of {takeover_timeout} is shorter than the interval of {interval}: a standby would \
-                 take over between two announcements of the active node"
+                "a takeover_timeout of {takeover_timeout} is shorter than the interval of \
+                 {interval}: a standby would take over between two announcements of the active \
+                 node"
             );
             let help = "make takeover_timeout at least interval; three intervals are usual";
             table.report("takeover_timeout", reason, help);
@@ -94,7 +97,8 @@ impl Failover {
         Failover { interval, takeover_timeout, election_delay: Span::ZERO }
     }
 
-    /// Starts a node. After a restart it is always a standby. `timer` must lead to [`Failover::on_timer`].
+    /// Starts a node. After a restart it is always a standby. `timer` must lead to
+    /// [`Failover::on_timer`].
     pub(in crate::model::topologies) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -134,8 +138,8 @@ impl Failover {
         (state.role, state.active_node, state.last_announcement) =
             (FailoverRole::Standby, Some(active_node), context.now());
         let deadline = self.takeover_deadline(state, context.me()).just_after();
-        // A standby keeps the timer that it has, and sets a new one when that expires. So there is no timer for each
-        // announcement.
+        // A standby keeps the timer that it has, and sets a new one when that expires. So there is
+        // no timer for each announcement.
         if role != FailoverRole::Standby || deadline < state.next_wake {
             state.wake_at(context, deadline, timer);
         }
@@ -168,7 +172,9 @@ impl Failover {
                 state.wake_at(context, now + self.election_delay, timer);
                 None
             }
-            FailoverRole::Standby | FailoverRole::Candidate => Some(self.take_over(state, context, timer)),
+            FailoverRole::Standby | FailoverRole::Candidate => {
+                Some(self.take_over(state, context, timer))
+            }
         }
     }
 
@@ -183,11 +189,11 @@ impl Failover {
         FailoverAction::TakeOver
     }
 
-    /// How long a standby waits. Each node before it in the order gets one more interval to take over first, except
-    /// for the active node that has fallen silent.
+    /// How long a standby waits. Each node before it in the order gets one more interval to take
+    /// over first, except for the active node that has fallen silent.
     fn takeover_deadline(&self, state: &FailoverState, me: NodeId) -> Time {
-        let earlier =
-            (state.takeover_order.start..me.0).filter(|other| state.active_node != Some(NodeId(*other)));
+        let earlier = (state.takeover_order.start..me.0)
+            .filter(|other| state.active_node != Some(NodeId(*other)));
         let head_start = self.interval.times(earlier.count() as u64);
         state.last_announcement.saturating_add(self.takeover_timeout).saturating_add(head_start)
     }
@@ -204,7 +210,10 @@ impl FailoverState {
     }
 
     /// All nodes that can be active, except for `me`.
-    pub(in crate::model::topologies) fn others(&self, me: NodeId) -> impl Iterator<Item = NodeId> + use<> {
+    pub(in crate::model::topologies) fn others(
+        &self,
+        me: NodeId,
+    ) -> impl Iterator<Item = NodeId> + use<> {
         self.takeover_order.clone().map(NodeId).filter(move |node| *node != me)
     }
 
@@ -253,13 +262,18 @@ mod tests {
     }
 
     impl Observer {
-        /// With an interval of one second, a takeover timeout of three, and an election delay of half a second.
+        /// With an interval of one second, a takeover timeout of three, and an election delay of
+        /// half a second.
         fn start(me: NodeId, millis: u64) -> Observer {
             let (interval, takeover) = (Span::SECOND, Span::from_secs(3));
-            let config =
-                Failover { interval, takeover_timeout: takeover, election_delay: Span::from_millis(500) };
+            let config = Failover {
+                interval,
+                takeover_timeout: takeover,
+                election_delay: Span::from_millis(500),
+            };
             let mut recorder: Recorder = Recorder::new(CLUSTER, me);
-            let (state, action) = config.start::<TestTopology>(recorder.at(millis), 5..8, TestTimer);
+            let (state, action) =
+                config.start::<TestTopology>(recorder.at(millis), 5..8, TestTimer);
             Observer { config, recorder, state, action }
         }
 
@@ -284,7 +298,8 @@ mod tests {
 
         /// The action and the timers since the last call.
         fn output(&mut self) -> String {
-            let action = self.action.take().map(|action| format!("{action:?}; ")).unwrap_or_default();
+            let action =
+                self.action.take().map(|action| format!("{action:?}; ")).unwrap_or_default();
             format!("{action}{}", self.recorder.take_output())
         }
     }
@@ -303,7 +318,11 @@ mod tests {
         assert_eq!(second.output(), "wake at 3.000000001s for TestTimer");
         assert_eq!(second.receive(1_010, M0).output(), "", "the timer stays as it is");
         assert_eq!(second.wake().output(), "wake at 4.010000001s for TestTimer");
-        assert_eq!(second.wake().output(), "wake at 4.510000001s for TestTimer", "the election delay");
+        assert_eq!(
+            second.wake().output(),
+            "wake at 4.510000001s for TestTimer",
+            "the election delay"
+        );
         assert_eq!(second.wake().output(), "TakeOver; wake at 5.510000001s for TestTimer");
         assert!(second.state.is_active());
     }
@@ -325,7 +344,11 @@ mod tests {
     fn of_two_active_nodes_the_earlier_one_stays_active() {
         let mut first = Observer::start(M0, 0);
         first.output();
-        assert_eq!(first.receive(500, M1).output(), "AnnounceActive; ", "at once, without a new timer");
+        assert_eq!(
+            first.receive(500, M1).output(),
+            "AnnounceActive; ",
+            "at once, without a new timer"
+        );
         let mut second = Observer::start(M1, 0);
         second.wake().wake().output();
         let output = second.receive(4_000, M0).output();
@@ -349,6 +372,9 @@ mod tests {
         let mut second = Observer::start(M1, 10_000);
         assert_eq!(second.output(), "wake at 14.000000001s for TestTimer", "one second for m0");
         let output = second.receive(10_200, M0).output();
-        assert_eq!(output, "wake at 13.200000001s for TestTimer", "m0 is active, so it gets no extra time");
+        assert_eq!(
+            output, "wake at 13.200000001s for TestTimer",
+            "m0 is active, so it gets no extra time"
+        );
     }
 }

@@ -25,7 +25,8 @@ crate::table! {
             => jitter.filter(|bounds| *bounds != MinMax::default()),
         /// How many missed heartbeats a node sends after a pause.
         pub catch_up: MissedTimers = default(MissedTimers::One),
-        /// What a node handles first after a pause: expired timeouts, or the messages that have waited.
+        /// What a node handles first after a pause: expired timeouts, or the messages that have
+        /// waited.
         pub on_resume: ResumeOrder = default(ResumeOrder::TimersFirst),
     }
     check HeartbeatSchedule::check;
@@ -70,12 +71,16 @@ impl HeartbeatSchedule {
         }
         if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
             let reason = "`catch_up` needs schedule = \"fixed-rate\" without jitter";
-            table.report("catch_up", reason, "remove catch_up: after a pause, one heartbeat is sent at once");
+            table.report(
+                "catch_up",
+                reason,
+                "remove catch_up: after a pause, one heartbeat is sent at once",
+            );
         }
     }
 
-    /// Sets the first timer for `member`. That is this node itself, or a member that it probes. Each member has its
-    /// own random phase, which does not depend on who sets the timer.
+    /// Sets the first timer for `member`. That is this node itself, or a member that it probes.
+    /// Each member has its own random phase, which does not depend on who sets the timer.
     pub(crate) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -85,7 +90,8 @@ impl HeartbeatSchedule {
         self.start_nth(context, member, 0, timer);
     }
 
-    /// The same if `others` before this node have a timer for the same member. Each of them gets a different phase.
+    /// The same if `others` before this node have a timer for the same member. Each of them gets a
+    /// different phase.
     pub(crate) fn start_nth<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -109,7 +115,8 @@ impl HeartbeatSchedule {
         }
     }
 
-    /// Sets the next timer when one expires, if the schedule does not depend on the completion of the heartbeat.
+    /// Sets the next timer when one expires, if the schedule does not depend on the completion of
+    /// the heartbeat.
     #[inline(always)]
     pub(crate) fn on_timer<T: Topology>(
         &self,
@@ -160,7 +167,8 @@ impl HeartbeatSchedule {
         }
     }
 
-    /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is due.
+    /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is
+    /// due.
     pub(crate) fn schedule_next<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -177,9 +185,15 @@ impl HeartbeatSchedule {
     }
 
     /// Adds jitter to a scheduled time.
-    fn with_jitter<T: Topology>(&self, context: &impl Context<T>, member: NodeId, due: Time) -> Time {
-        self.period()
-            .with_jitter(due, context.now(), || context.random_at_this_time(RandomPurpose::Jitter, member))
+    fn with_jitter<T: Topology>(
+        &self,
+        context: &impl Context<T>,
+        member: NodeId,
+        due: Time,
+    ) -> Time {
+        self.period().with_jitter(due, context.now(), || {
+            context.random_at_this_time(RandomPurpose::Jitter, member)
+        })
     }
 
     fn period(&self) -> JitteredInterval {
@@ -208,8 +222,8 @@ impl HeartbeatSchedule {
         }
     }
 
-    /// The random time until the next heartbeat of `member`. Sender and receiver get the same result for the same
-    /// `at`.
+    /// The random time until the next heartbeat of `member`. Sender and receiver get the same
+    /// result for the same `at`.
     pub(crate) fn draw_interval<T: Topology>(
         &self,
         context: &impl Context<T>,

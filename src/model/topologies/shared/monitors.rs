@@ -1,7 +1,7 @@
 //! The monitors of a cluster, for topologies with dedicated monitors.
 //!
-//! Either all monitors watch all members, and may need a quorum. Or one monitor is active, and the others are
-//! standbys.
+//! Either all monitors watch all members, and may need a quorum. Or one monitor is active, and the
+//! others are standbys.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +23,8 @@ crate::table! {
     pub(in crate::model::topologies) struct Monitors(context: TopologyReadContext<'_>) {
         /// The number of monitors.
         monitors: u32 = default(1).between(1, 1000),
-        /// How many monitors must declare a node dead before it is dead for the cluster; at most `monitors`.
+        /// How many monitors must declare a node dead before it is dead for the cluster; at most
+        /// `monitors`.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
         /// All monitors watch the nodes, or one is active and the others are standbys.
         redundancy: Redundancy = default(Redundancy::All),
@@ -31,8 +32,10 @@ crate::table! {
         watch_monitors: bool = default(false),
         /// Set if there are standbys.
         #[serde(flatten)]
-        failover: Option<Failover> = keys_of::<Failover>() => (redundancy == Redundancy::Standby).then_some(failover),
-        /// A successor replaces a monitor that is down, paused or isolated for this long, and starts all timeouts again.
+        failover: Option<Failover> = keys_of::<Failover>()
+            => (redundancy == Redundancy::Standby).then_some(failover),
+        /// A successor replaces a monitor that is down, paused or isolated for this long, and
+        /// starts all timeouts again.
         replaced_after: Option<Span> = optional().above(0),
         /// A monitor exits if it is isolated for this long, and starts again afterwards.
         exits_after: Option<Span> = optional().above(0),
@@ -48,8 +51,8 @@ crate::table! {
 enum Redundancy {
     /// All monitors watch the members.
     All,
-    /// One monitor watches the members. Another takes over if it fails. This costs as little as one monitor, but
-    /// nobody watches until the takeover.
+    /// One monitor watches the members. Another takes over if it fails. This costs as little as one
+    /// monitor, but nobody watches until the takeover.
     Standby,
 }
 
@@ -62,7 +65,8 @@ pub(crate) enum MonitorMessage {
     Vote(Vote),
     /// The active monitor, as far as the sender knows.
     ActiveMonitor(NodeId),
-    /// The sender has restarted or has lost its monitor: it asks for votes, or for the active monitor.
+    /// The sender has restarted or has lost its monitor: it asks for votes, or for the active
+    /// monitor.
     RoleRequest,
 }
 
@@ -86,7 +90,9 @@ pub(in crate::model::topologies) enum RoleChange {
 }
 
 /// A topology with dedicated monitors. It embeds their messages and their timer into its own.
-pub(in crate::model::topologies) trait MonitoredTopology: Topology {
+pub(in crate::model::topologies) trait MonitoredTopology:
+    Topology
+{
     /// The timer that must lead to [`Monitors::on_timer`].
     const MONITOR_TIMER: Self::Timer;
 
@@ -118,7 +124,11 @@ impl Monitors {
         }
         if self.watch_monitors {
             let reason = "with redundancy = \"standby\", members cannot watch the monitors";
-            table.report("watch_monitors", reason, "remove watch_monitors, or write redundancy = \"all\"");
+            table.report(
+                "watch_monitors",
+                reason,
+                "remove watch_monitors, or write redundancy = \"all\"",
+            );
         }
         if monitors < 2 {
             let reason = "redundancy = \"standby\" needs at least two monitors";
@@ -129,7 +139,8 @@ impl Monitors {
     /// A single monitor. For tests.
     #[cfg(test)]
     pub(in crate::model::topologies) fn one() -> Monitors {
-        let (quorum, redundancy) = (Quorum { size: 1, repeat_interval: Span::SECOND }, Redundancy::All);
+        let (quorum, redundancy) =
+            (Quorum { size: 1, repeat_interval: Span::SECOND }, Redundancy::All);
         Monitors {
             monitors: 1,
             quorum,
@@ -160,7 +171,10 @@ impl Monitors {
 
     /// One active monitor with standbys. For tests.
     #[cfg(test)]
-    pub(in crate::model::topologies) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
+    pub(in crate::model::topologies) fn with_standbys(
+        failover: Failover,
+        monitors: u32,
+    ) -> Monitors {
         let redundancy = Redundancy::Standby;
         Monitors { monitors, redundancy, failover: Some(failover), ..Monitors::one() }
     }
@@ -208,8 +222,10 @@ impl Monitors {
         cluster: Cluster,
         heartbeat_schedule: &HeartbeatSchedule,
     ) -> Properties {
-        let [members, monitors] = [NodeRole::Member, NodeRole::Monitor].map(|role| cluster.range(role));
-        let mut groups = vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
+        let [members, monitors] =
+            [NodeRole::Member, NodeRole::Monitor].map(|role| cluster.range(role));
+        let mut groups =
+            vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
         if self.watch_monitors {
             groups.push(ObserverGroup { observers: members, subjects: monitors });
         }
@@ -220,16 +236,21 @@ impl Monitors {
             // A standby can take over at any time, and a queue lets heartbeats delay each other.
             has_exchanges: !self.have_standbys() && self.capacity.is_none(),
             capacity: self.capacity,
-            monitor_lease: self
-                .replaced_after
-                .or(self.exits_after)
-                .map(|_| MonitorLease { replaced_after: self.replaced_after, exits_after: self.exits_after }),
+            monitor_lease: self.replaced_after.or(self.exits_after).map(|_| MonitorLease {
+                replaced_after: self.replaced_after,
+                exits_after: self.exits_after,
+            }),
             ..heartbeat_schedule.properties()
         }
     }
 
-    /// The share of so many messages per interval that a monitor can handle; `None` without `capacity`.
-    pub(in crate::model::topologies) fn handled_share(&self, messages: f64, interval: Span) -> Option<f64> {
+    /// The share of so many messages per interval that a monitor can handle; `None` without
+    /// `capacity`.
+    pub(in crate::model::topologies) fn handled_share(
+        &self,
+        messages: f64,
+        interval: Span,
+    ) -> Option<f64> {
         let capacity = self.capacity?;
         Some((interval.seconds() / (capacity.per_message.seconds() * messages)).min(1.0))
     }
@@ -255,8 +276,12 @@ impl Monitors {
         }
     }
 
-    /// How a crash is detected. `independent_phases` is true if each monitor probes in its own phase.
-    pub(in crate::model::topologies) fn detection_model(&self, independent_phases: bool) -> DetectionModel {
+    /// How a crash is detected. `independent_phases` is true if each monitor probes in its own
+    /// phase.
+    pub(in crate::model::topologies) fn detection_model(
+        &self,
+        independent_phases: bool,
+    ) -> DetectionModel {
         DetectionModel::Observers {
             observers: self.active_count(),
             quorum: self.quorum.size,
@@ -269,7 +294,8 @@ impl Monitors {
         &self,
         context: &mut impl Context<T>,
     ) -> (MonitorGroupState, Option<RoleChange>) {
-        let mut group = MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
+        let mut group =
+            MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
         let Some(failover) = &self.failover else {
             if self.quorum.needs_votes() && context.now() > Time::ZERO {
                 Self::send_to_others(context, [MonitorMessage::RoleRequest]);
@@ -295,15 +321,26 @@ impl Monitors {
     ) -> Option<RoleChange> {
         match (message, &self.failover, &mut group.failover_state) {
             (MonitorMessage::Vote(vote), ..) => {
-                self.quorum.count_expiring_vote(&mut group.quorum_state, context, (from, sent), vote);
+                self.quorum.count_expiring_vote(
+                    &mut group.quorum_state,
+                    context,
+                    (from, sent),
+                    vote,
+                );
                 self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
             }
             (MonitorMessage::ActiveMonitor(active_node), Some(failover), Some(failover_state)) => {
-                let action =
-                    failover.on_active_announced(failover_state, context, active_node, T::MONITOR_TIMER);
+                let action = failover.on_active_announced(
+                    failover_state,
+                    context,
+                    active_node,
+                    T::MONITOR_TIMER,
+                );
                 return Self::apply_failover(failover_state, context, action);
             }
-            (MonitorMessage::RoleRequest, _, Some(failover_state)) if failover_state.is_active() => {
+            (MonitorMessage::RoleRequest, _, Some(failover_state))
+                if failover_state.is_active() =>
+            {
                 let me = context.me();
                 context.send(from, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
             }
@@ -325,8 +362,10 @@ impl Monitors {
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
     ) -> Option<RoleChange> {
-        let (Some(failover), Some(failover_state)) = (&self.failover, &mut group.failover_state) else {
-            let votes = self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
+        let (Some(failover), Some(failover_state)) = (&self.failover, &mut group.failover_state)
+        else {
+            let votes =
+                self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
             Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
             return None;
         };
@@ -334,7 +373,8 @@ impl Monitors {
         Self::apply_failover(failover_state, context, action)
     }
 
-    /// An observer has just started, and a member is away as planned. `group` is `None` for a member.
+    /// An observer has just started, and a member is away as planned. `group` is `None` for a
+    /// member.
     pub(in crate::model::topologies) fn begin_without<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
@@ -342,16 +382,25 @@ impl Monitors {
         member: NodeId,
     ) {
         context.subject_left(member, Time::ZERO);
-        // All monitors know with which members the run begins. Their votes could arrive after the member has joined.
-        if let Some(group) = group.filter(|_| self.quorum.needs_votes() && context.now() == Time::ZERO) {
+        // All monitors know with which members the run begins. Their votes could arrive after the
+        // member has joined.
+        if let Some(group) =
+            group.filter(|_| self.quorum.needs_votes() && context.now() == Time::ZERO)
+        {
             let (me, vote) = (context.me(), Vote { subject: member, dead: true });
             for voter in context.cluster().all_monitors().filter(|voter| *voter != me) {
-                self.quorum.count_expiring_vote(&mut group.quorum_state, context, (voter, Time::ZERO), vote);
+                self.quorum.count_expiring_vote(
+                    &mut group.quorum_state,
+                    context,
+                    (voter, Time::ZERO),
+                    vote,
+                );
             }
         }
     }
 
-    /// An observer has changed its opinion. `group` is `None` for a member that watches the monitors.
+    /// An observer has changed its opinion. `group` is `None` for a member that watches the
+    /// monitors.
     pub(in crate::model::topologies) fn on_verdict<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
@@ -370,7 +419,8 @@ impl Monitors {
                 Opinion::Suspected => (),
             };
         };
-        if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion) {
+        if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion)
+        {
             Self::send_to_others(context, [MonitorMessage::Vote(vote)]);
             self.quorum.schedule_refresh(quorum_state, context, T::MONITOR_TIMER);
         }
@@ -404,7 +454,8 @@ impl Monitors {
         messages: impl IntoIterator<Item = MonitorMessage>,
     ) {
         let me = context.me();
-        let others: Vec<NodeId> = context.cluster().all_monitors().filter(|other| *other != me).collect();
+        let others: Vec<NodeId> =
+            context.cluster().all_monitors().filter(|other| *other != me).collect();
         for message in messages {
             for other in &others {
                 context.send(*other, T::monitor_message(message));

@@ -2,8 +2,8 @@
 
 use crate::base::units::time::Time;
 
-/// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout closes a probe
-/// and all earlier ones.
+/// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout
+/// closes a probe and all earlier ones.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::model::topologies) struct Probes {
     /// Probes that were sent from this time on are open.

@@ -1,7 +1,8 @@
 //! Quorums: observers exchange votes, and declare a node dead when enough of them agree.
 //!
-//! An observer votes as soon as its opinion changes, and repeats its vote every interval. A vote that is not repeated
-//! expires after three intervals. So neither a lost message nor a crashed voter has a lasting effect.
+//! An observer votes as soon as its opinion changes, and repeats its vote every interval. A vote
+//! that is not repeated expires after three intervals. So neither a lost message nor a crashed
+//! voter has a lasting effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,8 @@ use crate::model::topologies::TopologyReadContext;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub(in crate::model::topologies) struct Quorum {
-    /// A larger quorum causes fewer false positives, but detects later. If it needs all observers, one can block it.
+    /// A larger quorum causes fewer false positives, but detects later. If it needs all observers,
+    /// one can block it.
     pub size: u32,
     /// How often votes are repeated.
     #[serde(skip)]
@@ -98,7 +100,8 @@ impl Quorum {
         self.record_vote(quorum_state, context, (voter, Some(Time::NEVER)), vote);
     }
 
-    /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not count.
+    /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not
+    /// count.
     #[inline]
     pub(in crate::model::topologies) fn count_expiring_vote<T: Topology>(
         self,
@@ -117,7 +120,10 @@ impl Quorum {
         {
             votes[position].1 = expires;
         } else if !vote.dead
-            || quorum_state.withdrawn.get(&[voter, vote.subject]).is_none_or(|withdrawn| sent > *withdrawn)
+            || quorum_state
+                .withdrawn
+                .get(&[voter, vote.subject])
+                .is_none_or(|withdrawn| sent > *withdrawn)
         {
             if !vote.dead {
                 let withdrawn = quorum_state.withdrawn.entry([voter, vote.subject]).or_insert(sent);
@@ -136,9 +142,9 @@ impl Quorum {
     ) -> Vec<Vote> {
         quorum_state.refresh_scheduled = false;
         let (me, now) = (context.me(), context.now());
-        quorum_state
-            .withdrawn
-            .retain(|_, sent| now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS));
+        quorum_state.withdrawn.retain(|_, sent| {
+            now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS)
+        });
         let (mut own, mut expired) = (Vec::with_capacity(quorum_state.subjects.len()), Vec::new());
         for (&subject, &index) in &quorum_state.subjects {
             for &(voter, expires) in &quorum_state.votes[index] {
@@ -169,8 +175,9 @@ impl Quorum {
         }
     }
 
-    /// Stores a vote until it expires, and acts if that changes the majority. Without an expiry time, the vote has
-    /// only lapsed. Then a declared death remains as long as I consider the node dead myself.
+    /// Stores a vote until it expires, and acts if that changes the majority. Without an expiry
+    /// time, the vote has only lapsed. Then a declared death remains as long as I consider the node
+    /// dead myself.
     #[inline(never)]
     fn record_vote<T: Topology>(
         self,

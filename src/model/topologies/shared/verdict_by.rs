@@ -9,7 +9,8 @@ use crate::engine::protocol::Authority;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(in crate::model::topologies) enum VerdictBy {
-    /// The first member that considers a node dead. Then one that is cut off declares all others dead.
+    /// The first member that considers a node dead. Then one that is cut off declares all others
+    /// dead.
     First,
     /// More than half of the other living members.
     Majority,

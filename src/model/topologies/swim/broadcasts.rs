@@ -10,11 +10,13 @@ use super::messages::Update;
 use crate::engine::protocol::prefetch::{CACHE_LINE, prefetch};
 use backlog::Backlog;
 
-/// The maximum number of updates in one message: about as many as memberlist fits into a packet of 1400 bytes.
+/// The maximum number of updates in one message: about as many as memberlist fits into a packet of
+/// 1400 bytes.
 pub(super) const MAX_UPDATES: usize = 32;
 /// A longer queue takes too long to sort for each message, and becomes a [`Backlog`].
 const LONG_QUEUE: usize = 3 * MAX_UPDATES;
-/// A backlog of this length becomes a queue again. That is still sorted for the next message, so the order stays the same.
+/// A backlog of this length becomes a queue again. That is still sorted for the next message, so
+/// the order stays the same.
 const SHORT_BACKLOG: usize = 2 * MAX_UPDATES;
 
 const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
@@ -22,8 +24,8 @@ const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 /// The updates of one message.
 pub(super) type Updates = SmallVec<[Update; MAX_UPDATES]>;
 
-/// The updates that a member still sends to others, each a limited number of times. There is at most one per member:
-/// a new update replaces the old one.
+/// The updates that a member still sends to others, each a limited number of times. There is at
+/// most one per member: a new update replaces the old one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
@@ -52,7 +54,9 @@ impl BroadcastQueue {
     pub(super) fn prefetch(&self) {
         match &self.backlog {
             Some(backlog) => prefetch::<Backlog>(backlog),
-            None => self.queue.iter().take(MAX_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch),
+            None => {
+                self.queue.iter().take(MAX_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch)
+            }
         }
     }
 
@@ -68,13 +72,15 @@ impl BroadcastQueue {
         }
     }
 
-    /// Takes the updates for one message. Those that were sent least often come first, then the newest. An update
-    /// that was sent `limit` times leaves the queue.
+    /// Takes the updates for one message. Those that were sent least often come first, then the
+    /// newest. An update that was sent `limit` times leaves the queue.
     pub(super) fn take_updates(&mut self, limit: u32, taken: &mut Updates) {
         self.end_backlog_if(|backlog| backlog.limit != limit);
         if let Some(backlog) = &mut self.backlog {
             backlog.take_updates(taken);
-            self.end_backlog_if(|backlog| backlog.len() <= SHORT_BACKLOG || backlog.is_mostly_empty());
+            self.end_backlog_if(|backlog| {
+                backlog.len() <= SHORT_BACKLOG || backlog.is_mostly_empty()
+            });
         } else {
             self.take_from_queue(limit, taken);
             if self.queue.len() > LONG_QUEUE {
@@ -85,7 +91,8 @@ impl BroadcastQueue {
 
     fn take_from_queue(&mut self, limit: u32, taken: &mut Updates) {
         if self.queue.len() > MAX_UPDATES {
-            self.queue.sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
+            self.queue
+                .sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
         }
         for broadcast in self.queue.iter_mut().take(MAX_UPDATES) {
             taken.push(broadcast.update);
@@ -97,7 +104,8 @@ impl BroadcastQueue {
     fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
         if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
             self.queue = backlog.broadcasts();
-            self.added = self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
+            self.added =
+                self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
         }
     }
 }
@@ -168,7 +176,10 @@ mod tests {
             // Waves of updates, between which the queue runs empty.
             let added = if message % 500 < 150 { random.below(30) } else { random.below(2) };
             for _ in 0..added {
-                let update = Update { incarnation: message, ..update(random.below(600), MemberStatus::Dead) };
+                let update = Update {
+                    incarnation: message,
+                    ..update(random.below(600), MemberStatus::Dead)
+                };
                 [&mut fast, &mut plain].into_iter().for_each(|queue| queue.add(update));
             }
             if random.below(200) == 0 {

@@ -14,7 +14,11 @@ use crate::model::topologies::shared::heartbeat_schedule::Phase;
 
 impl Swim {
     /// Sets the first timers for gossip, push-pull and reconnecting.
-    pub(super) fn start_gossip_timers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+    pub(super) fn start_gossip_timers(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) {
         let now = context.now();
         let mut phases = context.random(RandomPurpose::Phase, context.me());
         phases.bits(); // The first number is the phase of the probes.
@@ -30,7 +34,8 @@ impl Swim {
         }
     }
 
-    /// The longest time in which a member sends an update as often as it should. Without gossip, only its pings are sure.
+    /// The longest time in which a member sends an update as often as it should. Without gossip,
+    /// only its pings are sure.
     pub(super) fn time_to_broadcast(&self) -> Span {
         let transmissions = retransmit_limit(self.retransmit_mult, self.members);
         let time = match self.gossip_interval {
@@ -85,15 +90,21 @@ impl Swim {
     }
 
     fn schedule_gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        if self.gossip_interval > Span::ZERO && !state.gossip_scheduled && !state.broadcasts.is_empty() {
+        if self.gossip_interval > Span::ZERO
+            && !state.gossip_scheduled
+            && !state.broadcasts.is_empty()
+        {
             state.gossip_scheduled = true;
             let after = context.now().just_after();
-            context.wake_at(grid_at_or_after(state.gossip_phase, self.gossip_interval, after), Timer::Gossip);
+            context.wake_at(
+                grid_at_or_after(state.gossip_phase, self.gossip_interval, after),
+                Timer::Gossip,
+            );
         }
     }
 
-    /// Sends updates to a few random members. Suspected and recently dead members receive them, too, so that they can
-    /// refute.
+    /// Sends updates to a few random members. Suspected and recently dead members receive them,
+    /// too, so that they can refute.
     pub(super) fn gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.gossip_scheduled = false;
         let (me, now) = (context.me(), context.now());

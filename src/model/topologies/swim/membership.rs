@@ -1,8 +1,9 @@
-//! The status of members: alive, suspect or dead. When a suspicion times out, the member is considered dead.
+//! The status of members: alive, suspect or dead. When a suspicion times out, the member is
+//! considered dead.
 //!
-//! Updates can contradict each other. A higher incarnation wins, and only the member itself can raise its own. For
-//! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
-//! 4.2).
+//! Updates can contradict each other. A higher incarnation wins, and only the member itself can
+//! raise its own. For the same incarnation, dead overrides suspect, and suspect overrides alive
+//! (Das, Gupta and Motivala 2002, section 4.2).
 
 use super::broadcasts::Updates;
 use super::messages::{MemberStatus, Update};
@@ -33,14 +34,21 @@ impl Swim {
             match update.status {
                 MemberStatus::Alive => self.on_alive(state, context, update),
                 MemberStatus::Suspect => self.on_suspect(state, context, update, None),
-                MemberStatus::Dead => self.on_dead(state, context, update, SuspicionReason::ReportedByOther),
+                MemberStatus::Dead => {
+                    self.on_dead(state, context, update, SuspicionReason::ReportedByOther)
+                }
                 MemberStatus::Forgotten => unreachable!("only a full state has forgotten members"),
             }
         }
     }
 
     /// A member is alive with a new incarnation. If it was forgotten, every incarnation is new.
-    pub(super) fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+    pub(super) fn on_alive(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+    ) {
         let Update { member, incarnation, .. } = update;
         let is_forgotten = state.status(member) == MemberStatus::Forgotten;
         if member == context.me() || incarnation <= state.incarnation_of(member) && !is_forgotten {
@@ -74,8 +82,14 @@ impl Swim {
             MemberStatus::Dead | MemberStatus::Forgotten => (),
             MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
             MemberStatus::Alive if self.suspicion_mult == 0 => {
-                let reason = silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
-                self.on_dead(state, context, Update { status: MemberStatus::Dead, ..update }, reason);
+                let reason =
+                    silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
+                self.on_dead(
+                    state,
+                    context,
+                    Update { status: MemberStatus::Dead, ..update },
+                    reason,
+                );
             }
             MemberStatus::Alive => self.start_suspicion(state, context, update, silent_since),
         }
@@ -85,7 +99,9 @@ impl Swim {
     pub(super) fn suspicion_timeout(&self, members: u32) -> SuspicionTimeoutRange {
         let (mult, interval) = (self.suspicion_mult, self.heartbeat_schedule.interval);
         match self.lifeguard {
-            true => SuspicionTimeoutRange::shrinking(mult, self.suspicion_max_mult, members, interval),
+            true => {
+                SuspicionTimeoutRange::shrinking(mult, self.suspicion_max_mult, members, interval)
+            }
             false => SuspicionTimeoutRange::fixed(mult, members, interval),
         }
     }
@@ -101,7 +117,9 @@ impl Swim {
         let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
         let deadline = suspicion.deadline;
         let belief = Belief::Suspect(Box::new(suspicion));
-        state.records.insert(update.member, MemberRecord { incarnation: update.incarnation, belief });
+        state
+            .records
+            .insert(update.member, MemberRecord { incarnation: update.incarnation, belief });
         self.broadcast(state, context, update);
         context.suspect(
             update.member,
@@ -119,12 +137,13 @@ impl Swim {
         deadline: Time,
     ) {
         let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
-        state
-            .records
-            .with_suspicion(member, |suspicion| suspicion.deadline = suspicion.deadline.min(wakes_at));
+        state.records.with_suspicion(member, |suspicion| {
+            suspicion.deadline = suspicion.deadline.min(wakes_at)
+        });
     }
 
-    /// Another member suspects a member that is already suspected here. This can shorten the timeout.
+    /// Another member suspects a member that is already suspected here. This can shorten the
+    /// timeout.
     fn confirm_suspicion(
         &self,
         state: &mut MemberState,
@@ -136,7 +155,9 @@ impl Swim {
             suspicion.silent_since = suspicion.silent_since.or(silent_since);
             suspicion.confirm(update.reported_by).then_some(suspicion.deadline)
         };
-        let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else { return };
+        let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else {
+            return;
+        };
         // Confirmations spread, too.
         self.broadcast(state, context, update);
         if deadline <= context.now() {
@@ -146,7 +167,8 @@ impl Swim {
         }
     }
 
-    /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later deadline.
+    /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later
+    /// deadline.
     pub(super) fn on_suspicion_timeout(
         &self,
         state: &mut MemberState,
@@ -154,17 +176,21 @@ impl Swim {
         member: NodeId,
     ) {
         // Most suspicions were refuted, and the status is faster to read than the record.
-        let record = (state.status(member) == MemberStatus::Suspect).then(|| state.records.get(member));
-        let Some(&MemberRecord { incarnation, belief: Belief::Suspect(ref suspicion) }) = record.flatten()
+        let record =
+            (state.status(member) == MemberStatus::Suspect).then(|| state.records.get(member));
+        let Some(&MemberRecord { incarnation, belief: Belief::Suspect(ref suspicion) }) =
+            record.flatten()
         else {
             return;
         };
         if suspicion.deadline > context.now() {
             return;
         }
-        let reason =
-            suspicion.silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
-        let dead = Update { member, reported_by: context.me(), status: MemberStatus::Dead, incarnation };
+        let reason = suspicion
+            .silent_since
+            .map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
+        let dead =
+            Update { member, reported_by: context.me(), status: MemberStatus::Dead, incarnation };
         self.on_dead(state, context, dead, reason);
     }
 
@@ -182,9 +208,10 @@ impl Swim {
         if incarnation < state.incarnation_of(member) || state.is_gone(member) {
             return;
         }
-        state
-            .records
-            .insert(member, MemberRecord { incarnation, belief: Belief::Dead { since: context.now() } });
+        state.records.insert(
+            member,
+            MemberRecord { incarnation, belief: Belief::Dead { since: context.now() } },
+        );
         self.broadcast(state, context, update);
         context.consider_dead(member, reason);
     }

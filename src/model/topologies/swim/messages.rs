@@ -11,13 +11,15 @@ use crate::model::topologies::DueTime;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(super) kind: MessageKind,
-    /// In a push-pull: whether the sender knows all members. Only then are those without an update alive.
+    /// In a push-pull: whether the sender knows all members. Only then are those without an update
+    /// alive.
     pub(super) has_joined: bool,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
     /// The member that the message is about, if it is neither sender nor receiver.
     pub(super) subject: NodeId,
-    /// The number of the probe at the member that started it. In a push-pull: the millisecond in which the wait began.
+    /// The number of the probe at the member that started it. In a push-pull: the millisecond in
+    /// which the wait began.
     pub(super) probe_number: u32,
     payload_id: PayloadId,
 }
@@ -53,7 +55,8 @@ pub(super) enum MessageKind {
     TcpAck,
 }
 
-/// What one member reports to others about a member. It has no padding, because millions can wait in queues.
+/// What one member reports to others about a member. It has no padding, because millions can wait
+/// in queues.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[repr(Rust, packed(4))]
 pub(crate) struct Update {
@@ -71,7 +74,8 @@ pub(super) enum MemberStatus {
     Alive,
     Suspect,
     Dead,
-    /// Dead for so long that it was removed. A real push-pull leaves it out, but here that would mean alive.
+    /// Dead for so long that it was removed. A real push-pull leaves it out, but here that would
+    /// mean alive.
     Forgotten,
 }
 
@@ -86,10 +90,11 @@ pub(crate) enum Timer {
     ProbeFailed(u32),
     /// A ping over TCP was not answered for this long: it is sent again.
     RetryTcp(u32, Span),
-    /// As a helper: the target has not answered in time. Contains the member that asked for help and its probe
-    /// number.
+    /// As a helper: the target has not answered in time. Contains the member that asked for help
+    /// and its probe number.
     HelperTimeout(NodeId, u32),
-    /// The suspicion of this member has expired: it is declared dead, unless it refuted the suspicion.
+    /// The suspicion of this member has expired: it is declared dead, unless it refuted the
+    /// suspicion.
     SuspicionTimeout(NodeId),
     /// Updates are sent to a few random members.
     Gossip,
@@ -105,7 +110,14 @@ pub(crate) enum Timer {
 
 impl Message {
     pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
-        Message { kind, has_joined: true, updates: 0, subject, probe_number, payload_id: PayloadId(0) }
+        Message {
+            kind,
+            has_joined: true,
+            updates: 0,
+            subject,
+            probe_number,
+            payload_id: PayloadId(0),
+        }
     }
 
     /// A part of a push-pull. The member that has started it waits `since` this time.
@@ -135,7 +147,8 @@ impl Message {
     }
 }
 
-/// A whole time would make all events larger. This one wraps after 49 days, and no message waits for so long.
+/// A whole time would make all events larger. This one wraps after 49 days, and no message waits
+/// for so long.
 fn wrapping_millis(time: Time) -> u32 {
     (time.nanos() / Span::from_millis(1).nanos()) as u32
 }

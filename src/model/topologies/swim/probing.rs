@@ -15,7 +15,8 @@ use crate::model::topologies::DueTime;
 type PickedMembers = SmallVec<[NodeId; 4]>;
 
 impl Swim {
-    /// The next probe is due. It is skipped while one is running that takes longer than an interval.
+    /// The next probe is due. It is skipped while one is running that takes longer than an
+    /// interval.
     pub(super) fn on_probe_timer(
         &self,
         state: &mut MemberState,
@@ -36,11 +37,17 @@ impl Swim {
         }
     }
 
-    fn start_probe(&self, state: &mut MemberState, context: &mut impl Context<Self>, target: NodeId) {
+    fn start_probe(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        target: NodeId,
+    ) {
         let (me, now) = (context.me(), context.now());
         let probe_number = state.probe.probe_number.wrapping_add(1);
         // Bad health extends the whole probe, but not the timeout of the direct ping.
-        let deadline = now + self.heartbeat_schedule.interval.times(u64::from(state.health_score) + 1);
+        let deadline =
+            now + self.heartbeat_schedule.interval.times(u64::from(state.health_score) + 1);
         let (status, incarnation) = (state.status(target), state.incarnation_of(target));
         state.probe = Probe {
             target,
@@ -55,15 +62,20 @@ impl Swim {
         let ping = Message::new(MessageKind::Ping, target, probe_number);
         if self.lifeguard && status != MemberStatus::Alive {
             // Tells the suspect that it is suspected, so that it can refute that in its ack.
-            let suspicion =
-                Update { member: target, reported_by: me, status: MemberStatus::Suspect, incarnation };
+            let suspicion = Update {
+                member: target,
+                reported_by: me,
+                status: MemberStatus::Suspect,
+                incarnation,
+            };
             let payload_id = context.store_payload(&[suspicion]);
             context.send(target, ping.with_updates(payload_id, 1));
         } else {
             self.send(state, context, target, ping);
         }
         // An ack exactly at the timeout is still in time.
-        context.wake_at((now + self.probe_timeout).just_after(), Timer::IndirectProbe(probe_number));
+        context
+            .wake_at((now + self.probe_timeout).just_after(), Timer::IndirectProbe(probe_number));
     }
 
     /// The direct ping was not answered in time: asks helpers to ping the target.
@@ -77,16 +89,23 @@ impl Swim {
             return;
         }
         let (target, deadline) = (state.probe.target, state.probe.deadline);
-        let can_help =
-            |state: &MemberState, member| member != target && state.status(member) == MemberStatus::Alive;
+        let can_help = |state: &MemberState, member| {
+            member != target && state.status(member) == MemberStatus::Alive
+        };
         let stream = context.random_at_this_time(RandomPurpose::IndirectProbe, context.me());
         let helpers = self.pick_members(state, context, stream, self.indirect_probes, can_help);
         for helper in &helpers {
-            self.send(state, context, *helper, Message::new(MessageKind::PingReq, target, probe_number));
+            self.send(
+                state,
+                context,
+                *helper,
+                Message::new(MessageKind::PingReq, target, probe_number),
+            );
         }
         state.probe.helpers = helpers.len() as u16;
         if context.now() >= deadline {
-            // memberlist asks its helpers even so. Their missing nacks tell a node that was paused that it is the problem.
+            // memberlist asks its helpers even so. Their missing nacks tell a node that was paused
+            // that it is the problem.
             return self.probe_failed(state, context);
         }
         context.wake_at(deadline, Timer::ProbeFailed(probe_number));
@@ -95,8 +114,9 @@ impl Swim {
         }
     }
 
-    /// Pings the target over TCP. The ping is repeated after `wait`, then after twice that time and so on, until the
-    /// probe ends. Each ping is answered, which stands for the retransmissions of the ack.
+    /// Pings the target over TCP. The ping is repeated after `wait`, then after twice that time and
+    /// so on, until the probe ends. Each ping is answered, which stands for the retransmissions of
+    /// the ack.
     pub(super) fn ping_over_tcp(
         &self,
         state: &mut MemberState,
@@ -123,7 +143,12 @@ impl Swim {
         target: NodeId,
         probe_number: u32,
     ) {
-        self.send(state, context, target, Message::new(MessageKind::IndirectPing, origin, probe_number));
+        self.send(
+            state,
+            context,
+            target,
+            Message::new(MessageKind::IndirectPing, origin, probe_number),
+        );
         if self.lifeguard {
             state.relayed_probes.push(RelayedProbe { origin, probe_number });
             let timeout = (context.now() + self.probe_timeout).just_after();
@@ -145,7 +170,8 @@ impl Swim {
         }
     }
 
-    /// As a helper: the target has not answered in time. The nack shows `origin` that its own network works.
+    /// As a helper: the target has not answered in time. The nack shows `origin` that its own
+    /// network works.
     pub(super) fn on_helper_timeout(
         &self,
         state: &mut MemberState,
@@ -154,7 +180,12 @@ impl Swim {
         probe_number: u32,
     ) {
         if state.end_relayed_probe(RelayedProbe { origin, probe_number }) {
-            self.send(state, context, origin, Message::new(MessageKind::Nack, origin, probe_number));
+            self.send(
+                state,
+                context,
+                origin,
+                Message::new(MessageKind::Nack, origin, probe_number),
+            );
         }
     }
 
@@ -176,8 +207,12 @@ impl Swim {
     pub(super) fn probe_failed(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.probe.in_progress = false;
         let Probe { target, started, incarnation, helpers, nacks, .. } = state.probe;
-        let suspicion =
-            Update { member: target, reported_by: context.me(), status: MemberStatus::Suspect, incarnation };
+        let suspicion = Update {
+            member: target,
+            reported_by: context.me(),
+            status: MemberStatus::Suspect,
+            incarnation,
+        };
         self.on_suspect(state, context, suspicion, Some(started));
         if self.lifeguard {
             // Each missing nack makes it more likely that the problem is on this side.
@@ -187,8 +222,8 @@ impl Swim {
         self.heartbeat_schedule.on_completed(context, context.me(), Timer::Probe);
     }
 
-    /// A random position in a shuffled list of the other members. If all members started at the beginning of their
-    /// lists, all would finish them at the same time.
+    /// A random position in a shuffled list of the other members. If all members started at the
+    /// beginning of their lists, all would finish them at the same time.
     pub(super) fn random_cursor(&self, context: &impl Context<Self>) -> ProbeCursor {
         let mut stream = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
         let others = context.cluster().members - 1;
@@ -196,7 +231,11 @@ impl Swim {
     }
 
     /// The next member to probe. Dead members are skipped.
-    fn next_target(&self, state: &mut MemberState, context: &mut impl Context<Self>) -> Option<NodeId> {
+    fn next_target(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+    ) -> Option<NodeId> {
         let (me, members) = (context.me(), context.cluster().members);
         let others = members - 1;
         if others == 0 {
@@ -219,7 +258,8 @@ impl Swim {
                 };
                 state.forget_long_dead(members, self.gossip_to_dead, context.now());
             }
-            let target = other_member(me, self.shuffle.item(state.cursor.order_key, state.cursor.position));
+            let target =
+                other_member(me, self.shuffle.item(state.cursor.order_key, state.cursor.position));
             state.cursor.position += 1;
             if !state.is_gone(target) {
                 return Some(target);

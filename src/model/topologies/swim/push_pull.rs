@@ -1,7 +1,8 @@
 //! Push-pull: two members exchange their full states over TCP.
 //!
-//! A suspicion in a full state counts as a confirmation by the receiver. So it matters that a late exchange fails: otherwise
-//! members that were blocked together would confirm all their suspicions of healthy members to each other.
+//! A suspicion in a full state counts as a confirmation by the receiver. So it matters that a late
+//! exchange fails: otherwise members that were blocked together would confirm all their suspicions
+//! of healthy members to each other.
 
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::MemberState;
@@ -101,18 +102,28 @@ impl Swim {
         context.send(to, message.with_updates(payload_id, all.len()));
     }
 
-    /// Merges the full state of another member. A member that is dead in it is only suspected here, so that it can
-    /// refute: the state may be old.
-    fn merge_full_state(&self, state: &mut MemberState, context: &mut impl Context<Self>, message: Message) {
-        let mut updates = message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
+    /// Merges the full state of another member. A member that is dead in it is only suspected here,
+    /// so that it can refute: the state may be old.
+    fn merge_full_state(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        message: Message,
+    ) {
+        let mut updates =
+            message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
         for &update in &updates {
             match update.status {
                 MemberStatus::Alive => self.on_alive(state, context, update),
-                // After a restart, it takes all members for alive. A real one would never hear of this one.
+                // After a restart, it takes all members for alive. A real one would never hear of
+                // this one.
                 MemberStatus::Forgotten if state.has_joined => (),
                 MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
-                    let suspect =
-                        Update { reported_by: context.me(), status: MemberStatus::Suspect, ..update };
+                    let suspect = Update {
+                        reported_by: context.me(),
+                        status: MemberStatus::Suspect,
+                        ..update
+                    };
                     self.on_suspect(state, context, suspect, None);
                 }
             }
@@ -121,12 +132,17 @@ impl Swim {
             return;
         }
         state.has_joined = true;
-        // The members without an update are alive. That is news only about those that were forgotten.
+        // The members without an update are alive. That is news only about those that were
+        // forgotten.
         updates.sort_by_key(|update| update.member);
         for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
             if updates.binary_search_by_key(&member, |update| update.member).is_err() {
-                let alive =
-                    Update { member, reported_by: member, status: MemberStatus::Alive, incarnation: 0 };
+                let alive = Update {
+                    member,
+                    reported_by: member,
+                    status: MemberStatus::Alive,
+                    incarnation: 0,
+                };
                 self.on_alive(state, context, alive);
             }
         }

@@ -1,7 +1,8 @@
 //! What a member knows about the others.
 //!
-//! After a partition, thousands of members have thousands of records each, and nine of ten updates are old news. Reading a
-//! record for each would be a cache miss. So one byte for each member sums up its record, and these bytes fit into the cache.
+//! After a partition, thousands of members have thousands of records each, and nine of ten updates
+//! are old news. Reading a record for each would be a cache miss. So one byte for each member sums
+//! up its record, and these bytes fit into the cache.
 
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
@@ -9,7 +10,8 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
 
-/// Summaries are kept if this part of the members has a record. Then they need about as much memory as the records.
+/// Summaries are kept if this part of the members has a record. Then they need about as much memory
+/// as the records.
 const MEMBERS_PER_RECORD: u32 = 64;
 
 /// There is no record of a member that is alive with incarnation 0.
@@ -21,7 +23,8 @@ pub(super) struct Records {
     members: u32,
 }
 
-/// The incarnation in the upper bits, and how far a suspicion has got in the lower ones. Newer news is higher.
+/// The incarnation in the upper bits, and how far a suspicion has got in the lower ones. Newer news
+/// is higher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Summary(u8);
 
@@ -119,7 +122,8 @@ impl Records {
             MemberStatus::Suspect => Summary::CONFIRMED,
             MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
         };
-        self.summary(update.member).is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
+        self.summary(update.member)
+            .is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
     }
 
     pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {
@@ -127,7 +131,9 @@ impl Records {
             *summary = Summary::of(&record);
         }
         self.records.insert(member, record);
-        if self.summaries.is_empty() && self.records.len() as u32 > self.members / MEMBERS_PER_RECORD {
+        if self.summaries.is_empty()
+            && self.records.len() as u32 > self.members / MEMBERS_PER_RECORD
+        {
             self.summaries = vec![Summary::new(0, Summary::ALIVE); self.members as usize];
             self.records
                 .iter()

@@ -1,9 +1,9 @@
 //! Random permutations that need no memory: the item at each position is computed from a key.
 //!
-//! Every member probes all others in its own random order. Stored lists would need N² entries. Instead, this is a
-//! generalised Feistel cipher with cycle walking (Black and Rogaway, "Ciphers with Arbitrary Finite Domains", 2002).
-//! It encrypts pairs (left, right) with a × b ≥ n, and adds modulo a and b instead of using exclusive or. Results
-//! outside the list are encrypted again.
+//! Every member probes all others in its own random order. Stored lists would need N² entries.
+//! Instead, this is a generalised Feistel cipher with cycle walking (Black and Rogaway, "Ciphers
+//! with Arbitrary Finite Domains", 2002). It encrypts pairs (left, right) with a × b ≥ n, and adds
+//! modulo a and b instead of using exclusive or. Results outside the list are encrypted again.
 
 use crate::engine::rng::mix;
 
@@ -19,7 +19,8 @@ pub(super) struct Shuffle {
 
 /// The maximum length of a short list.
 const SHORT_LIST: u32 = 64;
-/// Rounds for a short list. With fewer rounds, some permutations would be measurably more frequent than others.
+/// Rounds for a short list. With fewer rounds, some permutations would be measurably more frequent
+/// than others.
 const ROUNDS_OF_SHORT_LIST: u64 = 20;
 /// Rounds for a long list, where frequencies of permutations cannot be measured.
 const ROUNDS: u64 = 10;
@@ -27,8 +28,8 @@ const ROUNDS: u64 = 10;
 impl Shuffle {
     /// Permutations of `len` items, at least one.
     pub(super) fn of(len: u32) -> Shuffle {
-        // The right side must be even. Otherwise all rounds on a square would be even permutations, and half of the
-        // permutations could never occur.
+        // The right side must be even. Otherwise all rounds on a square would be even permutations,
+        // and half of the permutations could never occur.
         let mut right = 2;
         while u64::from(right) * u64::from(right) < u64::from(len) {
             right += 2;
@@ -37,7 +38,8 @@ impl Shuffle {
         Shuffle { len, left: len.div_ceil(right), right, round_pairs: rounds / 2 }
     }
 
-    /// The item at `position` in the permutation that `key` determines. `position` must be below the length.
+    /// The item at `position` in the permutation that `key` determines. `position` must be below
+    /// the length.
     #[inline]
     pub(super) fn item(self, key: u64, position: u32) -> u32 {
         let mut item = position;
@@ -54,7 +56,8 @@ impl Shuffle {
         let (mut left, mut right) = (item / self.right, item % self.right);
         for round in 0..self.round_pairs {
             left = rotated(left, self.left, mix(key ^ (round << 33 | u64::from(right))));
-            right = rotated(right, self.right, mix(key ^ (round << 33 | 1 << 32 | u64::from(left))));
+            right =
+                rotated(right, self.right, mix(key ^ (round << 33 | 1 << 32 | u64::from(left))));
         }
         left * self.right + right
     }
@@ -98,7 +101,8 @@ mod tests {
     #[test]
     fn all_orders_of_a_short_list_are_equally_likely() {
         for (len, orders) in [(2, 2), (3, 6), (4, 24), (5, 120), (6, 720)] {
-            let mut keys = RandomStreams::new(7, 0).of(RandomPurpose::PeerChoice).at(u64::from(len), 0);
+            let mut keys =
+                RandomStreams::new(7, 0).of(RandomPurpose::PeerChoice).at(u64::from(len), 0);
             let mut seen: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
             let each = 300;
             for _ in 0..each * orders {
@@ -108,7 +112,10 @@ mod tests {
             let chi2 = chi2(seen.values(), f64::from(each));
             let freedom = f64::from(orders - 1);
             let deviations = (chi2 - freedom) / f64::sqrt(2.0 * freedom);
-            assert!(deviations.abs() < 5.0, "{len} items: chi² {chi2} with {freedom} degrees of freedom");
+            assert!(
+                deviations.abs() < 5.0,
+                "{len} items: chi² {chi2} with {freedom} degrees of freedom"
+            );
         }
     }
 
@@ -127,6 +134,9 @@ mod tests {
         let expected = f64::from(each);
         let chi2 = chi2(cells.iter(), expected);
         let freedom = f64::from((LEN - 1) * (LEN - 1));
-        assert!((chi2 - freedom).abs() < 5.0 * f64::sqrt(2.0 * freedom), "chi² {chi2} of {freedom}");
+        assert!(
+            (chi2 - freedom).abs() < 5.0 * f64::sqrt(2.0 * freedom),
+            "chi² {chi2} of {freedom}"
+        );
     }
 }

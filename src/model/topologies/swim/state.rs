@@ -1,7 +1,7 @@
 //! What one member remembers.
 //!
-//! There is no record of a member that is alive with incarnation 0. So memory does not grow with the size of the
-//! cluster as long as nothing happens.
+//! There is no record of a member that is alive with incarnation 0. So memory does not grow with
+//! the size of the cluster as long as nothing happens.
 
 use smallvec::SmallVec;
 
@@ -19,7 +19,8 @@ pub(crate) struct MemberState {
     pub(super) cursor: ProbeCursor,
     /// My own incarnation. Only I can raise it, to refute a suspicion.
     pub(super) incarnation: u64,
-    /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval longer.
+    /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval
+    /// longer.
     pub(super) health_score: u8,
     /// The number of members, without the forgotten ones.
     pub(super) members: u32,
@@ -121,10 +122,15 @@ impl MemberState {
 
     /// The members whose record fulfils a condition.
     pub(super) fn members_with(&self, condition: impl Fn(&MemberRecord) -> bool) -> Vec<NodeId> {
-        self.records.iter().filter(|(_, record)| condition(record)).map(|(member, _)| member).collect()
+        self.records
+            .iter()
+            .filter(|(_, record)| condition(record))
+            .map(|(member, _)| member)
+            .collect()
     }
 
-    /// Forgets the members that have been dead for longer than `gossip_to_dead`, with their incarnations.
+    /// Forgets the members that have been dead for longer than `gossip_to_dead`, with their
+    /// incarnations.
     pub(super) fn forget_long_dead(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
         let long_dead = self.members_with(|record| record.is_long_dead(gossip_to_dead, now));
         self.members = all - long_dead.len() as u32;
@@ -156,8 +162,8 @@ impl MemberRecord {
 }
 
 impl Probe {
-    /// No probe has run yet. Probe numbers start with the time, so that late acks to probes from before a restart do
-    /// not match.
+    /// No probe has run yet. Probe numbers start with the time, so that late acks to probes from
+    /// before a restart do not match.
     pub(super) fn idle(now: Time) -> Probe {
         Probe {
             target: NodeId(0),
@@ -202,13 +208,15 @@ impl Suspicion {
         self.confirmed_by.len() as u32 >= self.timeout.confirmations
     }
 
-    /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten the timeout.
+    /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten
+    /// the timeout.
     pub(super) fn confirm(&mut self, from: NodeId) -> bool {
         if self.is_confirmed() || self.suspected_by == from || self.confirmed_by.contains(&from) {
             return false;
         }
         self.confirmed_by.push(from);
-        self.deadline = self.started + self.timeout.after_confirmations(self.confirmed_by.len() as u32);
+        self.deadline =
+            self.started + self.timeout.after_confirmations(self.confirmed_by.len() as u32);
         true
     }
 }

@@ -109,8 +109,8 @@ fn a_member_starts_its_probe_and_push_pull_timers() {
     assert_eq!(recorder.take_output(), expected.replace("60s", "1m"));
 }
 
-/// The number of probes from one probe of a member to the next. For n other members, the mean is n, the standard
-/// deviation is √((n² − 1) / 6), and the maximum is 2n − 1.
+/// The number of probes from one probe of a member to the next. For n other members, the mean is n,
+/// the standard deviation is √((n² − 1) / 6), and the maximum is 2n − 1.
 #[test]
 fn the_time_between_two_probes_of_a_member_is_limited() {
     for (members, deviation) in [(4, 1.154_701), (8, 2.828_427), (32, 12.649_11)] {
@@ -126,10 +126,18 @@ fn the_time_between_two_probes_of_a_member_is_limited() {
         }
         let gaps: Vec<f64> = seen.windows(2).map(|two| f64::from(two[1] - two[0])).collect();
         let mean = gaps.iter().sum::<f64>() / gaps.len() as f64;
-        let square = gaps.iter().map(|gap| (gap - mean) * (gap - mean)).sum::<f64>() / gaps.len() as f64;
+        let square =
+            gaps.iter().map(|gap| (gap - mean) * (gap - mean)).sum::<f64>() / gaps.len() as f64;
         let max = gaps.iter().copied().fold(0.0, f64::max);
-        assert!((mean - f64::from(others)).abs() < 0.002 * mean, "{members} members: {mean} on average");
-        assert!((square.sqrt() / deviation - 1.0).abs() < 0.05, "{members} members: {}", square.sqrt());
+        assert!(
+            (mean - f64::from(others)).abs() < 0.002 * mean,
+            "{members} members: {mean} on average"
+        );
+        assert!(
+            (square.sqrt() / deviation - 1.0).abs() < 0.05,
+            "{members} members: {}",
+            square.sqrt()
+        );
         assert!(max <= f64::from(2 * others - 1), "{members} members: at most {max}");
         assert!(members > 8 || max > f64::from(2 * others) - 1.5, "{members} members: {max}");
     }
@@ -194,11 +202,14 @@ fn a_target_is_suspected_if_no_ack_arrives_within_the_interval() {
             "wake at 2s for ProbeFailed(1)",
             "there are no helpers"
         );
-        let suspects = "wake at 2.2s for Gossip\nsuspect n1\nwake at 6s for SuspicionTimeout(NodeId(1))";
+        let suspects =
+            "wake at 2.2s for Gossip\nsuspect n1\nwake at 6s for SuspicionTimeout(NodeId(1))";
         if ends_with_next {
-            // The next probe can start before the timer for the failure expires. Its ping contains the suspicion.
+            // The next probe can start before the timer for the failure expires. Its ping contains
+            // the suspicion.
             let output = node.timer(2_000, Timer::Probe(DueTime(time(2_000))));
-            let next = "to n1: Ping 2 with [n1 Suspect 0 from n0]\nwake at 2.500000001s for IndirectProbe(2)";
+            let next = "to n1: Ping 2 with [n1 Suspect 0 from n0]\n\
+                wake at 2.500000001s for IndirectProbe(2)";
             assert_eq!(output, format!("{suspects}\n{next}"));
             assert_eq!(node.timer(2_000, Timer::ProbeFailed(1)), "");
         } else {
@@ -228,7 +239,8 @@ fn a_helper_pings_the_target_and_replies_with_an_ack_or_a_nack() {
 /// A member whose first probe started at one second and has had no direct ack.
 fn start_tcp_fallback(members: u32) -> (TestNode, String) {
     let rto = Some(Span::from_millis(100));
-    let mut node = TestNode::of(Swim { tcp_fallback: true, tcp_fallback_rto: rto, ..config(members) });
+    let mut node =
+        TestNode::of(Swim { tcp_fallback: true, tcp_fallback_rto: rto, ..config(members) });
     node.start_probe(1_000);
     let output = node.timer(1_500, Timer::IndirectProbe(1));
     (node, output)
@@ -239,10 +251,15 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
     let (mut node, output) = start_tcp_fallback(4);
     assert_eq!(output.matches("PingReq").count(), 2, "{output}");
     let target = node.state.probe.target;
-    let stream = format!("to n{}: TcpPing 1\nwake at 1.6s for RetryTcp(1, Span(200000000))", target.0);
+    let stream =
+        format!("to n{}: TcpPing 1\nwake at 1.6s for RetryTcp(1, Span(200000000))", target.0);
     assert!(output.ends_with(&stream), "{output}");
     assert_eq!(node.receive(1_550, target, Message::new(MessageKind::TcpAck, N0, 1)), "");
-    assert_eq!(node.timer(1_600, Timer::RetryTcp(1, Span::from_millis(200))), "", "an ack has arrived");
+    assert_eq!(
+        node.timer(1_600, Timer::RetryTcp(1, Span::from_millis(200))),
+        "",
+        "an ack has arrived"
+    );
     assert_eq!(node.timer(2_000, Timer::ProbeFailed(1)), "");
 }
 
@@ -305,7 +322,8 @@ fn confirmations_shorten_a_suspicion() {
     let output = node.receive_updates(0, N1, &[update(N3, MemberStatus::Suspect, 0, N1)]);
     assert_eq!(
         output,
-        "wake at 0.2s for Gossip\nsuspect n3, reported by others\nwake at 24s for SuspicionTimeout(NodeId(3))"
+        "wake at 0.2s for Gossip\nsuspect n3, reported by others\n\
+         wake at 24s for SuspicionTimeout(NodeId(3))"
             .replace("0.2s", "200ms")
     );
     // Only another member can confirm. The confirmation is spread, too.
@@ -318,7 +336,8 @@ fn confirmations_shorten_a_suspicion() {
     assert!(output.contains("with [n3 Suspect 0 from n2]"), "{output}");
     assert_eq!(node.receive_updates(1_300, N2, &[update(N3, MemberStatus::Suspect, 0, N2)]), "");
     // The last confirmation comes so late that the shorter timeout is over.
-    let output = node.receive_updates(9_000, N1, &[update(N3, MemberStatus::Suspect, 0, NodeId(4))]);
+    let output =
+        node.receive_updates(9_000, N1, &[update(N3, MemberStatus::Suspect, 0, NodeId(4))]);
     assert_eq!(output, "consider n3 dead, reported by others");
     assert_eq!(node.timer(11_381, Timer::SuspicionTimeout(N3)), "");
 }
@@ -327,9 +346,15 @@ fn confirmations_shorten_a_suspicion() {
 fn without_lifeguard_confirmations_do_not_shorten_a_suspicion() {
     let mut node = TestNode::of(paper(5));
     let output = node.receive_updates(0, N1, &[update(N3, MemberStatus::Suspect, 0, N1)]);
-    assert_eq!(output, "suspect n3, reported by others\nwake at 4s for SuspicionTimeout(NodeId(3))");
+    assert_eq!(
+        output,
+        "suspect n3, reported by others\nwake at 4s for SuspicionTimeout(NodeId(3))"
+    );
     assert_eq!(node.receive_updates(1_000, N2, &[update(N3, MemberStatus::Suspect, 0, N2)]), "");
-    assert_eq!(node.timer(4_000, Timer::SuspicionTimeout(N3)), "consider n3 dead, reported by others");
+    assert_eq!(
+        node.timer(4_000, Timer::SuspicionTimeout(N3)),
+        "consider n3 dead, reported by others"
+    );
 }
 
 #[test]
@@ -339,7 +364,11 @@ fn a_suspect_is_declared_dead_when_the_suspicion_times_out() {
     node.fail_probe(1_000, 1);
     assert_eq!(node.timer(5_999, Timer::SuspicionTimeout(N1)), "", "not yet");
     assert_eq!(node.timer(6_000, Timer::SuspicionTimeout(N1)), "consider n1 dead, silent since 1s");
-    assert_eq!(node.timer(7_000, Timer::Probe(DueTime(time(7_000)))), "", "dead members are not probed");
+    assert_eq!(
+        node.timer(7_000, Timer::Probe(DueTime(time(7_000)))),
+        "",
+        "dead members are not probed"
+    );
 }
 
 #[test]
@@ -359,7 +388,11 @@ fn a_suspected_member_refutes_in_its_ack() {
     ] {
         let mut node = TestNode::of(paper(3));
         let payload_id = node.recorder.payload_id(&[update(N0, status, incarnation, N1)]);
-        let output = node.receive(50, N1, Message::new(MessageKind::Ping, N0, 3).with_updates(payload_id, 1));
+        let output = node.receive(
+            50,
+            N1,
+            Message::new(MessageKind::Ping, N0, 3).with_updates(payload_id, 1),
+        );
         let update = refutes_with.map(|higher| format!(" with [n0 Alive {higher} from n0]"));
         assert_eq!(output, format!("to n1: Ack 3{}", update.unwrap_or_default()));
     }
@@ -490,8 +523,9 @@ fn push_pull_exchanges_the_full_state_and_turns_deaths_into_suspicions() {
         N3,
         Message::new(MessageKind::PushPullRequest, N3, 0).with_updates(payload_id, 3),
     );
-    let expected = "to n3: PushPullReply with [n0 Alive 0 from n0, n1 Alive 7 from n0]\nsuspect n2, reported by others\n\
-                    wake at 56s for SuspicionTimeout(NodeId(2))";
+    let expected = "to n3: PushPullReply with [n0 Alive 0 from n0, n1 Alive 7 from n0]\n\
+        suspect n2, reported by others\n\
+        wake at 56s for SuspicionTimeout(NodeId(2))";
     assert_eq!(output, expected);
     assert_eq!((node.state.incarnation_of(N1), node.state.incarnation), (8, 1));
     let large = Message::new(MessageKind::PushPullRequest, N0, 0);
@@ -505,7 +539,13 @@ fn a_push_pull_fails_if_it_has_to_wait_for_more_than_ten_seconds() {
     for (case, kind, sent, received, is_merged) in [
         ("the output of the sender was blocked shortly", PushPullRequest, 11_000, 11_000, true),
         ("it was blocked for too long", PushPullRequest, 11_001, 11_001, false),
-        ("the receiver was paused, and its kernel has kept the request", PushPullRequest, 1000, 60_000, true),
+        (
+            "the receiver was paused, and its kernel has kept the request",
+            PushPullRequest,
+            1000,
+            60_000,
+            true,
+        ),
         ("the reply is just in time", PushPullReply, 2000, 11_000, true),
         ("the reply is late", PushPullReply, 2000, 11_001, false),
     ] {
@@ -551,8 +591,14 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
 fn a_member_tries_to_reconnect_for_ten_seconds_and_then_waits_for_an_interval() {
     let mut node = having_forgotten(Swim { reconnect_interval: Span::from_secs(30), ..paper(3) });
     node.state.connecting_to = Some(N2);
-    assert_eq!(node.timer(45_000, Timer::RetryConnect(5)), "to n2: Connect\nwake at 47s for RetryConnect(6)");
-    assert_eq!(node.timer(47_000, Timer::RetryConnect(6)), "to n2: Connect\nwake at 50s for RetryConnect(7)");
+    assert_eq!(
+        node.timer(45_000, Timer::RetryConnect(5)),
+        "to n2: Connect\nwake at 47s for RetryConnect(6)"
+    );
+    assert_eq!(
+        node.timer(47_000, Timer::RetryConnect(6)),
+        "to n2: Connect\nwake at 50s for RetryConnect(7)"
+    );
     assert_eq!(node.timer(50_000, Timer::RetryConnect(7)), "wake at 1m 20s for Reconnect");
     let accept = Message::new(MessageKind::Accept, N0, 0);
     assert_eq!(node.receive(51_000, N2, accept), "", "it is too late");
@@ -566,7 +612,10 @@ fn a_restarted_member_announces_a_higher_incarnation() {
     let mut recorder: Recorder<Update> = Recorder::new(Cluster::of_peers(2), N0);
     config.start(recorder.at(90_000));
     let output = recorder.take_output();
-    assert!(output.contains("to n1: PushPullRequest with [n0 Alive 90000000000 from n0]"), "{output}");
+    assert!(
+        output.contains("to n1: PushPullRequest with [n0 Alive 90000000000 from n0]"),
+        "{output}"
+    );
     let mut other = TestNode::of(paper(4));
     other.receive_updates(0, N1, &[update(N3, MemberStatus::Dead, 5, N1)]);
     assert_eq!(

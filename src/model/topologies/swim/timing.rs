@@ -1,9 +1,10 @@
-//! How timeouts and intervals depend on the size of the cluster. These are the formulas of hashicorp/memberlist
-//! (`util.go`, `suspicion.go`), with the same integer arithmetic.
+//! How timeouts and intervals depend on the size of the cluster. These are the formulas of
+//! hashicorp/memberlist (`util.go`, `suspicion.go`), with the same integer arithmetic.
 
 use crate::base::units::time::Span;
 
-/// How long a suspicion lasts. The timeout shrinks from `max` to `min` while other members confirm the suspicion.
+/// How long a suspicion lasts. The timeout shrinks from `max` to `min` while other members confirm
+/// the suspicion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SuspicionTimeoutRange {
     pub(super) min: Span,
@@ -15,18 +16,25 @@ pub(super) struct SuspicionTimeoutRange {
 impl SuspicionTimeoutRange {
     /// The timeout of the SWIM paper, which does not depend on confirmations.
     ///
-    /// It grows with the logarithm of the cluster size, as does the time that a refutation needs to spread. As in
-    /// memberlist, the factor has three decimals.
+    /// It grows with the logarithm of the cluster size, as does the time that a refutation needs to
+    /// spread. As in memberlist, the factor has three decimals.
     pub(super) fn fixed(mult: u32, members: u32, interval: Span) -> SuspicionTimeoutRange {
         let thousandths = (1000.0 * libm::log10(f64::from(members.max(1))).max(1.0)) as u64;
-        let nanos = u128::from(interval.nanos()) * u128::from(mult) * u128::from(thousandths) / 1000;
+        let nanos =
+            u128::from(interval.nanos()) * u128::from(mult) * u128::from(thousandths) / 1000;
         let timeout = Span::from_nanos(nanos.min(u128::from(Span::LONGEST.nanos())) as u64);
         SuspicionTimeoutRange { min: timeout, max: timeout, confirmations: 0 }
     }
 
-    /// The timeout of Lifeguard (Dadgar, Phillips and Currey 2017), which shrinks with each confirmation. In a
-    /// cluster with too few members to confirm, it is the same as [`SuspicionTimeoutRange::fixed`].
-    pub(super) fn shrinking(mult: u32, max_mult: u32, members: u32, interval: Span) -> SuspicionTimeoutRange {
+    /// The timeout of Lifeguard (Dadgar, Phillips and Currey 2017), which shrinks with each
+    /// confirmation. In a cluster with too few members to confirm, it is the same as
+    /// [`SuspicionTimeoutRange::fixed`].
+    pub(super) fn shrinking(
+        mult: u32,
+        max_mult: u32,
+        members: u32,
+        interval: Span,
+    ) -> SuspicionTimeoutRange {
         let fixed = SuspicionTimeoutRange::fixed(mult, members, interval);
         // As in memberlist. The member itself and the suspect cannot confirm.
         let confirmations = mult.saturating_sub(2);
@@ -36,8 +44,8 @@ impl SuspicionTimeoutRange {
         SuspicionTimeoutRange { max: fixed.min.times(u64::from(max_mult)), confirmations, ..fixed }
     }
 
-    /// The timeout after so many confirmations: max − (max − min) · ln(C + 1) / ln(K + 1), rounded down to a
-    /// millisecond.
+    /// The timeout after so many confirmations: max − (max − min) · ln(C + 1) / ln(K + 1), rounded
+    /// down to a millisecond.
     pub(super) fn after_confirmations(self, count: u32) -> Span {
         let SuspicionTimeoutRange { min, max, confirmations } = self;
         if confirmations == 0 {
@@ -59,7 +67,8 @@ pub(super) fn retransmit_limit(mult: u32, members: u32) -> u32 {
     mult.saturating_mul(members.max(1).ilog10() + 1)
 }
 
-/// The push-pull interval of a cluster of this size. Above 32 members, it grows by `interval` with each doubling.
+/// The push-pull interval of a cluster of this size. Above 32 members, it grows by `interval` with
+/// each doubling.
 pub(super) fn push_pull_scaled(interval: Span, members: u32) -> Span {
     const SMALL: u32 = 32;
     let doublings = if members <= SMALL { 0 } else { ((members - 1) / SMALL).ilog2() + 1 };
@@ -105,8 +114,9 @@ mod tests {
             (128, 6, 6, 5_000, &[379_260, 243_144, 163_522, 107_029, 63_210]),
         ] {
             let timeout = SuspicionTimeoutRange::shrinking(mult, max_mult, members, ms(interval));
-            let actual: Vec<Span> =
-                (0..=timeout.confirmations).map(|count| timeout.after_confirmations(count)).collect();
+            let actual: Vec<Span> = (0..=timeout.confirmations)
+                .map(|count| timeout.after_confirmations(count))
+                .collect();
             let expected: Vec<Span> = timeouts.iter().map(|millis| ms(*millis)).collect();
             assert_eq!(actual, expected, "{members} members, multiples {mult} and {max_mult}");
         }
@@ -115,7 +125,10 @@ mod tests {
     #[test]
     fn a_small_cluster_needs_fewer_confirmations() {
         let two = SuspicionTimeoutRange::shrinking(2, 2, 128, ms(1_000));
-        assert_eq!((two.min, two.confirmations, two.after_confirmations(0)), (ms(4_214), 0, ms(4_214)));
+        assert_eq!(
+            (two.min, two.confirmations, two.after_confirmations(0)),
+            (ms(4_214), 0, ms(4_214))
+        );
         for (members, confirmations) in [(1, 0), (2, 0), (3, 0), (4, 2), (5, 2)] {
             let timeout = SuspicionTimeoutRange::shrinking(4, 6, members, ms(1_000));
             assert_eq!(timeout.confirmations, confirmations, "{members} members");
@@ -149,9 +162,17 @@ mod tests {
 
     #[test]
     fn the_retransmit_limit_grows_with_the_number_of_digits() {
-        for (members, times) in
-            [(5, 4), (9, 4), (10, 8), (99, 8), (100, 12), (128, 12), (999, 12), (1_000, 16), (6_000, 16)]
-        {
+        for (members, times) in [
+            (5, 4),
+            (9, 4),
+            (10, 8),
+            (99, 8),
+            (100, 12),
+            (128, 12),
+            (999, 12),
+            (1_000, 16),
+            (6_000, 16),
+        ] {
             assert_eq!(retransmit_limit(4, members), times, "{members} members");
         }
     }

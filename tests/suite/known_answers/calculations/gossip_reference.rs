@@ -1,12 +1,13 @@
-//! A reference simulation of gossip with random phases: how long the last heartbeat of a crashed member takes
-//! to reach all others.
+//! A reference simulation of gossip with random phases: how long the last heartbeat of a crashed
+//! member takes to reach all others.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::random::SplitMix;
 
-/// Each member acts once per interval and sends to `fanout` different others. Times are in intervals.
+/// Each member acts once per interval and sends to `fanout` different others. Times are in
+/// intervals.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Gossip {
     pub members: usize,
@@ -31,8 +32,8 @@ const INTERVAL: f64 = (1_u64 << 32) as f64;
 const LAST_ROUND: f64 = 2.0;
 
 impl Gossip {
-    /// The time from the crash until all others have received the last heartbeat. The crash is at a random
-    /// time in the interval after the source's last round.
+    /// The time from the crash until all others have received the last heartbeat. The crash is at a
+    /// random time in the interval after the source's last round.
     pub(crate) fn time_until_all(&self, random: &mut SplitMix) -> f64 {
         let crash = LAST_ROUND + random.unit();
         let mut events = BinaryHeap::new();

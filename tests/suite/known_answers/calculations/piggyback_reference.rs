@@ -1,9 +1,9 @@
 //! A reference simulation of SWIM updates that travel on probes and replies.
 //!
-//! In each round every live member probes another one. Its updates go with the probe, and those of the other
-//! one come back with the reply. That includes what another probe brought just before, so an update can
-//! travel further within a round than in a Markov chain of rounds. A member that probes the dead one detects
-//! the crash itself, at the end of the round.
+//! In each round every live member probes another one. Its updates go with the probe, and those of
+//! the other one come back with the reply. That includes what another probe brought just before, so
+//! an update can travel further within a round than in a Markov chain of rounds. A member that
+//! probes the dead one detects the crash itself, at the end of the round.
 
 use super::random::SplitMix;
 
@@ -27,8 +27,8 @@ struct Message {
 }
 
 impl Piggyback {
-    /// The rounds from the first verdict until more than half of the others have declared the member
-    /// dead, and until all have.
+    /// The rounds from the first verdict until more than half of the others have declared the
+    /// member dead, and until all have.
     pub(crate) fn rounds(&self, random: &mut SplitMix) -> [f64; 2] {
         let mut knows = vec![false; self.members];
         let (mut since_first, mut until_half) = (0.0, None);
@@ -64,7 +64,8 @@ impl Piggyback {
             }
         }
         let earliest = |messages: &[Message]| {
-            let by_arrival = |a: &usize, b: &usize| messages[*a].arrival.total_cmp(&messages[*b].arrival);
+            let by_arrival =
+                |a: &usize, b: &usize| messages[*a].arrival.total_cmp(&messages[*b].arrival);
             (0..messages.len()).min_by(by_arrival)
         };
         while let Some(next) = earliest(&messages) {
@@ -72,7 +73,13 @@ impl Piggyback {
             knows[to] |= has_update;
             if !is_reply {
                 let arrival = arrival + min + (max - min) * random.unit();
-                messages.push(Message { arrival, from: to, to: from, is_reply: true, has_update: knows[to] });
+                messages.push(Message {
+                    arrival,
+                    from: to,
+                    to: from,
+                    is_reply: true,
+                    has_update: knows[to],
+                });
             }
         }
         detected_by.into_iter().for_each(|member| knows[member] = true);

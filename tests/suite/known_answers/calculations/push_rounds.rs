@@ -1,7 +1,8 @@
 //! Gossip in rounds: how many members know an update if all of them send at the same time.
 //!
-//! In each round, every member that knows the update sends it to `fanout` different others of its list. It is
-//! passed on in the next round. The number of live members that know the update is a Markov chain.
+//! In each round, every member that knows the update sends it to `fanout` different others of its
+//! list. It is passed on in the next round. The number of live members that know the update is a
+//! Markov chain.
 
 use super::random::binomial;
 
@@ -19,7 +20,8 @@ impl PushRounds {
         self.members - 1
     }
 
-    /// The probabilities that one sender informs 0, 1, … members, if `uninformed` do not know the update yet.
+    /// The probabilities that one sender informs 0, 1, … members, if `uninformed` do not know the
+    /// update yet.
     pub(crate) fn informed_by_one(&self, uninformed: usize) -> Vec<f64> {
         let others = self.members - 1;
         let mut hits = vec![1.0];
@@ -42,8 +44,8 @@ impl PushRounds {
         informed
     }
 
-    /// For each number of members that know the update, the probabilities that 0, 1, … learn it in the next
-    /// round.
+    /// For each number of members that know the update, the probabilities that 0, 1, … learn it in
+    /// the next round.
     fn steps(&self) -> Vec<Vec<f64>> {
         let by_one: Vec<Vec<f64>> =
             (0..=self.live()).map(|uninformed| self.informed_by_one(uninformed)).collect();
@@ -53,7 +55,9 @@ impl PushRounds {
             distribution[0] = 1.0;
             for _ in 0..informed {
                 let mut next = vec![0.0; uninformed + 1];
-                for (new, probability) in distribution.iter().enumerate().filter(|(_, p)| **p > 1e-60) {
+                for (new, probability) in
+                    distribution.iter().enumerate().filter(|(_, p)| **p > 1e-60)
+                {
                     for (further, share) in
                         by_one[uninformed - new].iter().enumerate().filter(|(_, p)| **p > 0.0)
                     {
@@ -67,8 +71,9 @@ impl PushRounds {
         (0..=self.live()).map(step).collect()
     }
 
-    /// Mean and standard deviation of the number of rounds until `enough` members know the update. `start`
-    /// has the probabilities that 0, 1, … know it at first. The case that nobody does is left out.
+    /// Mean and standard deviation of the number of rounds until `enough` members know the update.
+    /// `start` has the probabilities that 0, 1, … know it at first. The case that nobody does is
+    /// left out.
     pub(crate) fn rounds_until(&self, start: &[f64], enough: usize) -> (f64, f64) {
         let steps = self.steps();
         let (mut means, mut squares) = (vec![0.0; steps.len()], vec![0.0; steps.len()]);

@@ -1,5 +1,5 @@
-//! Members that probe one another, one per interval: when a crashed member is first probed, and what packet
-//! loss does to live ones.
+//! Members that probe one another, one per interval: when a crashed member is first probed, and
+//! what packet loss does to live ones.
 
 use super::random::power;
 
@@ -25,8 +25,9 @@ pub(crate) struct FirstProbe {
 impl FirstProbe {
     /// The probability that one prober has not chosen it in this number of probes.
     ///
-    /// With n others in random order: (1 − 1/n)ʳ for r probes. With a shuffled list, of which c are done at
-    /// the crash: the mean over c = 0 … n − 1 of 1 − r/n, or of c/n · (1 − (r − n + c)/n) if r > n − c.
+    /// With n others in random order: (1 − 1/n)ʳ for r probes. With a shuffled list, of which c are
+    /// done at the crash: the mean over c = 0 … n − 1 of 1 − r/n, or of c/n · (1 − (r − n + c)/n)
+    /// if r > n − c.
     fn missed(&self, probes: usize) -> f64 {
         let others = self.members - 1;
         let all = others as f64;
@@ -40,8 +41,8 @@ impl FirstProbe {
         (0..others).map(after).sum::<f64>() / all
     }
 
-    /// If all members probe at the same time: mean and standard deviation of the number of rounds until the
-    /// crashed member is probed, and the probability of the first round.
+    /// If all members probe at the same time: mean and standard deviation of the number of rounds
+    /// until the crashed member is probed, and the probability of the first round.
     pub(crate) fn rounds(&self) -> (f64, f64, f64) {
         let (mut mean, mut square, mut rounds) = (0.0, 0.0, 0);
         loop {
@@ -56,16 +57,16 @@ impl FirstProbe {
         }
     }
 
-    /// With random phases: the probability that it has not been probed by this time. In j + x intervals each
-    /// member has probed j times, and once more with probability x.
+    /// With random phases: the probability that it has not been probed by this time. In j + x
+    /// intervals each member has probed j times, and once more with probability x.
     pub(crate) fn not_probed(&self, time: f64) -> f64 {
         let (whole, part) = (time.max(0.0).floor(), time.max(0.0).fract());
         let (now, next) = (self.missed(whole as usize), self.missed(whole as usize + 1));
         power((1.0 - part) * now + part * next, self.probers)
     }
 
-    /// With random phases: mean and standard deviation of the time to the first probe. Within an interval,
-    /// the probability of one prober is linear in time, so its powers can be integrated.
+    /// With random phases: mean and standard deviation of the time to the first probe. Within an
+    /// interval, the probability of one prober is linear in time, so its powers can be integrated.
     pub(crate) fn wait(&self) -> (f64, f64) {
         let (mut mean, mut square, mut interval) = (0.0, 0.0, 0);
         loop {
@@ -73,11 +74,13 @@ impl FirstProbe {
             if power(now, self.probers) < 1e-20 {
                 return (mean, (square - mean * mean).sqrt());
             }
-            let integral = |exponent: usize| (power(now, exponent) - power(next, exponent)) / exponent as f64;
+            let integral =
+                |exponent: usize| (power(now, exponent) - power(next, exponent)) / exponent as f64;
             let (first, second) = (integral(self.probers + 1), integral(self.probers + 2));
             let change = now - next;
             mean += first / change;
-            square += 2.0 * (interval as f64 * first / change + (now * first - second) / (change * change));
+            square += 2.0
+                * (interval as f64 * first / change + (now * first - second) / (change * change));
             interval += 1;
         }
     }
@@ -94,40 +97,46 @@ impl FirstProbe {
     }
 }
 
-/// The probability that a probe of a live member fails: a message of the direct probe is lost, and one of the
-/// four messages of each indirect probe. With loss p and k indirect probes: (1 − (1 − p)²) (1 − (1 − p)⁴)ᵏ.
+/// The probability that a probe of a live member fails: a message of the direct probe is lost, and
+/// one of the four messages of each indirect probe. With loss p and k indirect probes: (1 − (1 −
+/// p)²) (1 − (1 − p)⁴)ᵏ.
 pub(crate) fn false_suspicion(loss: f64, indirect_probes: u32) -> f64 {
     let arrives = 1.0 - loss;
     (1.0 - arrives * arrives) * power(1.0 - power(arrives, 4), indirect_probes as usize)
 }
 
-/// Mean and standard deviation of the number of messages of one probe of a live member: ping and ack; if
-/// either is lost, up to four messages for each indirect probe, each of which is sent if the one before has
-/// arrived.
+/// Mean and standard deviation of the number of messages of one probe of a live member: ping and
+/// ack; if either is lost, up to four messages for each indirect probe, each of which is sent if
+/// the one before has arrived.
 pub(crate) fn messages(loss: f64, indirect_probes: u32) -> (f64, f64) {
     let (arrives, indirect_probes) = (1.0 - loss, f64::from(indirect_probes));
     // The probabilities that an indirect probe takes at least 1, 2, 3, 4 messages.
     let at_least = [0, 1, 2, 3].map(|lost| power(arrives, lost));
     let mean: f64 = at_least.iter().sum();
-    let square: f64 = at_least.iter().zip([1.0, 3.0, 5.0, 7.0]).map(|(share, step)| share * step).sum();
+    let square: f64 =
+        at_least.iter().zip([1.0, 3.0, 5.0, 7.0]).map(|(share, step)| share * step).sum();
     let (all, variance) = (indirect_probes * mean, indirect_probes * (square - mean * mean));
     // The ping is lost, the ack is lost, neither.
-    let cases =
-        [(loss, 1.0 + all, variance), (arrives * loss, 2.0 + all, variance), (arrives * arrives, 2.0, 0.0)];
+    let cases = [
+        (loss, 1.0 + all, variance),
+        (arrives * loss, 2.0 + all, variance),
+        (arrives * arrives, 2.0, 0.0),
+    ];
     let first: f64 = cases.iter().map(|(share, sum, _)| share * sum).sum();
-    let second: f64 = cases.iter().map(|(share, sum, variance)| share * (sum * sum + variance)).sum();
+    let second: f64 =
+        cases.iter().map(|(share, sum, variance)| share * (sum * sum + variance)).sum();
     (first, (second - first * first).max(0.0).sqrt())
 }
 
-/// memberlist's minimum duration of a suspicion in seconds: `suspicion_mult` · log₁₀(members) intervals. The
-/// logarithm is at least 1 and has three decimals.
+/// memberlist's minimum duration of a suspicion in seconds: `suspicion_mult` · log₁₀(members)
+/// intervals. The logarithm is at least 1 and has three decimals.
 pub(crate) fn min_suspicion(members: usize, suspicion_mult: u32, interval: f64) -> f64 {
     let logarithm = (1000.0 * libm::log10(members as f64) + 1e-9).floor().max(1000.0) / 1000.0;
     f64::from(suspicion_mult) * logarithm * interval
 }
 
-/// members, order; mean rounds until the first probe, mean wait with random phases, calculated with another
-/// program
+/// members, order; mean rounds until the first probe, mean wait with random phases, calculated with
+/// another program
 const FIRST_PROBES: [(usize, Order, f64, f64); 4] = [
     (8, Order::Random, 1.51496, 0.93937),
     (128, Order::Random, 1.578348, 0.9967058),

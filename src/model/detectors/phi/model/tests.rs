@@ -40,7 +40,8 @@ fn phi_of_a_silence() {
     }
 }
 
-/// threshold; deviations after the mean by the normal and the logistic model, means by the exponential one
+/// threshold; deviations after the mean by the normal and the logistic model, means by the
+/// exponential one
 const SILENCE_BY_THRESHOLD: [(f64, [f64; 3]); 21] = [
     (0.001, [-2.833_795_738_284, -2.815_376_506_08, 0.002_302_585_092_994]),
     (0.1, [-0.821_531_602_883_1, -0.821_307_576_906_8, 0.230_258_509_299_4]),
@@ -73,7 +74,11 @@ fn the_silence_at_which_a_threshold_is_reached() {
             let found = model.factor(threshold);
             assert_near(found, known, &format!("{model:?} at {threshold}"));
             let (mean, deviation) = if model.has_deviation() { (0.0, 1.0) } else { (1.0, 0.0) };
-            assert_near(model.phi(found, mean, deviation), threshold, &format!("{model:?} and back"));
+            assert_near(
+                model.phi(found, mean, deviation),
+                threshold,
+                &format!("{model:?} and back"),
+            );
         }
     }
 }

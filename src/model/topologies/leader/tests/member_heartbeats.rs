@@ -11,8 +11,8 @@ fn members_send_heartbeats_from_the_start() {
     let mut member: Recorder<NodeId> = Recorder::new(CLUSTER, N0);
     let heartbeat_schedule = HeartbeatSchedule::aligned(Span::SECOND);
     Leader { heartbeat_schedule, ..all_send() }.start(&mut member);
-    let expected =
-        "wake at 3.000000001s for ElectionTimeout\nwake at 0s and every 1s for Heartbeat(DueTime(Time(0)))";
+    let expected = "wake at 3.000000001s for ElectionTimeout\n\
+        wake at 0s and every 1s for Heartbeat(DueTime(Time(0)))";
     assert_eq!(member.take_output(), expected);
 }
 
@@ -28,7 +28,8 @@ fn heartbeats_of_the_leader_differ_from_those_of_other_members() {
 fn a_new_leader_sends_a_heartbeat_at_once_and_keeps_its_schedule() {
     let mut node = TestNode::of(all_send(), N0);
     node.timer(3_000, Timer::ElectionTimeout);
-    let expected = "watch n1\nwatch n2\nrole Leader\nto n1: Heartbeat(1, None)\nto n2: Heartbeat(1, None)";
+    let expected =
+        "watch n1\nwatch n2\nrole Leader\nto n1: Heartbeat(1, None)\nto n2: Heartbeat(1, None)";
     assert_eq!(node.receive(3_020, N1, Message::Vote(1, true)), expected);
 }
 
@@ -51,7 +52,10 @@ fn a_reply_of_the_leader_restarts_the_election_timeout() {
     let mut node = follower(all_send());
     assert_eq!(node.receive(2_000, N0, Message::LeaderReply(1)), "");
     // The old timer expires, and a new one is set.
-    assert_eq!(node.timer(4_000, Timer::ElectionTimeout), "wake at 5.000000001s for ElectionTimeout");
+    assert_eq!(
+        node.timer(4_000, Timer::ElectionTimeout),
+        "wake at 5.000000001s for ElectionTimeout"
+    );
     let output = node.timer(5_000, Timer::ElectionTimeout);
     assert!(output.starts_with("consider n0 dead, silent since 1.99s"), "{output}");
 }
@@ -68,7 +72,10 @@ fn no_other_message_of_a_member_restarts_the_election_timeout() {
         let mut node = follower(all_send());
         node.receive(2_000, from, message);
         let output = node.timer(4_000, Timer::ElectionTimeout);
-        assert!(output.starts_with("consider n0 dead, silent since 990ms"), "{message:?}: {output}");
+        assert!(
+            output.starts_with("consider n0 dead, silent since 990ms"),
+            "{message:?}: {output}"
+        );
     }
     let mut node = TestNode::of(all_send(), N1);
     node.receive(1_000, N0, Message::LeaderReply(0));

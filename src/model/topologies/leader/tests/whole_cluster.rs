@@ -91,10 +91,13 @@ impl TestCluster {
         let config = self.config.clone();
         let me = match event {
             Event::Message { to, .. } => to,
-            Event::Timer { member, restarts, .. } if restarts == self.restarts[member.index()] => member,
+            Event::Timer { member, restarts, .. } if restarts == self.restarts[member.index()] => {
+                member
+            }
             Event::Timer { .. } => return,
         };
-        let mut state = std::mem::replace(&mut self.members[me.index()], MemberState::new(Time::ZERO));
+        let mut state =
+            std::mem::replace(&mut self.members[me.index()], MemberState::new(Time::ZERO));
         let mut context = TestContext { me, simulation: self };
         match event {
             Event::Message { from, sent, message, .. } => {
@@ -108,7 +111,8 @@ impl TestCluster {
     /// Checks that no term has two leaders.
     fn check_leaders(&mut self) {
         let leads = |member: &&NodeId| self.members[member.index()].role == ElectionRole::Leader;
-        let leaders: Vec<NodeId> = self.cluster.all_members().filter(|member| leads(&member)).collect();
+        let leaders: Vec<NodeId> =
+            self.cluster.all_members().filter(|member| leads(&member)).collect();
         for leader in &leaders {
             let term = self.members[leader.index()].term;
             let elected = self.leaders_by_term.entry(term).or_insert(*leader);
@@ -116,7 +120,9 @@ impl TestCluster {
         }
         match (leaders.len() > 1, self.two_leaders.0) {
             (true, None) => self.two_leaders.0 = Some(self.now),
-            (false, Some(since)) => self.two_leaders = (None, self.two_leaders.1 + (self.now - since)),
+            (false, Some(since)) => {
+                self.two_leaders = (None, self.two_leaders.1 + (self.now - since))
+            }
             _ => (),
         }
     }
@@ -130,8 +136,10 @@ impl TestCluster {
 
     /// The leader, if there is exactly one.
     fn leader(&self) -> Option<NodeId> {
-        let mut leaders =
-            self.cluster.all_members().filter(|node| self.members[node.index()].role == ElectionRole::Leader);
+        let mut leaders = self
+            .cluster
+            .all_members()
+            .filter(|node| self.members[node.index()].role == ElectionRole::Leader);
         leaders.next().filter(|_| leaders.next().is_none())
     }
 
@@ -163,14 +171,17 @@ impl Context<Leader> for TestContext<'_> {
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
-        let TestCluster { now, loss, latency: MinMax { min, max }, isolated, .. } = *self.simulation;
+        let TestCluster { now, loss, latency: MinMax { min, max }, isolated, .. } =
+            *self.simulation;
         let number = self.simulation.events.len() as u64;
-        let mut random = self.simulation.streams.of(RandomPurpose::Latency).at(u64::from(self.me.0), number);
-        let lost =
-            random.chance(loss) || isolated.is_some_and(|isolated| isolated == self.me || isolated == to);
+        let mut random =
+            self.simulation.streams.of(RandomPurpose::Latency).at(u64::from(self.me.0), number);
+        let lost = random.chance(loss)
+            || isolated.is_some_and(|isolated| isolated == self.me || isolated == to);
         if !lost {
             let arrives = now + min + (max - min).fraction(random.fraction());
-            self.simulation.schedule(arrives, Event::Message { from: self.me, to, sent: now, message });
+            self.simulation
+                .schedule(arrives, Event::Message { from: self.me, to, sent: now, message });
         }
     }
 
@@ -294,7 +305,8 @@ fn after_a_restart_of_all_members_there_is_a_new_leader() {
     }
 }
 
-/// Isolates the leader for two seconds, from a random time on. Returns the cluster, the leader and that time.
+/// Isolates the leader for two seconds, from a random time on. Returns the cluster, the leader and
+/// that time.
 fn isolate_leader(config: &Leader, seed: u64) -> (TestCluster, NodeId, Time) {
     let mut simulation = TestCluster::new(config.clone(), 5, seed);
     simulation.latency = MinMax { min: Span::from_millis(10), max: Span::from_millis(10) };
@@ -320,21 +332,22 @@ fn there_are_two_leaders_until_the_partition_ends() {
         min = min.min(simulation.two_leaders.1.seconds());
         max = max.max(simulation.two_leaders.1.seconds());
     }
-    // The successor is elected after 150 ms to 400 ms. After the partition, the old leader receives its heartbeat
-    // within one interval.
+    // The successor is elected after 150 ms to 400 ms. After the partition, the old leader receives
+    // its heartbeat within one interval.
     assert!(min > 1.4 && max < 2.0 - 0.1 + 0.07, "from {min} to {max} s");
 }
 
-/// The leader steps down one minimum election timeout after the last reply of a majority. Its followers start an
-/// election no sooner than the same time after its last heartbeat, and the election itself takes as long as heartbeat
-/// and reply.
+/// The leader steps down one minimum election timeout after the last reply of a majority. Its
+/// followers start an election no sooner than the same time after its last heartbeat, and the
+/// election itself takes as long as heartbeat and reply.
 #[test]
 fn with_check_quorum_there_are_never_two_leaders() {
     for pre_vote in [false, true] {
         let config = Leader { pre_vote, check_quorum: true, ..default_config() };
         for seed in 0..200 {
             let (simulation, old, from) = isolate_leader(&config, seed);
-            let mut changes = simulation.changes.iter().filter(|(time, who, _)| *time > from && *who == old);
+            let mut changes =
+                simulation.changes.iter().filter(|(time, who, _)| *time > from && *who == old);
             let (stepped_down_at, _, role) = changes.next().copied().expect("it steps down");
             assert_eq!(role, ElectionRole::Follower);
             let isolated_for = (stepped_down_at - from).seconds();

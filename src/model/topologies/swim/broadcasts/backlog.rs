@@ -1,7 +1,8 @@
 //! A long queue of updates, from which a message takes the first ones without sorting the rest.
 //!
-//! After a partition, each member has thousands of updates. They stay where they were added, in blocks. One word says which
-//! updates of a block were sent equally often, so a message moves a few words instead of its updates.
+//! After a partition, each member has thousands of updates. They stay where they were added, in
+//! blocks. One word says which updates of a block were sent equally often, so a message moves a few
+//! words instead of its updates.
 
 use std::cmp::Reverse;
 use std::num::NonZeroU32;
@@ -26,9 +27,11 @@ pub(super) struct Backlog {
     /// For each block, the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
     len: usize,
-    /// The updates of each group, of which some may have been replaced since. Sorted: the last group is sent first.
+    /// The updates of each group, of which some may have been replaced since. Sorted: the last
+    /// group is sent first.
     groups: Vec<(Group, u64)>,
-    /// Where the newest update about each member ends in `updates`. That is never 0, which halves the table.
+    /// Where the newest update about each member ends in `updates`. That is never 0, which halves
+    /// the table.
     ends: NodeMap<NonZeroU32>,
 }
 
@@ -43,7 +46,9 @@ impl Backlog {
     pub(super) fn of(mut broadcasts: Vec<Broadcast>, limit: u32) -> Backlog {
         let mut backlog = Backlog { limit, ..Backlog::default() };
         broadcasts.sort_unstable_by_key(|broadcast| broadcast.number);
-        broadcasts.into_iter().for_each(|broadcast| backlog.add(broadcast.update, broadcast.transmits));
+        broadcasts
+            .into_iter()
+            .for_each(|broadcast| backlog.add(broadcast.update, broadcast.transmits));
         backlog
     }
 
@@ -58,7 +63,9 @@ impl Backlog {
 
     pub(super) fn add(&mut self, update: Update, transmits: u32) {
         let position = self.updates.len();
-        if let Some(end) = self.ends.insert(update.member, NonZeroU32::MIN.saturating_add(position as u32)) {
+        if let Some(end) =
+            self.ends.insert(update.member, NonZeroU32::MIN.saturating_add(position as u32))
+        {
             let older = end.get() as usize - 1;
             self.remove(older / BLOCK, 1 << (older % BLOCK));
         }
