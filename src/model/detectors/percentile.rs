@@ -23,8 +23,9 @@ const PERCENTILE: f64 = 0.95;
 /// The timeout is raised by `RAISE_BY` if the percentile is more than this many medians.
 const RAISE_ABOVE: f64 = 2.0;
 const RAISE_BY: f64 = 0.5;
-/// The timeout is lowered if the percentile is less than this many medians.
+/// The timeout is lowered by `LOWER_BY` if the percentile is less than this many medians.
 const LOWER_BELOW: f64 = 1.5;
+const LOWER_BY: f64 = 0.25;
 /// Experiments do not wait for more changes. The defaults need four.
 const MAX_STEPS_TO_LEARN: f64 = 32.0;
 
@@ -43,8 +44,6 @@ crate::table! {
         window: Span = default(Span::from_secs(60)).above(0),
         /// The minimum time between two changes, and before the first.
         hold: Span = default(Span::from_secs(300)),
-        /// The share by which the timeout is lowered.
-        lower_by: f64 = default(0.25).between(0.001, 0.999),
         #[serde(skip)]
         interval: Span => heartbeats.interval,
     }
@@ -95,7 +94,7 @@ impl Percentile {
         if slow > RAISE_ABOVE * median {
             timeout.scaled(1.0 + RAISE_BY).min(self.max)
         } else if slow < LOWER_BELOW * median {
-            timeout.scaled(1.0 - self.lower_by).max(self.min)
+            timeout.scaled(1.0 - LOWER_BY).max(self.min)
         } else {
             timeout
         }
@@ -190,7 +189,7 @@ impl Advice for Percentile {
         let steps = |limit: Span, factor: f64| {
             libm::log(limit.seconds() / self.timeout.seconds()) / libm::log(factor)
         };
-        let steps = steps(self.min, 1.0 - self.lower_by).max(steps(self.max, 1.0 + RAISE_BY));
+        let steps = steps(self.min, 1.0 - LOWER_BY).max(steps(self.max, 1.0 + RAISE_BY));
         self.window + self.hold.scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
     }
 

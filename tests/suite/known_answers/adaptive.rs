@@ -82,20 +82,20 @@ fn detected_after_the_first_change(detector: &str) -> Vec<f64> {
 
 /// The detector raises its timeout if p95 > 2 · p50 of the last 30 latencies, and lowers it if p95
 /// < 1.5 · p50. The joint distribution of two order statistics gives the probability of both. The
-/// detection time shows which happened: the timeout of 6 s becomes 9 s or 3 s.
+/// detection time shows which happened: the timeout of 12 s becomes 18 s or 9 s.
 #[test]
 fn the_percentile_detector_changes_its_timeout_by_chance() {
     let (raised, lowered) = (0.334_538_5, 0.044_216_59);
     let times = detected_after_the_first_change(
-        "kind = 'percentile', timeout = '6s', min = '1s', max = '30s', lower_by = 0.5, window = \
-         '59s', hold = '60s'",
+        "kind = 'percentile', timeout = '12s', min = '1s', max = '30s', window = '59s', \
+         hold = '60s'",
     );
     let count = |from: f64, to: f64| times.iter().filter(|time| (from..to).contains(time)).count();
     let mut answers = AnswerTable::new("percentile");
     answers.case("30 heartbeats, latency=LogNormal(0.05, 0.02)");
-    answers.share("share raised", raised, count(7.0, 10.0), times.len());
-    answers.share("share lowered", lowered, count(1.0, 3.5), times.len());
-    answers.share("share unchanged", 1.0 - raised - lowered, count(4.0, 7.0), times.len());
+    answers.share("share raised", raised, count(16.0, 19.0), times.len());
+    answers.share("share lowered", lowered, count(7.0, 9.5), times.len());
+    answers.share("share unchanged", 1.0 - raised - lowered, count(10.0, 13.0), times.len());
     answers.close();
 }
 

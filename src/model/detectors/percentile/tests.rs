@@ -17,7 +17,6 @@ fn minutely() -> Percentile {
         max: Span::from_secs(30),
         window: Span::from_secs(60),
         hold: Span::from_secs(60),
-        lower_by: 0.25,
         interval: INTERVAL,
     }
 }
@@ -80,13 +79,9 @@ fn detector_with(keys: &str) -> Percentile {
 
 #[test]
 fn each_key_has_an_effect() {
-    for (keys, slow, known) in [
-        ("", 300, 9.0),
-        ("max = '8s'", 300, 8.0),
-        ("", 100, 4.5),
-        ("lower_by = 0.1", 100, 5.4),
-        ("min = '5s'", 100, 5.0),
-    ] {
+    for (keys, slow, known) in
+        [("", 300, 9.0), ("max = '8s'", 300, 8.0), ("", 100, 4.5), ("min = '5s'", 100, 5.0)]
+    {
         let found = timeouts(&detector_with(keys), &[slow])[0];
         assert!((found - known).abs() < 1e-9, "{keys}, {slow}: {found}, not {known}");
     }
