@@ -80,11 +80,9 @@ crate::table! {
         /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long
         /// partition does not heal.
         reconnect_interval: Span = default(Span::ZERO),
-        /// Whether a node also pings over TCP if the direct ack is late.
+        /// Whether a node also pings over TCP if the direct ack is late. The first retransmission
+        /// follows after 200 ms.
         tcp_fallback: bool = default(false),
-        /// The first retransmission timeout of these pings.
-        tcp_fallback_rto: Option<Span> = default(DEFAULT_RTO).above(0).needs("tcp_fallback")
-            => tcp_fallback.then_some(tcp_fallback_rto),
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
         /// most living ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::First),
@@ -114,8 +112,8 @@ impl Keyword for ProbeOrder {}
 
 /// The default of `gossip_to_dead`.
 const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
-/// The default of `tcp_fallback_rto`.
-const DEFAULT_RTO: Span = Span::from_millis(200);
+/// The first retransmission timeout of a ping over TCP.
+const TCP_FALLBACK_RTO: Span = Span::from_millis(200);
 /// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send,
 /// and to wait for the reply.
 const TCP_TIMEOUT: Span = Span::from_secs(10);
@@ -148,14 +146,6 @@ impl Swim {
                 "probe_timeout",
                 reason,
                 "make probe_timeout at most interval, better half of it",
-            );
-        }
-        if table.has("tcp_fallback_rto") && !self.tcp_fallback {
-            let reason = "`tcp_fallback_rto` has no effect without `tcp_fallback`";
-            table.report(
-                "tcp_fallback_rto",
-                reason,
-                "write tcp_fallback = true, or remove tcp_fallback_rto",
             );
         }
     }

@@ -7,26 +7,26 @@ use super::calculations::swim_probes::false_suspicion;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs};
 
-/// loss, indirect probes, `tcp_fallback_rto` if there is a fallback; transmissions over TCP
+/// loss, indirect probes, `probe_timeout` if there is a fallback; transmissions over TCP
 const FALLBACK: [(f64, u32, Option<&str>, f64); 6] = [
     (0.3, 0, None, 0.0),
-    (0.3, 0, Some("1s"), 1.0),
-    (0.3, 0, Some("200ms"), 2.0),
-    (0.3, 0, Some("150ms"), 3.0),
-    (0.3, 3, Some("200ms"), 2.0),
-    (0.5, 1, Some("150ms"), 3.0),
+    (0.3, 0, Some("900ms"), 1.0),
+    (0.3, 0, Some("500ms"), 2.0),
+    (0.3, 0, Some("300ms"), 3.0),
+    (0.3, 3, Some("500ms"), 2.0),
+    (0.5, 1, Some("300ms"), 3.0),
 ];
 
 /// P(a probe fails) = P(it fails without fallback) · (1 − (1 − p)²)ᵏ, with k transmissions over TCP
-/// in the half second that is left. With an rto of 150 ms they start after 0, 150 and 450 ms.
+/// between the probe timeout and the end of the second. They start after 0, 200 and 600 ms.
 #[test]
 fn the_fallback_fails_only_if_all_retransmissions_do() {
     const MEMBERS: u32 = 1000;
     const RUNS: u32 = 50;
     let mut answers = AnswerTable::new("swim-tcp-fallback");
-    for (seed, (loss, indirect_probes, rto, transmissions)) in (3481..).zip(FALLBACK) {
-        let fallback = rto.map_or(String::new(), |rto| {
-            format!(", tcp_fallback = true, tcp_fallback_rto = '{rto}'")
+    for (seed, (loss, indirect_probes, probe_timeout, transmissions)) in (3481..).zip(FALLBACK) {
+        let fallback = probe_timeout.map_or(String::new(), |probe_timeout| {
+            format!(", tcp_fallback = true, probe_timeout = '{probe_timeout}'")
         });
         let topology = format!(
             "kind = 'swim', order = 'random', phase = 'aligned', indirect_probes = \
@@ -44,7 +44,7 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
         let round_trip = (1.0 - loss) * (1.0 - loss);
         let known =
             false_suspicion(loss, indirect_probes) * libm::pow(1.0 - round_trip, transmissions);
-        answers.case(parameters!(loss, indirect_probes, rto));
+        answers.case(parameters!(loss, indirect_probes, probe_timeout));
         answers.share("share of failed probes", known, failed as usize, (MEMBERS * RUNS) as usize);
     }
     answers.close();

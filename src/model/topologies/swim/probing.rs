@@ -4,7 +4,7 @@ use smallvec::SmallVec;
 
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberState, Probe, ProbeCursor, RelayedProbe};
-use super::{MAX_HEALTH_SCORE, ProbeOrder, Swim, Timer};
+use super::{MAX_HEALTH_SCORE, ProbeOrder, Swim, TCP_FALLBACK_RTO, Timer};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Context;
 use crate::engine::protocol::cluster::NodeId;
@@ -109,8 +109,8 @@ impl Swim {
             return self.probe_failed(state, context);
         }
         context.wake_at(deadline, Timer::ProbeFailed(probe_number));
-        if let Some(rto) = self.tcp_fallback_rto {
-            self.ping_over_tcp(state, context, probe_number, rto);
+        if self.tcp_fallback {
+            self.ping_over_tcp(state, context, probe_number, TCP_FALLBACK_RTO);
         }
     }
 

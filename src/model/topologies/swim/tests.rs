@@ -27,7 +27,6 @@ fn config(members: u32) -> Swim {
         gossip_to_dead: Span::from_secs(30),
         reconnect_interval: Span::ZERO,
         tcp_fallback: false,
-        tcp_fallback_rto: None,
         verdict_by: VerdictBy::First,
         members,
         shuffle: Shuffle::of(members - 1),
@@ -238,11 +237,10 @@ fn a_helper_pings_the_target_and_replies_with_an_ack_or_a_nack() {
 
 /// A member whose first probe started at one second and has had no direct ack.
 fn start_tcp_fallback(members: u32) -> (TestNode, String) {
-    let rto = Some(Span::from_millis(100));
-    let mut node =
-        TestNode::of(Swim { tcp_fallback: true, tcp_fallback_rto: rto, ..config(members) });
+    let probe_timeout = Span::from_millis(300);
+    let mut node = TestNode::of(Swim { tcp_fallback: true, probe_timeout, ..config(members) });
     node.start_probe(1_000);
-    let output = node.timer(1_500, Timer::IndirectProbe(1));
+    let output = node.timer(1_300, Timer::IndirectProbe(1));
     (node, output)
 }
 
@@ -252,11 +250,11 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
     assert_eq!(output.matches("PingReq").count(), 2, "{output}");
     let target = node.state.probe.target;
     let stream =
-        format!("to n{}: TcpPing 1\nwake at 1.6s for RetryTcp(1, Span(200000000))", target.0);
+        format!("to n{}: TcpPing 1\nwake at 1.5s for RetryTcp(1, Span(400000000))", target.0);
     assert!(output.ends_with(&stream), "{output}");
-    assert_eq!(node.receive(1_550, target, Message::new(MessageKind::TcpAck, N0, 1)), "");
+    assert_eq!(node.receive(1_350, target, Message::new(MessageKind::TcpAck, N0, 1)), "");
     assert_eq!(
-        node.timer(1_600, Timer::RetryTcp(1, Span::from_millis(200))),
+        node.timer(1_500, Timer::RetryTcp(1, Span::from_millis(400))),
         "",
         "an ack has arrived"
     );
@@ -267,9 +265,9 @@ fn without_a_direct_ack_the_target_is_also_pinged_over_tcp() {
 fn a_ping_over_tcp_is_repeated_until_the_probe_ends() {
     let (mut node, _) = start_tcp_fallback(2);
     let again = |wait| Timer::RetryTcp(1, Span::from_millis(wait));
-    let output = node.timer(1_600, again(200));
-    assert_eq!(output, "to n1: TcpPing 1\nwake at 1.8s for RetryTcp(1, Span(400000000))");
-    assert_eq!(node.timer(1_800, again(400)), "to n1: TcpPing 1", "the next would be too late");
+    let output = node.timer(1_500, again(400));
+    assert_eq!(output, "to n1: TcpPing 1\nwake at 1.9s for RetryTcp(1, Span(800000000))");
+    assert_eq!(node.timer(1_900, again(800)), "to n1: TcpPing 1", "the next would be too late");
     assert!(node.timer(2_000, Timer::ProbeFailed(1)).contains("suspect n1"));
     assert_eq!(node.receive(2_050, N1, Message::new(MessageKind::TcpAck, N0, 1)), "", "too late");
 }
