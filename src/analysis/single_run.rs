@@ -163,7 +163,6 @@ fn monitoring_policy<'a>(
         check: scenario.detector.check,
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,
-        counts_late_heartbeats: scenario.detector.counts_late_heartbeats(),
         max_latency: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
         verdict: scenario.verdict.policy.unwrap_or(VerdictPolicy::IMMEDIATE),
     }

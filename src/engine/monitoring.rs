@@ -437,7 +437,7 @@ impl<D: Detector> FailureDetector<D> {
         if !self.channels.as_mut()?.heartbeat_received(
             &policy.detector,
             (slot, channel),
-            (policy.counts_late_heartbeats, last_started),
+            last_started,
             arrival,
         ) {
             return None;
@@ -464,7 +464,6 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) -> Option<Time> {
         let counts_from = self.counts_from(pair.observer, sent, now);
-        let counts_late_heartbeats = self.policy.counts_late_heartbeats;
         let detector = &self.policy.detector;
         let last_started = if detector.resets_after_restart() {
             self.scorer.last_started(node_order.node_at(pair.subject))
@@ -473,17 +472,15 @@ impl<D: Detector> FailureDetector<D> {
         };
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         if subject.has_heartbeat && sent <= subject.newest_sent {
-            if !counts_late_heartbeats || self.closed_connections.closed_since(pair, sent) {
-                return None;
-            }
-        } else {
-            if subject.newest_sent < last_started && sent >= last_started {
-                // The first heartbeat after a restart.
-                subject.history = detector.start(counts_from);
-            }
-            subject.newest_sent = sent;
-            subject.has_heartbeat = true;
+            // A newer heartbeat has overtaken this one.
+            return None;
         }
+        if subject.newest_sent < last_started && sent >= last_started {
+            // The first heartbeat after a restart.
+            subject.history = detector.start(counts_from);
+        }
+        subject.newest_sent = sent;
+        subject.has_heartbeat = true;
         detector.heartbeat_received(
             &mut subject.history,
             HeartbeatArrival { sent, arrived: now, counts_from, exchange_started },

@@ -27,11 +27,7 @@ const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'misses', misses = 2", "confirm_after = '1s'"),
     ("kind = 'phi', threshold = 3", ""),
     ("kind = 'timeout', timeout = '3s', timestamp = 'sent'", ""),
-    (
-        "kind = 'timeout', timeout = '2500ms', late_heartbeats = 'count', timestamp = 'sent', \
-         cutoff = '150ms'",
-        "",
-    ),
+    ("kind = 'timeout', timeout = '2500ms', timestamp = 'sent', cutoff = '150ms'", ""),
     ("kind = 'timeout', timeout = '2s', check = { every = '700ms' }", "confirm_after = '900ms'"),
     (
         "kind = 'timeout', timeout = '2s', check = { every = '1s', phase = '300ms' }",
@@ -62,10 +58,7 @@ const DETECTORS: &[(&str, &str)] = &[
         "local_pause_guard = { over = '500ms', hold = '2s' }",
     ),
     ("kind = 'chen', margin = '700ms', window = 10", ""),
-    (
-        "kind = 'chen', margin = '2s', check = { every = '1s' }, late_heartbeats = 'count'",
-        "confirm_after = '1s'",
-    ),
+    ("kind = 'chen', margin = '2s', check = { every = '1s' }", "confirm_after = '1s'"),
     ("kind = 'bertier', phi = 6, window = 20", ""),
     ("kind = 'percentile', timeout = '2s', window = '30s'", "probation = '1s', successes = 2"),
 ];

@@ -73,9 +73,7 @@ impl Observer<'_> {
             Some("the latency has no mean")
         } else if is_tcp && network.can_lose_messages() {
             Some("lost messages are sent again and arrive late")
-        } else if (is_tcp || detector.counts_late_heartbeats())
-            && max_latency - min_latency > self.gap.min
-        {
+        } else if is_tcp && max_latency - min_latency > self.gap.min {
             Some("a heartbeat may arrive after the next one, or delay it")
         } else if detector.cutoff.is_some_and(|cutoff| max_latency > cutoff.seconds()) {
             Some("heartbeats with a latency above the cutoff are ignored")

@@ -59,12 +59,12 @@ impl<M> Channels<M> {
         &mut self,
         detector: &D,
         (slot, channel): (usize, u8),
-        (counts_late_heartbeats, last_started): (bool, Time),
+        last_started: Time,
         arrival: HeartbeatArrival,
     ) -> bool {
         let channel = &mut self.histories[slot * self.count + usize::from(channel)];
         let is_late = channel.newest_sent.is_some_and(|newest| arrival.sent <= newest);
-        if is_late && !counts_late_heartbeats {
+        if is_late {
             return false;
         }
         let is_first_after_restart =
@@ -73,7 +73,7 @@ impl<M> Channels<M> {
         if detector.resets_after_restart() && is_first_after_restart {
             channel.history = detector.start(arrival.counts_from);
         }
-        channel.newest_sent = channel.newest_sent.max(Some(arrival.sent));
+        channel.newest_sent = Some(arrival.sent);
         detector.heartbeat_received(&mut channel.history, arrival);
         true
     }
@@ -133,12 +133,7 @@ mod tests {
                 counts_from: arrived,
                 exchange_started: arrived,
             };
-            assert!(channels.heartbeat_received(
-                detector,
-                (0, channel),
-                (false, Time::ZERO),
-                arrival
-            ));
+            assert!(channels.heartbeat_received(detector, (0, channel), Time::ZERO, arrival));
         }
         channels.deadline(&Clocks::new(at_deadline).adjusted(detector, OBSERVER), 0)
     }

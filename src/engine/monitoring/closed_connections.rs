@@ -23,9 +23,4 @@ impl ClosedConnections {
     pub(super) fn is_closed(&self, pair: IndexPair, newest: Time) -> bool {
         !self.0.is_empty() && self.0.get(&pair) == Some(&newest)
     }
-
-    /// Whether a heartbeat was sent before the crash that closed the connection.
-    pub(super) fn closed_since(&self, pair: IndexPair, sent: Time) -> bool {
-        self.0.get(&pair).is_some_and(|crashed| sent <= *crashed)
-    }
 }

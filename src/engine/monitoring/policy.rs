@@ -86,8 +86,6 @@ pub(crate) struct MonitoringPolicy<D> {
     pub at_deadline: AtDeadline,
     /// The time from which silence is measured.
     pub timestamp: HeartbeatTimestamp,
-    /// Whether a heartbeat counts that was sent before the newest one received.
-    pub counts_late_heartbeats: bool,
     /// Heartbeats that travelled longer than this are ignored.
     pub max_latency: Span,
     /// What follows a suspicion.

@@ -15,9 +15,9 @@ impl Detector for RequestedDeadline {
         now + s(10)
     }
 
-    /// In these tests, the send time of a heartbeat is the deadline that it requests.
+    /// In these tests, `exchange_started` of a heartbeat is the deadline that it requests.
     fn heartbeat_received(&self, deadline: &mut Time, arrival: HeartbeatArrival) {
-        *deadline = arrival.sent;
+        *deadline = arrival.exchange_started;
     }
 
     fn reply_missed(&self, deadline: &mut Time, MissedReply { since, .. }: MissedReply) {
@@ -51,7 +51,6 @@ fn policy() -> MonitoringPolicy<RequestedDeadline> {
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
-        counts_late_heartbeats: true,
         max_latency: Span::LONGEST,
         verdict,
     }
@@ -118,7 +117,7 @@ impl DetectorTest {
             &self.node_order,
             PAIR,
             0,
-            (at(deadline), at(deadline)),
+            (at(deadline), at(now)),
             at(now),
         );
         self.pending.extend(check);
@@ -182,7 +181,6 @@ fn a_detector_can_reset_its_history_after_a_restart() {
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
-            counts_late_heartbeats: false,
             max_latency: Span::LONGEST,
             verdict: VerdictPolicy::IMMEDIATE,
         };
@@ -439,19 +437,10 @@ fn an_exclusive_deadline_works_with_clock_drift() {
     for (at_deadline, expected) in
         [(AtDeadline::InTime, at(6).just_after()), (AtDeadline::Late, at(6))]
     {
-        let MonitoringPolicy {
-            check, timestamp, counts_late_heartbeats, max_latency, verdict, ..
-        } = policy();
+        let MonitoringPolicy { check, timestamp, max_latency, verdict, .. } = policy();
         let detector = GrowingTimeout { resets: false };
-        let policy = MonitoringPolicy {
-            detector,
-            check,
-            at_deadline,
-            timestamp,
-            counts_late_heartbeats,
-            max_latency,
-            verdict,
-        };
+        let policy =
+            MonitoringPolicy { detector, check, at_deadline, timestamp, max_latency, verdict };
         let mut detector = failure_detector(&policy, ONE, Watches::group(1..2, 0..1), 1);
         let node_order = NodeOrder::new(ONE, |_| 0);
         detector.set_clock_rate(&node_order, PAIR.observer, 2.0, at(0));
@@ -504,16 +493,15 @@ fn a_heartbeat_can_count_from_the_next_scan() {
 }
 
 #[test]
-fn late_heartbeats_count_only_if_the_policy_says_so() {
-    for (counts_late_heartbeats, opinion) in [(false, Opinion::Trusted), (true, Opinion::Dead)] {
-        let policy = MonitoringPolicy { counts_late_heartbeats, ..policy() };
-        let mut test = DetectorTest::new(&policy);
-        test.heartbeat_received(1, 100);
-        // In these tests, an earlier send time means an earlier deadline.
-        test.heartbeat_received(2, 50);
-        test.run_until(at(60));
-        assert_eq!(test.opinion(), opinion, "late heartbeats count: {counts_late_heartbeats}");
-    }
+fn a_heartbeat_that_was_overtaken_is_ignored() {
+    let mut test = DetectorTest::new(&policy());
+    test.heartbeat_received(2, 100);
+    let (sent, deadline) = (at(1), at(50));
+    let check =
+        test.detector.heartbeat_received(&test.node_order, PAIR, 0, (deadline, sent), at(3));
+    test.pending.extend(check);
+    test.run_until(at(60));
+    assert_eq!(test.opinion(), Opinion::Trusted);
 }
 
 #[test]

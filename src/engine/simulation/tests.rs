@@ -145,7 +145,6 @@ fn simulate_topology<T: Topology>(
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
-        counts_late_heartbeats: false,
         max_latency: Span::LONGEST,
         verdict,
     };

@@ -22,8 +22,6 @@ crate::table! {
         pub at_deadline: AtDeadline = default(AtDeadline::InTime),
         /// Silence counts from the arrival of a heartbeat, its sending, or the next periodic check.
         pub timestamp: HeartbeatTimestamp = default(HeartbeatTimestamp::Arrival),
-        /// Whether a heartbeat counts if a newer one has arrived before it.
-        late_heartbeats: LateHeartbeats = default(LateHeartbeats::Ignore),
         /// Heartbeats with a higher latency are ignored.
         pub cutoff: Option<Span> = optional().above(0),
         /// Whether the protocol detects failures itself.
@@ -33,19 +31,8 @@ crate::table! {
     check DetectorConfig::check;
 }
 
-/// What happens to a heartbeat if a newer one has arrived before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum LateHeartbeats {
-    /// It does not count.
-    Ignore,
-    /// It counts.
-    Count,
-}
-
 impl Keyword for AtDeadline {}
 impl Keyword for HeartbeatTimestamp {}
-impl Keyword for LateHeartbeats {}
 
 impl DetectorConfig {
     /// For protocols that detect failures themselves.
@@ -56,15 +43,9 @@ impl DetectorConfig {
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
-            late_heartbeats: LateHeartbeats::Ignore,
             cutoff: None,
             disabled: true,
         }
-    }
-
-    /// Whether a heartbeat counts if a newer one has arrived before it.
-    pub(crate) fn counts_late_heartbeats(&self) -> bool {
-        self.late_heartbeats == LateHeartbeats::Count
     }
 
     /// Whether a reply counts even after its probe has timed out.

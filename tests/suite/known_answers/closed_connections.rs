@@ -63,13 +63,11 @@ fn a_paused_monitor_detects_closed_connections_when_it_resumes() {
 
 #[test]
 fn heartbeats_sent_before_the_crash_do_not_revoke_it() {
-    for late_heartbeats in ["ignore", "count"] {
-        let detector = format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(10.0));
-        let latency = Uniform(0.001, 0.9);
-        let experiment =
-            Experiment { seed: 6, interval: 0.1, detector, latency, ..Experiment::default() };
-        let crashes = crash("each", &between(10.0, 20.0)) + CLOSES_CONNECTIONS;
-        let times = detection_times(&experiment.run(100, &(runs(10, 0.0, 40.0) + TCP + &crashes)));
-        assert!(times.iter().all(|time| *time <= 0.9), "{late_heartbeats}: {times:?}");
-    }
+    let detector = timeout_detector(10.0);
+    let latency = Uniform(0.001, 0.9);
+    let experiment =
+        Experiment { seed: 6, interval: 0.1, detector, latency, ..Experiment::default() };
+    let crashes = crash("each", &between(10.0, 20.0)) + CLOSES_CONNECTIONS;
+    let times = detection_times(&experiment.run(100, &(runs(10, 0.0, 40.0) + TCP + &crashes)));
+    assert!(times.iter().all(|time| *time <= 0.9), "{times:?}");
 }

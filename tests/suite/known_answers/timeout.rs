@@ -112,32 +112,17 @@ fn packet_loss() {
     answers.close();
 }
 
-/// interval, timeout, latency, late_heartbeats; detection time
-const OVERTAKING: [(f64, f64, Distribution, &str, Moments); 5] = [
-    (0.1, 1.0, Exponential(0.2), "count", (1.27816, 0.2389039)),
-    (1.0, 5.0, Exponential(0.5), "count", (5.038886, 0.5937736)),
-    (1.0, 5.0, Exponential(1.0), "count", (5.7762, 1.149954)),
-    (1.0, 5.0, Exponential(1.0), "ignore", (5.5, 1.040833)),
-    (1.0, 8.0, LogNormal(1.0, 1.0), "count", (8.806593, 1.358701)),
-];
-
-/// If late heartbeats are ignored, the detection time is that of [`detection_time`]. If they count,
-/// the silence begins at the latest arrival, and the mean is T − η/2 + ∫ (1 − Π P(D ≤ x + jη)) dx,
-/// with the product over j ≥ 0.
+/// A heartbeat that was overtaken is ignored, so the detection time is that of [`detection_time`].
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn heartbeats_that_overtake_one_another() {
     let mut answers = AnswerTable::new("timeout-late-heartbeats");
-    for (seed, (interval, timeout, latency, late_heartbeats, (mean, sd))) in
-        (1101..).zip(OVERTAKING)
-    {
-        let detector =
-            format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(timeout));
-        let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
-        let crashes = experiment.crashes(60, timeout + 100.0 * interval);
-        answers.case(parameters!(interval, timeout, latency, late_heartbeats));
-        crashes.compare_mean(&mut answers, mean, sd);
-    }
+    let (seed, interval, timeout, latency) = (1104, 1.0, 5.0, Exponential(1.0));
+    let detector = timeout_detector(timeout);
+    let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
+    let crashes = experiment.crashes(60, timeout + 100.0 * interval);
+    answers.case(parameters!(interval, timeout, latency));
+    crashes.compare_mean(&mut answers, 5.5, 1.040833);
     answers.close();
 }
 

@@ -104,7 +104,6 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
-        counts_late_heartbeats: true,
         max_latency: Span::LONGEST,
         verdict,
     };
@@ -373,7 +372,6 @@ fn decisions_of_the_protocol_have_causes_too() {
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
-            counts_late_heartbeats: true,
             max_latency: Span::LONGEST,
             verdict: VerdictPolicy::IMMEDIATE,
         };
@@ -441,7 +439,6 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
-            counts_late_heartbeats: true,
             max_latency: Span::LONGEST,
             verdict: VerdictPolicy::IMMEDIATE,
         };

@@ -45,7 +45,6 @@ impl RateLimitTest {
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::Late,
             timestamp: HeartbeatTimestamp::Arrival,
-            counts_late_heartbeats: false,
             max_latency: Span::LONGEST,
             verdict,
         };

@@ -222,7 +222,6 @@ fn a_table_finds_the_same_as_watching_each_pair() {
             check,
             at_deadline,
             timestamp: HeartbeatTimestamp::Arrival,
-            counts_late_heartbeats: true,
             max_latency: Span::LONGEST,
             verdict,
         };
