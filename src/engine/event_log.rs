@@ -130,8 +130,6 @@ pub enum MessageStep {
     ConnectionClosed,
     /// It waits because the receiver is paused.
     ReceiverPaused,
-    /// It is dropped because the receiver is paused and its buffer is full.
-    ReceiveBufferFull,
     /// It waits in the receive queue.
     Queued,
     /// It is dropped because the receive queue is full.

@@ -98,7 +98,7 @@ const CONDITIONS: &[&str] = &[
     faults = [
         { kind = "pause", nodes = "each", mtbf = "40s", for = { kind = "log-normal", median = "2s", p99 = "10s" } },
         { kind = "pause", nodes = "random:3", at = "30s", for = "20s", scope = "application" },
-        { kind = "pause", nodes = "all", at = "80s", for = "5s", receive_buffer = 4, on_resume = "messages" },
+        { kind = "pause", nodes = "all", at = "80s", for = "5s", on_resume = "messages" },
         { kind = "slow", nodes = "n1..n3", at = "20s", for = "40s", added_delay = { kind = "exponential", mean = "300ms" } },
         { kind = "clock", nodes = "n0..n4", drift = -90000, at = "0s" },
         { kind = "clock", nodes = "all", drift = 70000, at = "30s", for = "50s" },

@@ -49,7 +49,7 @@ fn a_trace_contains_all_messages_and_wrong_opinions_of_the_run() {
             (&["received"], "messages_delivered"),
             (&["lost", "receiver-down", "discarded-unread"], "messages_lost"),
             (&["blocked"], "messages_blocked"),
-            (&["queue-full", "receive-buffer-full"], "messages_dropped"),
+            (&["queue-full"], "messages_dropped"),
         ] {
             assert_eq!(count(steps), messages.sum(column), "{name}: {steps:?}");
         }

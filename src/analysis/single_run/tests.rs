@@ -87,8 +87,7 @@ fn the_log_contains_every_message_crash_and_wrong_opinion() {
         ];
         assert_eq!(messages(&steps), sum(&traffic.lost), "lost in {name}");
         assert_eq!(messages(&[MessageStep::Blocked]), sum(&traffic.blocked), "blocked in {name}");
-        let steps = [MessageStep::ReceiveBufferFull, MessageStep::QueueFull];
-        assert_eq!(messages(&steps), sum(&traffic.dropped), "dropped in {name}");
+        assert_eq!(messages(&[MessageStep::QueueFull]), sum(&traffic.dropped), "dropped in {name}");
 
         let crashed: BTreeSet<(Time, NodeId)> =
             outcome.crashes.iter().map(|crash| (crash.at, crash.node)).collect();

@@ -328,9 +328,6 @@ fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
         MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
         MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
         MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
-        MessageStep::ReceiveBufferFull => {
-            format!("is dropped, because {to} is paused and its receive buffer is full")
-        }
         MessageStep::Queued => format!("must wait in the queue of {to}"),
         MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
         MessageStep::ReceiverDown | MessageStep::DiscardedUnread => {
@@ -351,9 +348,7 @@ fn group_of(step: MessageStep) -> &'static str {
         MessageStep::ReceiverPaused | MessageStep::Queued | MessageStep::ConnectionStalled => {
             "queued message"
         }
-        MessageStep::ReceiveBufferFull | MessageStep::QueueFull | MessageStep::ConnectionClosed => {
-            "dropped message"
-        }
+        MessageStep::QueueFull | MessageStep::ConnectionClosed => "dropped message",
         MessageStep::ReceiverDown
         | MessageStep::DiscardedUnread
         | MessageStep::ConnectionRefused => "undeliverable message",

@@ -30,7 +30,7 @@ fn crash(node: NodeId) -> ActiveFault {
 
 fn pause(node: NodeId) -> ActiveFault {
     let (scope, on_resume) = (PauseScope::Process, None);
-    fault(1, node, FaultEffect::Pause(PauseEffect { scope, receive_buffer: 9, on_resume }))
+    fault(1, node, FaultEffect::Pause(PauseEffect { scope, on_resume }))
 }
 
 fn partition(id: u64, node: NodeId) -> ActiveFault {

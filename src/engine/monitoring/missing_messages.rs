@@ -12,7 +12,7 @@ pub(crate) enum DropReason {
     Lost,
     /// It waits in a receive queue, or was dropped because the queue was full.
     Queued,
-    /// The receiver is paused: the message waits, or was dropped because the buffer was full.
+    /// The receiver is paused: the message waits.
     ReceiverPaused,
     /// A partition blocked it.
     Blocked,

@@ -17,7 +17,7 @@ pub struct MessageCounts {
     pub delivered: Vec<u64>,
     /// Messages that the network lost, or that arrived at a node that was down.
     pub lost: Vec<u64>,
-    /// Messages dropped because a receive queue or the buffer of a paused process was full.
+    /// Messages dropped because a receive queue was full.
     pub dropped: Vec<u64>,
     /// Messages that a partition blocked.
     pub blocked: Vec<u64>,

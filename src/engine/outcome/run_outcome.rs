@@ -70,7 +70,7 @@ pub struct MissingCounts {
     pub blocked: u32,
     /// Messages that wait in a receive queue or were dropped because it was full.
     pub queued: u32,
-    /// Messages that wait for a paused observer or were dropped because its buffer was full.
+    /// Messages that wait for a paused observer.
     pub receiver_paused: u32,
     /// Messages that the subject did not send because it was paused.
     pub not_sent: u32,

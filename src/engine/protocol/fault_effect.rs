@@ -89,7 +89,7 @@ pub enum FaultEffect {
 impl FaultEffect {
     /// An ordinary pause.
     pub(crate) const fn pause(scope: PauseScope) -> FaultEffect {
-        FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume: None })
+        FaultEffect::Pause(PauseEffect { scope, on_resume: None })
     }
 
     /// Whether the node is away as planned.
@@ -120,10 +120,6 @@ impl FaultEffect {
 pub struct PauseEffect {
     /// Which part of the process is paused.
     pub scope: PauseScope,
-    /// How many messages wait until the process resumes. Further ones are dropped. Of several
-    /// pauses, the smallest number counts.
-    #[serde(skip)]
-    pub receive_buffer: u32,
     /// What the process does first when it resumes, unless the topology decides. Of several pauses,
     /// the first counts.
     #[serde(skip)]

@@ -488,11 +488,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if !self.node_states[node_index.as_usize()].is_up() {
             return false;
         }
-        let pause = PauseEffect {
-            scope: PauseScope::Application,
-            receive_buffer: u32::MAX,
-            on_resume: None,
-        };
+        let pause = PauseEffect { scope: PauseScope::Application, on_resume: None };
         self.pause(node_index, fault_id, pause);
         let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
         hangs.insert(fault_id);

@@ -189,22 +189,15 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         in_flight: InFlight<T::Message>,
         scope: PauseScope,
     ) {
-        let rejected = self.faults.paused(scope).store_message(
+        self.faults.paused(scope).delay(
             in_flight.to,
             ScheduledEvent::Arrival { channel, in_flight },
             self.now,
         );
         self.report_missing(&in_flight, DropReason::ReceiverPaused);
-        let has_room = rejected.is_none();
-        let step =
-            if has_room { MessageStep::ReceiverPaused } else { MessageStep::ReceiveBufferFull };
-        self.log_message(channel, &in_flight, step);
-        if !has_room {
-            self.drop_for_full_queue(&in_flight);
-        }
+        self.log_message(channel, &in_flight, MessageStep::ReceiverPaused);
     }
 
-    /// A receive queue or the buffer of a paused process is full.
     fn drop_for_full_queue(&mut self, in_flight: &InFlight<T::Message>) {
         if self.is_measuring() {
             self.counters.traffic.dropped[T::message_kind(&in_flight.message)] += 1;

@@ -17,12 +17,10 @@ pub(super) struct PausedNode<E> {
     pub(super) since: Time,
     /// What it does first when it resumes.
     pub(super) resume_order: Option<ResumeOrder>,
-    /// The pause faults that are active at the node, each with the size of its receive buffer.
-    active_faults: Vec<(u64, u32)>,
+    /// The pause faults that are active at the node.
+    active_faults: Vec<u64>,
     /// The events that wait, each with the time at which it was due.
     pub(super) delayed_events: Vec<(Time, E)>,
-    /// How many of these events are messages.
-    message_count: u32,
     /// Periodic timers that have expired during the pause, where only the first expiry counts.
     delayed_timers: BTreeSet<TimerPosition>,
 }
@@ -63,14 +61,9 @@ impl<E> PausedNodes<E> {
             resume_order: pause.on_resume,
             active_faults: Vec::new(),
             delayed_events: Vec::new(),
-            message_count: 0,
             delayed_timers: BTreeSet::new(),
         };
-        self.by_node
-            .entry(node_index)
-            .or_insert_with(new_pause)
-            .active_faults
-            .push((fault_id, pause.receive_buffer));
+        self.by_node.entry(node_index).or_insert_with(new_pause).active_faults.push(fault_id);
     }
 
     /// A pause fault ends. Returns the waiting events if the process resumes, because no other
@@ -78,7 +71,7 @@ impl<E> PausedNodes<E> {
     pub(super) fn resume(&mut self, node_index: NodeIndex, fault_id: u64) -> Option<PausedNode<E>> {
         let paused_node = self.by_node.get_mut(&node_index)?;
         let faults_before = paused_node.active_faults.len();
-        paused_node.active_faults.retain(|(id, _)| *id != fault_id);
+        paused_node.active_faults.retain(|id| *id != fault_id);
         let resumes =
             paused_node.active_faults.len() < faults_before && paused_node.active_faults.is_empty();
         if resumes { self.by_node.remove(&node_index) } else { None }
@@ -89,7 +82,6 @@ impl<E> PausedNodes<E> {
     pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {
             paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
-            paused_node.message_count += earlier.message_count;
             paused_node.delayed_timers.append(&mut earlier.delayed_timers);
         }
     }
@@ -101,33 +93,11 @@ impl<E> PausedNodes<E> {
         })
     }
 
-    /// Delays an event that is not a message.
+    /// Delays an event until the process resumes.
     pub(super) fn delay(&mut self, node_index: NodeIndex, event: E, now: Time) {
         if let Some(paused_node) = self.by_node.get_mut(&node_index) {
             paused_node.delayed_events.push((now, event));
         }
-    }
-
-    /// Delays a message. Returns it if the receive buffer is full.
-    pub(super) fn store_message(
-        &mut self,
-        node_index: NodeIndex,
-        message: E,
-        now: Time,
-    ) -> Option<E> {
-        let Some(paused_node) = self.by_node.get_mut(&node_index) else { return Some(message) };
-        let buffer_size = paused_node
-            .active_faults
-            .iter()
-            .map(|(_, receive_buffer)| *receive_buffer)
-            .min()
-            .unwrap_or(0);
-        if paused_node.message_count >= buffer_size {
-            return Some(message);
-        }
-        paused_node.message_count += 1;
-        paused_node.delayed_events.push((now, message));
-        None
     }
 
     /// Returns false if the timer has expired before during a pause of this node.
@@ -148,10 +118,7 @@ mod tests {
     use crate::engine::protocol::PauseScope;
 
     const N0: NodeIndex = NodeIndex(0);
-
-    fn pause(receive_buffer: u32) -> PauseEffect {
-        PauseEffect { scope: PauseScope::Process, receive_buffer, on_resume: None }
-    }
+    const PAUSE: PauseEffect = PauseEffect { scope: PauseScope::Process, on_resume: None };
 
     fn waiting(paused_node: PausedNode<char>) -> String {
         paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
@@ -160,8 +127,8 @@ mod tests {
     #[test]
     fn a_process_resumes_when_all_pauses_have_ended() {
         let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, 1, pause(9), Time::ZERO);
-        paused_nodes.pause(N0, 2, pause(9), Time::ZERO);
+        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, 2, PAUSE, Time::ZERO);
         for event in "abc".chars() {
             paused_nodes.delay(N0, event, Time::ZERO);
         }
@@ -171,31 +138,18 @@ mod tests {
     }
 
     #[test]
-    fn the_smallest_receive_buffer_limits_messages_but_not_other_events() {
+    fn a_crash_returns_the_events_that_waited() {
         let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, 1, pause(3), Time::ZERO);
-        paused_nodes.pause(N0, 2, pause(2), Time::ZERO);
-        let rejected: Vec<Option<char>> = "abc"
-            .chars()
-            .map(|message| paused_nodes.store_message(N0, message, Time::ZERO))
-            .collect();
-        assert_eq!(rejected, [None, None, Some('c')]);
-        paused_nodes.delay(N0, 'd', Time::ZERO);
-        assert!(paused_nodes.resume(N0, 2).is_none());
-        assert_eq!(
-            (
-                paused_nodes.store_message(N0, 'e', Time::ZERO),
-                paused_nodes.store_message(N0, 'f', Time::ZERO)
-            ),
-            (None, Some('f'))
-        );
-        assert_eq!(paused_nodes.clear(N0), ['a', 'b', 'd', 'e']);
+        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
+        paused_nodes.delay(N0, 'a', Time::ZERO);
+        paused_nodes.delay(N0, 'b', Time::ZERO);
+        assert_eq!(paused_nodes.clear(N0), ['a', 'b']);
     }
 
     #[test]
     fn only_the_first_expiry_of_a_periodic_timer_counts() {
         let mut paused_nodes: PausedNodes<char> = PausedNodes::new();
-        paused_nodes.pause(N0, 1, pause(0), Time::ZERO);
+        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
         let is_first = [
             TimerPosition::Ring(3),
             TimerPosition::Separate(3),

@@ -16,7 +16,6 @@ use crate::engine::protocol::{
 /// After a long task, an event loop reads before it looks at its timers.
 const PAUSE: &FaultEffect = &FaultEffect::Pause(PauseEffect {
     scope: PauseScope::Process,
-    receive_buffer: u32::MAX,
     on_resume: Some(ResumeOrder::MessagesFirst),
 });
 const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);

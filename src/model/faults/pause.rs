@@ -22,8 +22,6 @@ crate::table! {
         /// What is paused: the whole process; only the application, so that heartbeats continue; or
         /// only input and output, so that timeouts expire.
         scope: PauseScope = default(PauseScope::Process),
-        /// How many messages can wait for the paused process. Further ones are dropped.
-        receive_buffer: Option<u32> = optional().or("no limit"),
         /// What the process handles first after the pause. Only if the whole process is paused.
         on_resume: Option<ResumeOrder> = optional().or("that of `[topology]`"),
     }
@@ -34,7 +32,7 @@ impl Keyword for PauseScope {}
 
 impl Pause {
     pub(super) fn of_process(schedule: FaultSchedule) -> Pause {
-        Pause { schedule, scope: PauseScope::Process, receive_buffer: None, on_resume: None }
+        Pause { schedule, scope: PauseScope::Process, on_resume: None }
     }
 
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
@@ -57,11 +55,7 @@ impl Pause {
 
 impl Fault for Pause {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        let pause = PauseEffect {
-            scope: self.scope,
-            receive_buffer: self.receive_buffer.unwrap_or(u32::MAX),
-            on_resume: self.on_resume,
-        };
+        let pause = PauseEffect { scope: self.scope, on_resume: self.on_resume };
         self.schedule.plan(&FaultEffect::Pause(pause), context)
     }
 

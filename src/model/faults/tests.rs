@@ -48,18 +48,17 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'pause'\nnodes = 'n3'",
             "Node(NodeId(3))",
-            "Pause(PauseEffect { scope: Process, receive_buffer: 4294967295, on_resume: None })",
+            "Pause(PauseEffect { scope: Process, on_resume: None })",
         ),
         (
-            "kind = 'pause'\nnodes = 'm1'\nreceive_buffer = 0\non_resume = 'messages'",
+            "kind = 'pause'\nnodes = 'm1'\non_resume = 'messages'",
             "Node(NodeId(11))",
-            "Pause(PauseEffect { scope: Process, receive_buffer: 0, on_resume: Some(MessagesFirst) \
-             })",
+            "Pause(PauseEffect { scope: Process, on_resume: Some(MessagesFirst) })",
         ),
         (
-            "kind = 'pause'\nnodes = 'n3'\nscope = 'application'\nreceive_buffer = 9",
+            "kind = 'pause'\nnodes = 'n3'\nscope = 'application'",
             "Node(NodeId(3))",
-            "Pause(PauseEffect { scope: Application, receive_buffer: 9, on_resume: None })",
+            "Pause(PauseEffect { scope: Application, on_resume: None })",
         ),
         (
             "kind = 'slow'\nnodes = 'm0'\nadded_delay = '5ms'",
@@ -307,8 +306,7 @@ fn a_partition_may_start_again_before_it_ends() {
 #[test]
 fn all_faults_read_back_from_their_resolved_form() {
     let more = [
-        "kind = 'pause'\nnodes = ['m0', 'n3']\nscope = 'application'\nreceive_buffer = 5\n\
-         at = '1m'",
+        "kind = 'pause'\nnodes = ['m0', 'n3']\nscope = 'application'\nat = '1m'",
         "kind = 'pause'\nnodes = 'm0'\non_resume = 'messages'\nat = '1m'",
         "kind = 'slow'\nnodes = 'm0'\n\
          added_delay = { kind = 'uniform', min = '1ms', max = '2ms', floor = '1ms' }\nat = '1m'",

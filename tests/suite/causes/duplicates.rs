@@ -11,12 +11,11 @@ fn both_copies_of_a_duplicated_message_are_counted() {
             detector = { kind = "timeout", timeout = "3s" }
             faults = [
                 { kind = "partition", isolate = "n0", at = "5s", for = "4500ms" },
-                { kind = "pause", nodes = "m0", receive_buffer = 2, at = "11500ms", for = "1s" },
             ]"#,
     ));
     let traffic = &runs[0].traffic;
     // Three nodes send at 0 s, 1 s … 20 s. The partition blocks five heartbeats before they are
-    // duplicated. The receive buffer has room for two of six copies.
+    // duplicated.
     let counts = [
         traffic.sent[0],
         traffic.delivered[0],
@@ -24,5 +23,5 @@ fn both_copies_of_a_duplicated_message_are_counted() {
         traffic.blocked[0],
         traffic.dropped[0],
     ];
-    assert_eq!(counts, [63, 2 * (63 - 5) - 4, 0, 5, 4]);
+    assert_eq!(counts, [63, 2 * (63 - 5), 0, 5, 0]);
 }

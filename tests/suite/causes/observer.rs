@@ -5,27 +5,13 @@ use hbsim::internals::Cause::{ObserverPause, Pause, ReportedByOther};
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};
 
-const CASES: [Case; 10] = [
+const CASES: [Case; 8] = [
     Case {
         name: "five heartbeats wait for a monitor that handles its timers first",
         scenario: r#"
             cluster.nodes = 1
             faults = [{ kind = "pause", nodes = "m0", at = "9500ms", for = "5s" }]"#,
         wrong_opinions: Rows(&["m0 n0 14.5 14.5 corrected observer-pause 9 0 0 5 0 0"]),
-    },
-    Case {
-        name: "two heartbeats wait, and three do not fit into the receive buffer",
-        scenario: r#"
-            cluster.nodes = 1
-            faults = [{ kind = "pause", nodes = "m0", receive_buffer = 2, at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 14.5 14.5 corrected observer-pause 9 0 0 5 0 0"]),
-    },
-    Case {
-        name: "no heartbeat fits into the receive buffer",
-        scenario: r#"
-            cluster.nodes = 1
-            faults = [{ kind = "pause", nodes = "m0", receive_buffer = 0, at = "9500ms", for = "5s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 14.5 15.001 corrected observer-pause 9 0 0 5 0 -"]),
     },
     Case {
         name: "no wrong opinion if messages are read first or a local pause guard is set",
@@ -67,12 +53,12 @@ const CASES: [Case; 10] = [
         wrong_opinions: Causes(&[("n0", ObserverPause), ("n1", Pause), ("n2", Pause)]),
     },
     Case {
-        name: "a ping and an ack do not fit into the receive buffer",
+        name: "a ping and an ack wait until both probes have failed",
         scenario: r#"
             cluster.nodes = 2
             topology = { kind = "swim", phase = "aligned", suspicion_mult = 0, indirect_probes = 0 }
             network.latency = { kind = "constant", value = "100ms" }
-            faults = [{ kind = "pause", nodes = "n0", receive_buffer = 0, at = "10050ms", for = "200ms" }]"#,
+            faults = [{ kind = "pause", nodes = "n0", at = "10050ms", for = "1s" }]"#,
         wrong_opinions: Causes(&[("n0", ObserverPause), ("n1", Pause)]),
     },
     Case {

@@ -23,11 +23,7 @@ fn end(fault_id: u64) -> FaultEvent {
 }
 
 fn pause() -> FaultEffect {
-    FaultEffect::Pause(PauseEffect {
-        scope: PauseScope::Process,
-        receive_buffer: u32::MAX,
-        on_resume: None,
-    })
+    FaultEffect::Pause(PauseEffect { scope: PauseScope::Process, on_resume: None })
 }
 
 const N0: u32 = 0;
@@ -58,13 +54,7 @@ fn events_that_a_pause_delays_are_handled_in_order_when_the_process_resumes() {
 
 #[test]
 fn a_block_and_a_pause_that_overlap_delay_the_same_events_as_one_pause() {
-    let block = || {
-        FaultEffect::Pause(PauseEffect {
-            scope: PauseScope::Io,
-            receive_buffer: u32::MAX,
-            on_resume: None,
-        })
-    };
+    let block = || FaultEffect::Pause(PauseEffect { scope: PauseScope::Io, on_resume: None });
     let lines_of =
         |fault_events: &[(Time, FaultEvent)]| of_node(&run(fault_events, 9).0, "m0", 2).join("\n");
     let expected = lines_of(&[(at(2), begin(1, M0, pause())), (at(8), end(1))]);
@@ -141,10 +131,9 @@ fn messages_that_wait_for_a_paused_process_are_lost_when_it_crashes() {
 }
 
 #[test]
-fn a_full_receive_buffer_drops_messages() {
+fn a_process_can_read_its_messages_first_when_it_resumes() {
     let effect = FaultEffect::Pause(PauseEffect {
         scope: PauseScope::Process,
-        receive_buffer: 3,
         on_resume: Some(ResumeOrder::MessagesFirst),
     });
     let (lines, result) = run(&[(at(2), begin(1, M0, effect)), (at(6), end(1))], 6);
@@ -152,20 +141,18 @@ fn a_full_receive_buffer_drops_messages() {
         "6s m0 receives 0 from n0",
         "6s m0 receives 1 from n1",
         "6s m0 receives 0 from n0",
+        "6s m0 receives 1 from n1",
         "6s m0 alarm",
         "6s m0 heartbeat",
     ];
     assert_eq!(of_node(&lines, "m0", 2), expected, "messages come first, as `on_resume` says");
-    assert_eq!([result.traffic.delivered, result.traffic.dropped], [[2, 1], [0, 1]]);
+    assert_eq!([result.traffic.delivered, result.traffic.dropped], [[2, 2], [0, 0]]);
 }
 
 #[test]
 fn a_paused_application_delays_only_messages_that_need_it() {
-    let effect = FaultEffect::Pause(PauseEffect {
-        scope: PauseScope::Application,
-        receive_buffer: u32::MAX,
-        on_resume: None,
-    });
+    let effect =
+        FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, on_resume: None });
     let (lines, _) = run(&[(at(2), begin(1, M0, effect)), (at(6), end(1))], 6);
     let expected = [
         "2s m0 alarm",
