@@ -116,7 +116,7 @@ impl RunCost {
         let total = RunCost {
             messages: heartbeat_messages * copies.sent,
             events: heartbeats
-                * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
+                * (cost.events + handshake_events + cost.messages * (copies.sent - 1.0))
                 + detector_cost.deadline_checks
                 + fault_changes
                 + members
@@ -127,7 +127,7 @@ impl RunCost {
             network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
             detector_seconds: detector_cost.seconds,
             update_seconds: updates::update_seconds(scenario),
-            payload_bytes: heartbeat_messages * copies.arriving * cost.payload_bytes,
+            payload_bytes: heartbeat_messages * copies.sent * cost.payload_bytes,
             memory_bytes,
             pairs: detector_cost.pairs,
             pair_bytes: detector_cost.pair_bytes,
@@ -248,20 +248,12 @@ fn expected_fault_changes(scenario: &Scenario) -> f64 {
 struct MessageCopies<'a> {
     /// Copies that are sent: one on each channel.
     sent: f64,
-    /// Copies that arrive, on average.
-    arriving: f64,
     network: &'a NetworkConfig,
 }
 
 impl MessageCopies<'_> {
-    /// Where links differ, the link on which most copies arrive counts.
     fn of(network: &NetworkConfig) -> MessageCopies<'_> {
-        let arriving = network.deliveries().map(|delivery| 1.0 + delivery.duplicate);
-        let (sent, arriving) = match network.channels.len() {
-            0 => (1.0, arriving.fold(0.0, f64::max)),
-            channels => (channels as f64, arriving.sum()),
-        };
-        MessageCopies { sent, arriving, network }
+        MessageCopies { sent: network.channels.len().max(1) as f64, network }
     }
 
     /// The time for a copy beyond that on a plain link. It was measured in generated scenarios.
@@ -286,9 +278,7 @@ impl MessageCopies<'_> {
     /// The mean time that all copies together travel. Where links differ, the slowest link counts.
     fn time_in_flight_s(&self, duration: Span) -> f64 {
         let deliveries = self.network.deliveries();
-        let travels = deliveries.map(|delivery| {
-            (1.0 + delivery.duplicate) * mean_latency_within(&delivery.latency, duration)
-        });
+        let travels = deliveries.map(|delivery| mean_latency_within(&delivery.latency, duration));
         if self.network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
     }
 

@@ -110,8 +110,8 @@ impl Summary {
 }
 
 /// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts.
-/// It leaves out duplicates and slow nodes, which show in the runs: most messages wait, and for
-/// long. But a pause has that effect, too.
+/// It leaves out slow nodes, which show in the runs: most messages wait, and for long. But a
+/// pause has that effect, too.
 fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();

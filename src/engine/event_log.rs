@@ -112,8 +112,6 @@ pub(crate) const ROLE_MESSAGE: &str = "role";
 pub enum MessageStep {
     /// The sender passes it to the network.
     Sent,
-    /// The network duplicates it.
-    Copied,
     /// The network loses it.
     Lost,
     /// A partition blocks it.
@@ -147,13 +145,7 @@ pub enum MessageStep {
 impl MessageStep {
     /// Whether the message is delayed or lost.
     pub(crate) fn is_failure(self) -> bool {
-        !matches!(
-            self,
-            MessageStep::Sent
-                | MessageStep::Copied
-                | MessageStep::SentAgain
-                | MessageStep::Received
-        )
+        !matches!(self, MessageStep::Sent | MessageStep::SentAgain | MessageStep::Received)
     }
 }
 

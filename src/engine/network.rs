@@ -56,8 +56,6 @@ pub(crate) struct LinkModel<'a> {
     pub latency: &'a dyn Latency,
     /// The probability that a message is lost, independently of all others.
     pub loss: f64,
-    /// The probability that a message that is not lost arrives twice. TCP removes duplicates.
-    pub duplicate: f64,
     /// Losses in bursts, in addition to `loss`.
     pub bursts: Option<BurstLoss>,
     /// Whether lost messages are sent again.
@@ -177,7 +175,7 @@ impl<'a> LinkModel<'a> {
     /// A link without packet loss.
     #[cfg(test)]
     pub(crate) fn lossless(latency: &'a dyn Latency) -> LinkModel<'a> {
-        LinkModel { latency, loss: 0.0, duplicate: 0.0, bursts: None, transport: Transport::Udp }
+        LinkModel { latency, loss: 0.0, bursts: None, transport: Transport::Udp }
     }
 
     /// Whether messages can only be delayed or lost independently.
@@ -185,9 +183,9 @@ impl<'a> LinkModel<'a> {
         self.is_stable() && self.transport == Transport::Udp
     }
 
-    /// Whether a message arrives at most once, and independently of earlier ones that have arrived.
+    /// Whether a message arrives independently of earlier ones that have arrived.
     fn is_stable(&self) -> bool {
-        self.duplicate == 0.0 && self.bursts.is_none()
+        self.bursts.is_none()
     }
 }
 
@@ -196,8 +194,6 @@ impl<'a> LinkModel<'a> {
 pub(crate) enum Delivery {
     /// It arrives after this time.
     Arrives(Span),
-    /// It arrives twice, after these times.
-    ArrivesTwice(Span, Span),
     /// It is lost.
     Lost,
 }

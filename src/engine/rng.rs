@@ -50,8 +50,6 @@ pub enum RandomPurpose {
     /// Whether a link is bad and loses a message for that reason. Entity: the link; index: the send
     /// time.
     BurstLoss = 15,
-    /// Whether a message arrives twice. Entity: the link; index: the send time.
-    Duplicate = 16,
     /// When or to whom a node connects again. Entity: the link or the node; index: the time.
     Reconnect = 17,
     /// Which faults a run of fault sampling has, and when.

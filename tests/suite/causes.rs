@@ -4,7 +4,6 @@
 //! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says
 //! which cause counts if several apply.
 
-mod duplicates;
 mod latency;
 mod loss;
 mod observer;

@@ -115,7 +115,6 @@ const CONDITIONS: &[&str] = &[
     [network]
     latency = { kind = "uniform", min = "1ms", max = "300ms" }
     loss = 0.05
-    duplicate = 0.1
     bursts = { good_to_bad = 0.03, bad_to_good = 0.2 }
     [[network.links]]
     from = "n0..n4"
@@ -133,7 +132,7 @@ const CHANNELS: &str = r#"
     [network]
     required_channels = 2
     channels = [
-        { name = "first", latency = { kind = "gamma", mean = "80ms", shape = 2 }, duplicate = 0.05 },
+        { name = "first", latency = { kind = "gamma", mean = "80ms", shape = 2 } },
         { name = "second", loss = 0.3 },
         { name = "third", loss = 0.2, transport = "tcp", rto = "500ms" },
     ]"#;

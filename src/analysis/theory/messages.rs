@@ -79,7 +79,6 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let sends_replies = traffic.replies > 0.0;
     let depends_on_link = !network.links.is_empty()
         || !network.channels.is_empty()
-        || network.default.duplicate > 0.0
         || scenario.topology_properties().capacity.is_some();
     let is_fixed_rate =
         scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;

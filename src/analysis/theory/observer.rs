@@ -65,8 +65,6 @@ impl Observer<'_> {
             Some("links differ")
         } else if !network.channels.is_empty() {
             Some("heartbeats are sent on several channels")
-        } else if network.default.duplicate > 0.0 {
-            Some("some messages arrive twice")
         } else if self.loss >= 1.0 {
             Some("no heartbeat ever arrives")
         } else if !mean_latency.is_finite() {

@@ -316,7 +316,6 @@ pub(super) fn is_role_of_other(
 fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
     match step {
         MessageStep::Sent => "is sent".to_owned(),
-        MessageStep::Copied => "is duplicated by the network".to_owned(),
         MessageStep::SentAgain => "is sent again".to_owned(),
         MessageStep::Lost => "is lost".to_owned(),
         MessageStep::Blocked => "is blocked by a partition".to_owned(),
@@ -342,7 +341,6 @@ fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
 fn group_of(step: MessageStep) -> &'static str {
     match step {
         MessageStep::Sent | MessageStep::SentAgain => "sent message",
-        MessageStep::Copied => "duplicated message",
         MessageStep::Lost | MessageStep::AttemptLost => "lost message",
         MessageStep::Blocked | MessageStep::AttemptBlocked => "blocked message",
         MessageStep::ReceiverPaused | MessageStep::Queued | MessageStep::ConnectionStalled => {

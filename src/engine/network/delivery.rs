@@ -30,7 +30,6 @@ pub(crate) struct NetworkState<'a> {
 
 /// Features that most networks do not use.
 struct NetworkExtras {
-    duplicate: RandomSource,
     omission: RandomSource,
     overrides: LinkOverrides,
     burst_states: BurstStates,
@@ -54,7 +53,6 @@ impl<'a> NetworkState<'a> {
     /// The network before the first message.
     pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
         let extras = NetworkExtras {
-            duplicate: streams.of(RandomPurpose::Duplicate),
             omission: streams.of(RandomPurpose::Omission),
             overrides: LinkOverrides::new(&network.overrides),
             burst_states: BurstStates::new(streams),
@@ -117,13 +115,6 @@ impl<'a> NetworkState<'a> {
         }
         let mut random = self.latency.at(entity, index);
         let latency = quality.latency(link_model.latency.sample(&mut random));
-        let can_duplicate = link_model.duplicate > 0.0 && link_model.transport == Transport::Udp;
-        if can_duplicate && self.extras.duplicate.at(entity, index).chance(link_model.duplicate) {
-            return Delivery::ArrivesTwice(
-                latency,
-                quality.latency(link_model.latency.sample(&mut random)),
-            );
-        }
         Delivery::Arrives(latency)
     }
 

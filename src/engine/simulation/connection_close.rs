@@ -69,7 +69,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             ),
         };
         match delivery {
-            Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _) => {
+            Delivery::Arrives(latency) => {
                 let delay = match self.setup.network.connections.on_disconnect {
                     DisconnectPolicy::Probe => latency + self.reconnect_delay(observer, subject),
                     DisconnectPolicy::Ignore | DisconnectPolicy::Suspect => latency,

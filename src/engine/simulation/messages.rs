@@ -59,7 +59,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.add_payload_reference(&in_flight);
         match self.transit.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
             Delivery::Arrives(delay) => self.schedule_arrival(0, in_flight, delay),
-            _ => self.lose_in_network(in_flight),
+            Delivery::Lost => self.lose_in_network(in_flight),
         }
     }
 
@@ -90,12 +90,6 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             match self.transit.network.deliver_with_extras([from, to], link, channel, message_key) {
                 Delivery::Arrives(delay) => {
                     self.schedule_arrival(channel, in_flight, delay);
-                }
-                Delivery::ArrivesTwice(delay, second_latency) => {
-                    self.add_payload_reference(&in_flight);
-                    self.schedule_arrival(channel, in_flight, delay);
-                    self.log_message(channel, &in_flight, MessageStep::Copied);
-                    self.schedule_arrival(channel, in_flight, second_latency);
                 }
                 Delivery::Lost => {
                     self.log_message(channel, &in_flight, MessageStep::Lost);
@@ -329,7 +323,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             true => self.transit.network.deliver(link, message_key),
             false => self.transit.network.deliver_with_extras([from, to], link, 0, message_key),
         };
-        if let Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) = delivery {
+        if let Delivery::Arrives(delay) = delivery {
             self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);
             self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
         }

@@ -126,9 +126,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
         let attempt = SendAttempt { ends, link: self.link(from, to), channel, previous_attempts };
         let message_key = MessageKey { time: self.now, kind, position };
-        let (Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _)) =
-            self.transit.network.attempt(attempt, message_key)
-        else {
+        let Delivery::Arrives(latency) = self.transit.network.attempt(attempt, message_key) else {
             return self.packet_lost(id, direction, packet, DropReason::Lost);
         };
         if previous_attempts > 0 {

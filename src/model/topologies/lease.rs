@@ -181,8 +181,7 @@ impl Lease {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
         // A store that ends leases itself also gives one back to the node in whose name it still
-        // is. One request for that is enough. If each late reply led to another, duplicates would
-        // multiply them without end.
+        // is. One request for that is enough.
         let wants_it_back =
             is_mine && self.store_watches() && self.pending_request(member, context).is_none();
         let is_candidate = !member.leads && !member.is_demoting && !is_answer;

@@ -50,7 +50,11 @@ fn the_limit_depends_on_the_messages_that_arrive_and_not_on_pauses() {
             Some("between 100 and 700"),
         ),
         ("interval=2s", "700,1500", Some("between 700 and 1500")),
-        ("network.duplicate=0.9", "100,300", Some("between 100 and 300")),
+        (
+            "faults.1={kind='slow',nodes='m0',at='0s',added_delay='1800us'}",
+            "100,300",
+            Some("between 100 and 300"),
+        ),
     ] {
         let text = sweep(nodes, "centralized at 2 ms", &["--set", change]);
         let found =

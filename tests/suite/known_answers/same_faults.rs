@@ -88,7 +88,7 @@ fn crashes_do_not_depend_on_topology_and_detector() {
     let known = crashes(DESIGNS[0], "loss = 0.0", CRASHES);
     let faults = [CRASHES, PAUSES, OTHERS].concat();
     for design in DESIGNS {
-        assert_eq!(crashes(design, "loss = 0.1, duplicate = 0.1", &faults), known, "{design:?}");
+        assert_eq!(crashes(design, "loss = 0.1", &faults), known, "{design:?}");
     }
 }
 

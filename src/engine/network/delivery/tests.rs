@@ -33,13 +33,8 @@ impl Latency for RandomLatency {
     }
 }
 
-const LOSSY: LinkModel<'static> = LinkModel {
-    latency: &RandomLatency,
-    loss: 0.3,
-    duplicate: 0.0,
-    bursts: None,
-    transport: Transport::Udp,
-};
+const LOSSY: LinkModel<'static> =
+    LinkModel { latency: &RandomLatency, loss: 0.3, bursts: None, transport: Transport::Udp };
 const BURSTS: BurstLoss =
     BurstLoss { good_to_bad: 0.1, bad_to_good: 0.3, loss_good: 0.0, loss_bad: 1.0 };
 
@@ -114,7 +109,6 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
     let rto = Span::SECOND;
     assert!(network_state(&Network::uniform(LOSSY)).is_plain());
     for link_model in [
-        LinkModel { duplicate: 0.1, ..LOSSY },
         LinkModel { bursts: Some(BURSTS), ..LOSSY },
         LinkModel { transport: Transport::Tcp { rto }, ..LOSSY },
     ] {
@@ -199,38 +193,9 @@ fn all_kinds_of_loss_are_independent() {
 }
 
 #[test]
-fn a_message_that_is_not_lost_may_arrive_twice() {
-    let network = Network::uniform(LinkModel { duplicate: 0.4, ..LOSSY });
-    let deliveries = deliveries(&mut network_state(&network), 1, 2, 0);
-    let twice = share(&deliveries, |delivery| matches!(delivery, Delivery::ArrivesTwice(..)));
-    assert!(is_near(twice, 0.28), "{twice}");
-    assert!(!deliveries.iter().any(
-        |delivery| matches!(delivery, Delivery::ArrivesTwice(first, second) if first == second)
-    ));
-    let plain = Network::uniform(LOSSY);
-    for (second, delivery) in (0..).zip(&deliveries) {
-        let expected = network_state(&plain).deliver(link(1, 2), message_key(second));
-        let first = match *delivery {
-            Delivery::ArrivesTwice(first, _) => Delivery::Arrives(first),
-            other => other,
-        };
-        assert_eq!(first, expected);
-    }
-    let tcp =
-        LinkModel { duplicate: 1.0, transport: Transport::Tcp { rto: Span::SECOND }, ..LOSSY };
-    let network = Network::uniform(tcp);
-    let deliveries = self::deliveries(&mut network_state(&network), 1, 2, 0);
-    assert!(
-        !deliveries.iter().any(|delivery| matches!(delivery, Delivery::ArrivesTwice(..))),
-        "TCP removes duplicates"
-    );
-}
-
-#[test]
 fn degradation_multiplies_latency() {
     let distribution = LatencyDistribution::constant(Span::from_millis(10));
-    let network =
-        Network::uniform(LinkModel { duplicate: 1.0, ..LinkModel::lossless(&distribution) });
+    let network = Network::uniform(LinkModel::lossless(&distribution));
     let mut network_state = network_state(&network);
     let degradation = Degradation {
         links: DegradedLinks::ToAndFrom(Vec::new()),
@@ -241,11 +206,11 @@ fn degradation_multiplies_latency() {
     network_state.start_degradation(1, &Arc::new(degradation), Some(NodeId(1)));
     let delivery =
         network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(1));
-    assert_eq!(delivery, Delivery::ArrivesTwice(Span::from_millis(25), Span::from_millis(25)));
+    assert_eq!(delivery, Delivery::Arrives(Span::from_millis(25)));
     network_state.end_degradation(1, Some(NodeId(1)));
     let delivery =
         network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(2));
-    assert_eq!(delivery, Delivery::ArrivesTwice(Span::from_millis(10), Span::from_millis(10)));
+    assert_eq!(delivery, Delivery::Arrives(Span::from_millis(10)));
 }
 
 #[test]

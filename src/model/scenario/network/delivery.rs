@@ -20,9 +20,6 @@ crate::table! {
         /// The probability that a message is lost.
         pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
             => loss.unwrap_or(context.default.loss),
-        /// The probability that a message arrives twice. Not with `"tcp"`.
-        pub duplicate: f64 = optional::<f64>().between(0, 1).or("`0.0`")
-            => duplicate.unwrap_or(context.default.duplicate),
         /// Additional losses that come in bursts.
         pub bursts: Option<BurstLoss> = optional::<BurstLoss>()
             => bursts.or(context.default.bursts),
@@ -53,7 +50,6 @@ impl DeliveryConfig {
     pub(crate) const LOCAL_NETWORK: DeliveryConfig = DeliveryConfig {
         latency: LatencyDistribution::constant(Span::from_millis(1)),
         loss: 0.0,
-        duplicate: 0.0,
         bursts: None,
         transport: TransportKind::Udp,
         rto: None,
@@ -68,14 +64,6 @@ impl DeliveryConfig {
             let reason =
                 "`rto` has no effect with transport = \"udp\", which never sends a message again";
             table.report("rto", reason, "write transport = \"tcp\", or delete rto");
-        }
-        if is_tcp && !table.has("duplicate") {
-            self.duplicate = 0.0;
-        }
-        if is_tcp && self.duplicate > 0.0 {
-            let reason = "`duplicate` has no effect with transport = \"tcp\", which never delivers \
-                a message twice";
-            table.report("duplicate", reason, "delete duplicate, or write transport = \"udp\"");
         }
     }
 
@@ -92,14 +80,8 @@ impl DeliveryConfig {
 
     /// The link for the engine.
     pub(super) fn to_engine(&self) -> LinkModel<'_> {
-        let DeliveryConfig { latency, loss, duplicate, bursts, .. } = self;
-        LinkModel {
-            latency,
-            loss: *loss,
-            duplicate: *duplicate,
-            bursts: *bursts,
-            transport: self.transport(),
-        }
+        let DeliveryConfig { latency, loss, bursts, .. } = self;
+        LinkModel { latency, loss: *loss, bursts: *bursts, transport: self.transport() }
     }
 
     /// The transport for the engine.
