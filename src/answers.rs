@@ -53,6 +53,4 @@ pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;
 pub(crate) use tune::{tuning_report, write_tuning};
-pub(crate) use why::{
-    ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction,
-};
+pub(crate) use why::{Incident, IncidentKind};

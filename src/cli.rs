@@ -13,7 +13,6 @@ mod compare;
 mod experiment;
 mod explain;
 mod help;
-mod incident;
 mod inputs;
 mod list;
 mod manual;
@@ -84,8 +83,6 @@ enum Command {
     Why(why::WhyArguments),
     /// Show what theory predicts for a scenario, with formulas
     Explain(explain::ExplainArguments),
-    /// Explain a real false positive with the logs of the node
-    Incident(incident::IncidentArguments),
     /// Write the events of one run as JSON lines
     Trace(Box<trace::TraceArguments>),
     /// Turn results into one HTML file with charts and tables
@@ -155,7 +152,6 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::New(arguments) => new::new(arguments),
         Command::Schema(arguments) => schema::schema(arguments),
         Command::Why(arguments) => why::why(arguments),
-        Command::Incident(arguments) => incident::incident(arguments),
         Command::Trace(arguments) => trace::trace(arguments),
         Command::Completions { shell } => manual::completions(Cli::command(), *shell),
         Command::Man => manual::man(Cli::command()),

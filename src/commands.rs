@@ -14,7 +14,6 @@ mod compare;
 mod describe;
 mod experiment;
 mod explain;
-mod incident;
 mod input;
 mod job;
 mod list;
@@ -64,15 +63,6 @@ impl Session {
             }
             Request::Why { scenario, run, wrong_opinion, crash } => {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
-            }
-            Request::Incident { scenario, at, ping, gc, ping_start, gc_start } => {
-                let logs = measure::read_logs(ping, gc)?;
-                incident::incident(
-                    scenario,
-                    &incident::with_starts(logs, ping_start, gc_start)?,
-                    at,
-                    self,
-                )
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self)?.into_report(),

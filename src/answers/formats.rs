@@ -58,7 +58,7 @@ pub struct Report {
     pub warnings: Vec<String>,
     /// Remarks that belong to no format. The command line prints them to standard error.
     pub remarks: Vec<Remark>,
-    /// Whether a goal or an `[[expect]]` was not shown to be met, or an incident stays unexplained.
+    /// Whether a goal or an `[[expect]]` was not shown to be met.
     pub missed_goal: bool,
 }
 

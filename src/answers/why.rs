@@ -1,7 +1,6 @@
 //! Explains a single wrong opinion or a single crash: what happened, and what would have prevented
 //! the wrong opinion or shortened the detection.
 
-mod alarm;
 mod crash;
 mod event_lines;
 mod parameters;
@@ -12,8 +11,6 @@ mod wrong_opinion;
 use std::sync::Arc;
 
 use serde::Serialize;
-
-pub(crate) use alarm::{ALARM_MARGIN_SECONDS, Reproduction};
 
 use crate::answers::formats::{Block, Report, ReportTable};
 use crate::base::units::range::TimeRange;
@@ -28,7 +25,6 @@ use crate::engine::outcome::run_outcome::{
 };
 use crate::engine::protocol::cluster::{NodeId, Pair};
 use crate::engine::protocol::{DegradedLinks, FaultEffect, Opinion};
-use crate::model::logs::Timestamp;
 use crate::model::scenario::Scenario;
 
 /// The wrong opinion or the crash to explain.
@@ -44,8 +40,6 @@ pub(crate) struct Incident<'a> {
     pub kind: IncidentKind<'a>,
     /// The outcome of the run.
     pub outcome: &'a Outcome,
-    /// How times are written.
-    pub clock: Clock,
 }
 
 /// A wrong opinion or a crash.
@@ -77,9 +71,6 @@ pub(crate) struct IncidentReport {
     pub title: String,
     /// The events.
     pub events: Vec<IncidentEvent>,
-    /// When `time_s` is zero.
-    #[serde(rename = "start")]
-    clock: Clock,
     /// What relative times refer to, and its time.
     #[serde(skip)]
     reference: Option<(&'static str, Time)>,
@@ -249,7 +240,6 @@ impl<'a> Incident<'a> {
 /// The data for an explanation.
 struct IncidentContext<'a> {
     scenario: &'a Scenario,
-    clock: Clock,
     observer: Option<NodeId>,
     subject: NodeId,
     /// The events that concern the observer, the subject, or the link between them.
@@ -313,16 +303,7 @@ impl<'a> IncidentContext<'a> {
                 || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
         });
         let suspected = suspicion.map(|(suspected, _)| suspected);
-        IncidentContext {
-            scenario,
-            clock: incident.clock,
-            observer,
-            subject,
-            events,
-            periods,
-            suspected,
-            silence,
-        }
+        IncidentContext { scenario, observer, subject, events, periods, suspected, silence }
     }
 
     fn name(&self, node: NodeId) -> String {
@@ -443,21 +424,13 @@ impl IncidentReport {
             let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
             format!("{:+.3} s", milliseconds / 1e3)
         });
-        [self.clock.format(at), relative.unwrap_or_default()]
+        [format_time(at), relative.unwrap_or_default()]
     }
 }
 
-/// The time by the wall clock at which a run starts, if it replays real events.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(crate) struct Clock(pub Option<Timestamp>);
-
-impl Clock {
-    /// `12.345 s`, or `03:02:12.345` by the wall clock.
-    fn format(self, time: Time) -> String {
-        let Some(start) = self.0 else { return format!("{:.3} s", time.seconds()) };
-        let rounded = start.plus(time.seconds() + 0.0005);
-        format!("{}.{:03}", rounded.time_of_day(), (rounded.unix.fract() * 1e3) as u32)
-    }
+/// `12.345 s`.
+fn format_time(time: Time) -> String {
+    format!("{:.3} s", time.seconds())
 }
 
 /// `420.8 ms`.

@@ -69,11 +69,6 @@ impl ScenarioArguments {
     pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
         read_scenario(&self.scenario, self.overrides.read()?)
     }
-
-    /// For a command that reads the logs itself. They can be pipes, so they can be read only once.
-    pub(super) fn read_without_conditions(&self) -> Result<ScenarioInput, Error> {
-        read_scenario(&self.scenario, self.overrides.with_conditions(None)?)
-    }
 }
 
 impl Overrides {
@@ -81,13 +76,12 @@ impl Overrides {
     pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
         let named = self.conditions.as_deref().map(read_conditions).transpose()?;
         let (ping, gc) = self.logs.read()?;
-        if ping.is_empty() && gc.is_empty() {
-            return self.with_conditions(named);
-        }
-        self.with_conditions(Some(ConditionsInput::from_logs(&ping, &gc, named.as_ref())?))
-    }
+        let conditions = if ping.is_empty() && gc.is_empty() {
+            named
+        } else {
+            Some(ConditionsInput::from_logs(&ping, &gc, named.as_ref())?)
+        };
 
-    fn with_conditions(&self, conditions: Option<ConditionsInput>) -> Result<ScenarioInput, Error> {
         let Overrides { nodes, seed, replications, .. } = *self;
         let set = self
             .sets

@@ -64,7 +64,7 @@ fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }
 
-pub(super) fn read_logs(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurements, Error> {
+fn read_logs(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurements, Error> {
     if ping.is_empty() && gc.is_empty() {
         return Err(Error::invalid("there is no log").with_help("give `ping`, `gc`, or both"));
     }

@@ -158,40 +158,6 @@ pub enum Request {
         /// Instead, the number of a crash, from 1.
         crash: Option<u32>,
     },
-    /// Do the logs of a node explain a real false positive? At least one log is needed.
-    ///
-    /// ```
-    /// # use hbsim::*;
-    /// let log =
-    ///     "[2024-05-17T03:02:50.000+0000][info][gc] GC(7) Pause Full 24M->4M(256M) 50000.0ms";
-    /// let report = Session::new().answer(&Request::Incident {
-    ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
-    ///     at: "03:02".to_owned(),
-    ///     gc: vec![InputFile::new("gc.log", log)],
-    ///     gc_start: None,
-    ///     ping: Vec::new(),
-    ///     ping_start: None,
-    /// })?;
-    /// assert!(report.answer.contains("a pause of 50 s"));
-    /// # Ok::<(), Error>(())
-    /// ```
-    Incident {
-        /// The system with its settings.
-        scenario: ScenarioInput,
-        /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone
-        /// default to those of the logs.
-        at: String,
-        /// The output of `ping` or `fping`, or probe durations from Prometheus.
-        #[serde(default)]
-        ping: Vec<InputFile>,
-        /// Garbage collection logs of Java or Go, or pauses and histograms from Prometheus.
-        #[serde(default)]
-        gc: Vec<InputFile>,
-        /// The date and time of the first ping, if its log has none.
-        ping_start: Option<String>,
-        /// The same for the garbage collection log.
-        gc_start: Option<String>,
-    },
     /// What does theory predict, and by which formulas?
     ///
     /// ```
@@ -306,7 +272,6 @@ impl Request {
             | Request::CompareTopologies { scenario, .. }
             | Request::Tune { scenario, .. }
             | Request::Why { scenario, .. }
-            | Request::Incident { scenario, .. }
             | Request::Explain { scenario, .. }
             | Request::Replay { scenario, .. }
             | Request::Describe { scenario, .. }

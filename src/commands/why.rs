@@ -5,7 +5,7 @@ use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::run_in_detail;
 use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;
-use crate::answers::{Clock, Incident, IncidentKind};
+use crate::answers::{Incident, IncidentKind};
 use crate::base::error::Error;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::model::scenario::Scenario;
@@ -36,7 +36,7 @@ pub(super) fn why(
         |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
     let outcome = &simulate(None)?.outcome;
     let (number, kind) = subject.find(outcome, run)?;
-    let incident = Incident { scenario, run, number, kind, outcome, clock: Clock(None) };
+    let incident = Incident { scenario, run, number, kind, outcome };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
     let is_expensive = RunCost::of(scenario).events > MAX_EVENTS_TO_TRY;

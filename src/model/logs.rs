@@ -6,7 +6,6 @@
 //! interpreted.
 
 mod base;
-mod excerpt;
 mod fping;
 mod go;
 mod histogram;
@@ -28,11 +27,10 @@ use crate::base::config::{FileError, Keyword};
 use crate::base::units::numbers::{counted, sort_by_number};
 use crate::base::units::range::TimeRange;
 pub(crate) use base::BaseConditions;
-pub(crate) use excerpt::Excerpt;
 pub(crate) use measurements::Measurements;
 pub(crate) use pauses::{LoggedPause, PauseLog};
 pub(crate) use round_trips::{Begins, Ping, PingLog};
-pub(crate) use timestamp::Timestamp;
+use timestamp::Timestamp;
 
 /// The entries of a log.
 #[derive(Clone, Debug)]
@@ -114,11 +112,6 @@ impl ReplayKind {
 }
 
 impl LogEvent {
-    /// When it no longer holds up any heartbeat.
-    pub(crate) fn end(&self) -> f64 {
-        self.start.at + self.length + self.latency.unwrap_or_default()
-    }
-
     /// For how long it can hold up a heartbeat.
     pub(crate) fn severity(&self) -> f64 {
         self.latency.unwrap_or(self.length)

@@ -3,7 +3,7 @@
 #![no_main]
 
 use hbsim::{ConditionsInput, InputFile, Request, ScenarioInput};
-use hbsim_fuzz::{show, small_session};
+use hbsim_fuzz::small_session;
 
 const SCENARIO: &str =
     "duration = '10s'\ncluster.nodes = 1\ntopology.kind = 'centralized'\ndetector.kind = 'misses'";
@@ -15,17 +15,9 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
         let Ok(conditions) = ConditionsInput::from_logs(ping, gc, None) else { continue };
         let scenario =
             ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
-        let measured = ScenarioInput { conditions: Some(conditions), ..scenario.clone() };
+        let measured = ScenarioInput { conditions: Some(conditions), ..scenario };
         small_session()
             .answer(&Request::Check { scenario: measured })
             .expect("the conditions are valid");
-        show(small_session().answer(&Request::Incident {
-            scenario,
-            at: "03:02".to_owned(),
-            ping: ping.to_vec(),
-            gc: gc.to_vec(),
-            ping_start: None,
-            gc_start: None,
-        }));
     }
 });

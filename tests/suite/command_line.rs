@@ -6,7 +6,6 @@ mod conditions;
 mod csv_columns;
 mod exit_codes;
 mod explain;
-mod incident;
 mod other_commands;
 mod output_folder;
 mod plain_text;

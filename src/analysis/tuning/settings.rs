@@ -336,12 +336,6 @@ impl Settings {
         self.setting(None, None)
     }
 
-    /// The current interval with the timeout at this position. It is an error if the system refuses
-    /// that.
-    pub(crate) fn at(&self, timeout: usize) -> Result<Setting, Error> {
-        self.setting(None, self.timeouts.values.get(timeout).copied())
-    }
-
     /// The current interval with the first round timeout that is at least this long.
     pub(crate) fn with_timeout(&self, seconds: f64) -> Option<Setting> {
         let round: Vec<f64> =
@@ -610,11 +604,6 @@ impl Axis {
         value.zip(actual).is_none_or(|(value, actual)| {
             (actual * self.unit.unwrap_or(1.0) / value - 1.0).abs() < 1e-6
         })
-    }
-
-    /// The number of positions.
-    pub(crate) fn count(&self) -> usize {
-        self.values.len().max(1)
     }
 
     fn assignment(&self, value: f64) -> String {

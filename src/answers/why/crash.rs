@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::repetitions::collapse;
 use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration,
+    format_time,
 };
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
@@ -82,17 +83,12 @@ pub(super) fn explain_crash(
         ),
     };
     IncidentReport {
-        answer: format!(
-            "{} {failed} at {}. {result}",
-            context.subject(),
-            context.clock.format(crash.at)
-        ),
+        answer: format!("{} {failed} at {}. {result}", context.subject(), format_time(crash.at)),
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
-        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
         explanation: CrashExplanation { crash, context }.conclusion(),
         settings: Vec::new(),
         lines_to_paste: Vec::new(),
-        clock: context.clock,
         reference: Some(("crash", crash.at)),
     }
 }
@@ -208,7 +204,7 @@ impl CrashExplanation<'_, '_> {
                 "Its observer {} crashed at {}. Another observer, such as a standby monitor, would \
                  help.",
                 self.context.name(observer),
-                self.context.clock.format(down.from)
+                format_time(down.from)
             );
         }
         if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::repetitions::EventLine;
-use super::{IncidentContext, format_duration};
+use super::{IncidentContext, format_duration, format_time};
 use crate::answers::timeline::degradation_text;
 use crate::base::units::numbers::format_number;
 use crate::base::units::time::Time;
@@ -74,8 +74,7 @@ impl EventDescriber<'_, '_> {
                 if is_direct || !context.is_observer(pair.observer) {
                     return None;
                 }
-                let text =
-                    format!("learns that {subject} was alive at {}", context.clock.format(*sent));
+                let text = format!("learns that {subject} was alive at {}", format_time(*sent));
                 ("heartbeat through another node", format!("{} {text}", name(pair.observer)))
             }
             Event::DeclaredDead(pair) => {
@@ -132,7 +131,7 @@ impl EventDescriber<'_, '_> {
                 }
             }
         } else {
-            let sent = context.clock.format(message.sent);
+            let sent = format_time(message.sent);
             (
                 step,
                 format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)),

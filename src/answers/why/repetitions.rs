@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Clock, IncidentEvent};
+use super::{IncidentEvent, format_time};
 use crate::base::units::time::Time;
 
 /// A line about an event, before repetitions are collapsed.
@@ -24,10 +24,10 @@ const MIN_REPETITIONS: usize = 4;
 
 /// Collapses repeated patterns. If more than `max_lines` lines remain, collapses all lines between
 /// the important ones instead, and then leaves out lines in the middle.
-pub(super) fn collapse(lines: &[EventLine], max_lines: usize, clock: Clock) -> Vec<IncidentEvent> {
-    let mut collapsed = collapse_patterns(lines, clock);
+pub(super) fn collapse(lines: &[EventLine], max_lines: usize) -> Vec<IncidentEvent> {
+    let mut collapsed = collapse_patterns(lines);
     if collapsed.len() > max_lines {
-        collapsed = collapse_unimportant(lines, clock);
+        collapsed = collapse_unimportant(lines);
     }
     if collapsed.len() > max_lines {
         let omitted = collapsed.len() - max_lines + 1;
@@ -41,7 +41,7 @@ fn event(line: &EventLine) -> IncidentEvent {
     IncidentEvent { at: Some(line.at), text: line.text.clone() }
 }
 
-fn collapse_patterns(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
+fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
     let mut collapsed = Vec::new();
     let mut rest = lines;
     while !rest.is_empty() {
@@ -52,7 +52,7 @@ fn collapse_patterns(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
         let (repeated, after) = rest.split_at(length * repetitions);
         collapsed.extend(repeated[..length].iter().map(event));
         if repetitions > 1 {
-            let until = clock.format(repeated[repeated.len() - 1].at);
+            let until = format_time(repeated[repeated.len() - 1].at);
             let text = match length {
                 1 => format!("and {} more like this, until {until}", repetitions - 1),
                 _ => format!("and the same {} more times, until {until}", repetitions - 1),
@@ -78,7 +78,7 @@ fn repetitions(lines: &[EventLine], length: usize) -> usize {
 }
 
 /// Replaces all lines between two important ones by their number in each group.
-fn collapse_unimportant(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
+fn collapse_unimportant(lines: &[EventLine]) -> Vec<IncidentEvent> {
     let is_important = |line: &EventLine| line.group.is_empty();
     let mut collapsed = Vec::new();
     for chunk in lines.chunk_by(|one, next| is_important(one) == is_important(next)) {
@@ -91,7 +91,7 @@ fn collapse_unimportant(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent>
         let counts: Vec<String> =
             counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
         let text =
-            format!("{}, until {}", counts.join(", "), clock.format(chunk[chunk.len() - 1].at));
+            format!("{}, until {}", counts.join(", "), format_time(chunk[chunk.len() - 1].at));
         collapsed.push(IncidentEvent { at: None, text });
     }
     collapsed
@@ -111,7 +111,7 @@ mod tests {
         };
         let lines: Vec<EventLine> = letters.chars().enumerate().map(line).collect();
         let texts: Vec<String> =
-            collapse(&lines, max_lines, Clock(None)).into_iter().map(|event| event.text).collect();
+            collapse(&lines, max_lines).into_iter().map(|event| event.text).collect();
         texts.join(" ")
     }
 

@@ -6,8 +6,8 @@ use super::event_lines::{is_role_of_other, kind_text};
 use super::remedies::{self, Remedy};
 use super::repetitions::collapse;
 use super::{
-    Clock, Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
-    event_lines, format_duration,
+    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
+    event_lines, format_duration, format_time,
 };
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
@@ -58,8 +58,8 @@ pub(super) fn explain_wrong_opinion(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
         incident.run_label(),
         incident.number,
-        context.clock.format(start),
-        context.clock.format(end),
+        format_time(start),
+        format_time(end),
     );
     let reasons =
         WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
@@ -69,9 +69,8 @@ pub(super) fn explain_wrong_opinion(
         explanation: reasons.paragraphs(is_false_positive, &mut settings),
         settings,
         title,
-        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
         lines_to_paste: Vec::new(),
-        clock: context.clock,
         reference: reasons.silent_since().map(|since| ("silence", since)),
     }
 }
@@ -160,8 +159,6 @@ impl WrongOpinionExplanation<'_, '_> {
                 settings.push(setting);
                 text
             }
-            // A real outage of one node is over, and no quorum would have helped.
-            (None, _) if self.context.clock.0.is_some() => self.timeout_advice(settings),
             (None, Cause::Partition) if !is_false_positive => return vec![reason],
             (None, Cause::Partition) => format!(
                 "A partition looks like a crash. A quorum helps only if most observers can still \
@@ -228,7 +225,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let text = format!(
             "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of \
              silence",
-            self.context.clock.format(returned)
+            format_time(returned)
         );
         let Some(silence) = context.silence else { return format!("{text}.") };
         // The observer measures its timeout with its own clock.
@@ -289,7 +286,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 "{text} The first wrong opinion was that of {}, which declared {subject} dead at \
                  {} (cause: {}). --wrong-opinion {number} explains it.",
                 context.name(origin.pair.observer),
-                self.context.clock.format(origin.start),
+                format_time(origin.start),
                 origin.cause.name(),
             );
         }
@@ -309,7 +306,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 "{text} {} was the first to suspect {subject}, at {}. A longer timeout there would \
                  have prevented it, or a longer suspicion, so that {subject} can refute it.",
                 context.name(change.pair.observer),
-                self.context.clock.format(at),
+                format_time(at),
             ),
             None => {
                 format!("{text} A longer timeout of the first observer would have prevented it.")
@@ -373,7 +370,7 @@ impl WrongOpinionExplanation<'_, '_> {
             return format!(
                 "No message was lost, but a {} that {subject} sent at {} took {}.",
                 kind_text(message.kind),
-                self.context.clock.format(message.sent),
+                format_time(message.sent),
                 format_duration(at - message.sent)
             );
         }
@@ -382,7 +379,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 "No message was lost or late: {subject} sent no {} before {}, and the timeout had \
                  already expired then.",
                 kind_text(message.kind),
-                self.context.clock.format(message.sent),
+                format_time(message.sent),
             ),
             None => format!("No message was lost, but information about {subject} came too late."),
         }
@@ -405,7 +402,7 @@ impl WrongOpinionExplanation<'_, '_> {
         Some(format!(
             "No message was lost. At {}, {} learned from {} which monitor is active, and stopped \
              sending heartbeats to {}.",
-            self.context.clock.format(at),
+            format_time(at),
             self.subject,
             self.context.name(node),
             self.observer
@@ -432,12 +429,12 @@ impl WrongOpinionExplanation<'_, '_> {
             Some(restart) => format!(
                 "{subject} had restarted at {}, and {observer} had not received a heartbeat since \
                  then.",
-                self.context.clock.format(restart)
+                format_time(restart)
             ),
             None => format!(
                 "{observer} had received no heartbeat from {subject} since it started to watch it \
                  at {}.",
-                self.context.clock.format(watched_since.unwrap_or(Time::ZERO))
+                format_time(watched_since.unwrap_or(Time::ZERO))
             ),
         }
     }
@@ -451,7 +448,7 @@ impl WrongOpinionExplanation<'_, '_> {
             "A partition separated {} and {}{}. It blocked {} before the timeout expired.",
             self.observer,
             self.subject,
-            duration_text(self.context.clock, partition),
+            duration_text(partition),
             count_text(self.wrong_opinion.missing.blocked, &common_kind(&blocked)),
         )
     }
@@ -467,25 +464,21 @@ impl WrongOpinionExplanation<'_, '_> {
         if let Some((stall, limit)) = stall.zip(context.scenario.topology_properties().stall_limit)
             && (stall.from + limit..=stall.until).contains(&now)
         {
-            let duration = duration_text(context.clock, Some(stall));
+            let duration = duration_text(Some(stall));
             return format!(
                 "The application of {} stalled{duration}. So the node left after {limit}.",
                 self.subject
             );
         }
         if let Some(stall) = silencing_stall(context, now) {
-            let duration = duration_text(context.clock, Some(stall));
+            let duration = duration_text(Some(stall));
             return format!(
                 "The application of {} stalled{duration}. It also sends the messages.",
                 self.subject
             );
         }
         let pause = self.last_pause(self.context.subject);
-        format!(
-            "{} could not send, because it was paused{}.",
-            self.subject,
-            duration_text(self.context.clock, pause)
-        )
+        format!("{} could not send, because it was paused{}.", self.subject, duration_text(pause))
     }
 
     fn observer_paused(&self, settings: &mut Vec<String>) -> String {
@@ -497,7 +490,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let text = format!(
             "{} itself was paused{}{waiting}. {} worked normally.",
             self.observer,
-            duration_text(self.context.clock, pause),
+            duration_text(pause),
             self.subject
         );
         let pause = pause.filter(|pause| {
@@ -534,7 +527,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 return format!(
                     "{text} {} was slow{}.",
                     context.name(node),
-                    duration_text(self.context.clock, Some(slow))
+                    duration_text(Some(slow))
                 );
             }
         }
@@ -566,17 +559,17 @@ impl WrongOpinionExplanation<'_, '_> {
 }
 
 /// ` for 4.2 s, from 10 s to 14.2 s`, as far as it is known.
-fn duration_text(clock: Clock, period: Option<&Period>) -> String {
+fn duration_text(period: Option<&Period>) -> String {
     match period {
         None => String::new(),
         Some(period) if period.until == Time::NEVER => {
-            format!(" from {} on", clock.format(period.from))
+            format!(" from {} on", format_time(period.from))
         }
         Some(Period { from, until, .. }) => format!(
             " for {}, from {} to {}",
             format_duration(*until - *from),
-            clock.format(*from),
-            clock.format(*until)
+            format_time(*from),
+            format_time(*until)
         ),
     }
 }

@@ -29,7 +29,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         let (total, first, last) =
             (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
         // A container or syslog may have added the time at which the collection ended.
-        let time = Timestamp::leading(line, 0.0).map(|(end, _)| end.plus(-total));
+        let time = Timestamp::leading(line).map(|(end, _)| end.plus(-total));
         let start = Position { at, time, line: Some(number), file: 0 };
         log.entries.extend([
             LoggedPause { start, length: first, cause: "sweep termination".to_owned() },

@@ -62,7 +62,7 @@ impl Reader {
     /// `2024-05-17T10:00:00.126+0000: 12.345: `, and returns the rest of the line.
     fn read_times<'a>(&mut self, line: &'a str) -> &'a str {
         let (mut rest, mut time, mut uptime) = (line.trim(), None, None);
-        while let Some((stamp, message)) = Timestamp::leading(rest, 0.0) {
+        while let Some((stamp, message)) = Timestamp::leading(rest) {
             (time, rest) = (Some(stamp), message.trim_start_matches([':', ' ']));
         }
         while let Some((seconds, message)) = java_8_uptime(rest) {
@@ -72,7 +72,7 @@ impl Reader {
         for (decoration, _) in rest.split('[').skip(1).filter_map(|part| part.split_once(']')) {
             let decoration = decoration.trim();
             let seconds = leading_duration(decoration).filter(|_| !decoration.contains(' '));
-            let date = Timestamp::leading(decoration, 0.0).filter(|_| decoration.contains('T'));
+            let date = Timestamp::leading(decoration).filter(|_| decoration.contains('T'));
             let date = date.map(|(date, _)| date).or_else(|| Timestamp::from_unix(seconds?));
             time = time.or(date);
             uptime = uptime.or(seconds.filter(|_| date.is_none()));

@@ -117,7 +117,7 @@ impl Stamp {
     /// The time of `ping -D`, of `ping --apple-time`, or of a program such as `ts` or `date`.
     pub(super) fn of(line: &str) -> Option<Stamp> {
         let line = line.trim_start_matches('[');
-        if let Some((time, _)) = Timestamp::leading(line, 0.0) {
+        if let Some((time, _)) = Timestamp::leading(line) {
             return Some(Stamp::Date(time));
         }
         // A clock with 12 hours would jump.
@@ -127,7 +127,7 @@ impl Stamp {
             .filter(|_| !line.contains(" AM") && !line.contains(" PM"));
         words.find_map(|word| {
             let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
-            Some(Stamp::TimeOfDay(Timestamp::leading(&text, 0.0)?.0.unix))
+            Some(Stamp::TimeOfDay(Timestamp::leading(&text)?.0.unix))
         })
     }
 }

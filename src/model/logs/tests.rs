@@ -519,10 +519,10 @@ fn dates_keep_their_time_zone() {
         ("2024-02-29T23:30:05.5-0530", 1_709_269_205.5, "2024-02-29 23:30:05 -05:30"),
         ("2025-01-01 00:00", 1_735_689_600.0, "2025-01-01 00:00:00 UTC"),
     ] {
-        let (time, _) = Timestamp::leading(text, 0.0).expect(text);
+        let (time, _) = Timestamp::leading(text).expect(text);
         assert_eq!((time.unix, time.to_string().as_str()), (unix, shown));
     }
-    assert_eq!(Timestamp::leading("2025-02-29 00:00", 0.0), None);
+    assert_eq!(Timestamp::leading("2025-02-29 00:00"), None);
 }
 
 #[test]

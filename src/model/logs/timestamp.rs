@@ -6,13 +6,12 @@ use jiff::civil::DateTime;
 use jiff::tz::Offset;
 
 use super::leading_number;
-use crate::base::error::{Error, printable};
 
 /// The seconds of a day.
 pub(super) const DAY: f64 = 86_400.0;
 
 /// A time by the wall clock.
-#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Timestamp {
     /// Seconds since 1970 in UTC.
     pub unix: f64,
@@ -27,33 +26,24 @@ impl Timestamp {
     }
 
     /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`,
-    /// `2024-05-17 03:02`, or a Unix time. `offset` applies if the text has no time zone.
-    pub(crate) fn leading(text: &str, offset: f64) -> Option<(Timestamp, &str)> {
+    /// `2024-05-17 03:02`, or a Unix time. A time without a zone is in UTC.
+    pub(crate) fn leading(text: &str) -> Option<(Timestamp, &str)> {
         let (year, rest) = leading_number(text)?;
         if let Some(time) = Timestamp::from_unix(year) {
-            return Some((Timestamp { offset, ..time }, rest));
+            return Some((time, rest));
         }
         let (month, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (day, rest) = leading_number(rest.strip_prefix('-')?)?;
         let (hour, rest) = leading_number(rest.strip_prefix(['T', ' '])?)?;
         let (minute, rest) = leading_number(rest.strip_prefix(':')?)?;
         let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
-        let (offset, rest) = leading_zone(rest).unwrap_or((offset, rest));
+        let (offset, rest) = leading_zone(rest).unwrap_or((0.0, rest));
         let local =
             DateTime::new(year as i16, month as i8, day as i8, hour as i8, minute as i8, 0, 0)
                 .ok()?;
         let unix = Offset::UTC.to_timestamp(local).ok()?.as_second() as f64 + second - offset;
         ((1970..2286).contains(&local.year()) && second < 61.0)
             .then_some((Timestamp { unix, offset }, rest))
-    }
-
-    /// Reads a time from the command line.
-    pub(crate) fn parse(text: &str, offset: f64) -> Result<Timestamp, Error> {
-        match Timestamp::leading(text.trim(), offset) {
-            Some((time, "")) => Ok(time),
-            _ => Err(Error::invalid(format!("`{}` is not a time", printable(text)))
-                .with_help("write '2024-05-17 03:02:10 +02:00'")),
-        }
     }
 
     /// The time that is this many seconds later.

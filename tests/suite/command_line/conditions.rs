@@ -176,10 +176,6 @@ fn wrong_conditions_and_logs_are_refused() {
             "`duration` is not a key of [conditions]",
         ),
         (
-            &["incident", "first", "--at", "03:02", "--in", "zone", "--gc", LOGS[3]],
-            "cannot be used with",
-        ),
-        (
             &["measure", "--in", "scenarios/first.toml", "--gc", LOGS[3]],
             "not a conditions file: line",
         ),
