@@ -43,7 +43,7 @@ pub(crate) use run::timeline;
 pub use session::Session;
 pub use simulation::Simulation;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
-pub(crate) use workspace::{Budget, Detail, Workspace};
+pub(crate) use workspace::{Detail, Workspace};
 
 use crate::answers::formats::Report;
 use crate::base::error::Error;

@@ -87,7 +87,6 @@ mod model;
 
 use base::config::{family, kinds, table};
 
-pub use analysis::runner::PrecisionGoal;
 pub use analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 pub use answers::Summary;
 pub use answers::formats::{Remark, Report};

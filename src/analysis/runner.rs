@@ -7,15 +7,13 @@ mod journal;
 mod memory;
 mod plan;
 mod plausibility;
-mod precision;
 mod shard;
 
-pub(crate) use cell_result::CellResult;
+pub(crate) use cell_result::{CellResult, missing_runs};
 pub(crate) use execute::Runner;
 pub use journal::{Journal, encode_block};
 pub(crate) use journal::{JournalHeader, RunId};
 pub(crate) use memory::available_memory;
 pub(crate) use plan::{Plan, WorkUnit};
 pub use plausibility::is_plausible;
-pub use precision::PrecisionGoal;
 pub(crate) use shard::Shard;

@@ -1,24 +1,22 @@
 //! The options that `run`, `sweep`, `merge`, `compare` and `tune` share: where results go, and how
-//! long to wait for them.
+//! to simulate.
 
-#![allow(clippy::disallowed_types, reason = "--budget is a time by the wall clock")]
+#![allow(clippy::disallowed_types, reason = "the manifest says how long a command took")]
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use clap::Args;
 
-use super::inputs::{parse_time, paths_of};
+use super::inputs::paths_of;
 use super::printing::{OutputFormat, Status, print, print_to_stderr, print_warnings, stdout};
 use super::session::{Resources, with_progress};
 use crate::analysis::runner::Shard;
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
 use crate::base::files::{OutputFile, shown};
-use crate::base::units::time::Span;
 use crate::cli::storage::Store;
-use crate::commands::{Budget, Detail, Job, Session, Workspace};
+use crate::commands::{Detail, Job, Session, Workspace};
 
 /// Each HTML report contains this text.
 pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
@@ -36,9 +34,6 @@ pub(super) struct ExperimentOptions {
     /// Continue an interrupted command; its finished runs are in DIR.journal
     #[arg(long, requires = "out")]
     pub(super) resume: bool,
-    /// Stop after this time, such as 10m, and report the runs that are finished
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
-    pub(super) budget: Option<Span>,
     /// Send every heartbeat through the event queue; slower, with the same results
     #[arg(long)]
     pub(super) no_fast_path: bool,
@@ -110,7 +105,6 @@ impl ExperimentOptions {
             let mut workspace = self.workspace(session);
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
             job.as_sweep()?.simulate(shard, &mut workspace)?;
-            workspace.check_complete()?;
             Ok(Status::Success)
         })
     }
@@ -133,14 +127,9 @@ impl ExperimentOptions {
     }
 
     fn workspace(&self, session: &Session) -> Workspace {
-        let budget = self.budget.map(|length| {
-            let deadline = Instant::now() + Duration::from_nanos(length.nanos());
-            Budget { length, is_over: Arc::new(move || deadline <= Instant::now()) }
-        });
         let workspace = Workspace::new(session);
         Workspace {
             control: workspace.control.with_fast_path(!self.no_fast_path),
-            budget,
             detail: self.output.detail(),
             csv: DataFormat::Csv { all_columns: self.output.all_columns },
             ..workspace

@@ -24,8 +24,7 @@ pub(super) fn merge(arguments: &MergeArguments) -> Result<Status, Error> {
     let parts = Parts::open(&arguments.parts)?;
     let job = Job::prepare(parts.request())?;
     let (resources, output) = (Resources::default(), arguments.output.clone());
-    let options =
-        ExperimentOptions { resources, output, resume: true, budget: None, no_fast_path: false };
+    let options = ExperimentOptions { resources, output, resume: true, no_fast_path: false };
     let notify = |note| {
         if !arguments.output.quiet {
             print_to_stderr(note);

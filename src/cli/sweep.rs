@@ -5,7 +5,7 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print, print_cost};
-use crate::analysis::runner::{PrecisionGoal, Shard};
+use crate::analysis::runner::Shard;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::commands::{Job, Request};
@@ -22,10 +22,6 @@ pub(super) struct SweepArguments {
     /// can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
     filters: Vec<String>,
-    /// Add runs to each cell until its 95 % interval is this narrow: 5%, '5% of
-    /// wrong_opinions_per_pair_day, at most 200 runs'
-    #[arg(long, value_name = "SHARE")]
-    precision: Option<PrecisionGoal>,
     /// List the cells and their estimated cost, without simulating them
     #[arg(long, conflicts_with = "report")]
     dry_run: bool,
@@ -45,7 +41,6 @@ pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
         scenario: arguments.scenario.read()?,
         axes: axes.collect::<Result<_, _>>()?,
         filters: arguments.filters.clone(),
-        precision: arguments.precision,
     })?;
     let options = &arguments.options;
     if arguments.print_request {

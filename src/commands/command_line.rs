@@ -16,14 +16,9 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
         Request::Run { scenario: _, traffic } => {
             ("run", vec![option("--traffic", traffic.then_some(""))])
         }
-        Request::Sweep { scenario: _, axes, filters, precision } => (
-            "sweep",
-            vec![
-                option("--sweep", axes),
-                option("--where", filters),
-                option("--precision", precision),
-            ],
-        ),
+        Request::Sweep { scenario: _, axes, filters } => {
+            ("sweep", vec![option("--sweep", axes), option("--where", filters)])
+        }
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
         Request::CompareTopologies { scenario: _, topologies } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])

@@ -35,21 +35,13 @@ impl CompareCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = Plan::of_scenarios(self.scenarios.clone(), false);
         workspace.simulate(Runner::new(&plan), &mut [])?;
-        let results = (0..plan.cells()).map(|cell| workspace.result(&plan, cell, None));
-        let results = results.collect::<Result<Vec<CellResult>, Error>>()?;
-        // After a budget has ended, only runs that all scenarios have are compared.
-        let common = results.iter().map(|result| result.records.len()).min().unwrap_or(0);
-        let is_partial = results.iter().any(|result| result.needs_more_runs);
-        let planned = results.iter().map(|result| result.scenario.replications).min().unwrap_or(0);
-        let remark =
-            workspace.count_finished(common as u64, planned.into(), "runs of each scenario")?;
-        let compared = |CellResult { scenario, records, .. }: &CellResult| {
-            ComparedScenario::of(scenario, if is_partial { &records[..common] } else { records })
-        };
-        let compared: Vec<ComparedScenario> = results.iter().map(compared).collect();
+        let mut compared = Vec::new();
+        for cell in 0..plan.cells() {
+            let CellResult { scenario, records } = workspace.result(&plan, cell)?;
+            compared.push(ComparedScenario::of(&scenario, &records));
+        }
 
-        let mut report = comparison_report(&compared);
-        report.remarks.extend(remark);
+        let report = comparison_report(&compared);
         if let Some(folder) = &workspace.folder {
             report.write_data(workspace.csv, folder.file("summary.csv")?)?;
             differences_table(&compared).write(workspace.csv, folder.file("differences.csv")?)?;

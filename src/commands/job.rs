@@ -38,8 +38,8 @@ impl Job {
             Request::Run { scenario, traffic } => {
                 Command::Run(RunCommand::prepare(scenario, *traffic)?)
             }
-            Request::Sweep { scenario, axes, filters, precision } => {
-                Command::Sweep(SweepCommand::prepare(scenario, axes, filters, *precision)?)
+            Request::Sweep { scenario, axes, filters } => {
+                Command::Sweep(SweepCommand::prepare(scenario, axes, filters)?)
             }
             Request::Compare { scenarios, .. } => {
                 Command::Compare(CompareCommand::prepare(scenarios)?)

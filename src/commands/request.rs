@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, ScenarioInput};
-use crate::analysis::runner::PrecisionGoal;
 use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::{Assignment, InputFile};
 
@@ -47,7 +46,6 @@ pub enum Request {
     ///     scenario: ScenarioInput::built_in("first")?.set("cluster.nodes", 50),
     ///     axes: vec![Assignment::new("topology.interval", "2s,5s"), Assignment::new("detector.misses", "2..4")],
     ///     filters: Vec::new(),
-    ///     precision: None,
     /// })?;
     /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2 * 3);
     /// # Ok::<(), Error>(())
@@ -61,8 +59,6 @@ pub enum Request {
         /// Conditions that a cell must match, such as `detector.timeout >= 2 * topology.interval`.
         #[serde(default)]
         filters: Vec<String>,
-        /// Adds runs to each cell until it is this precise.
-        precision: Option<PrecisionGoal>,
     },
     /// How do some scenarios differ from the first one?
     ///

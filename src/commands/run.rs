@@ -47,7 +47,7 @@ impl RunCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut chart_data = ChartData::of(&self.scenario);
         let (records, mut remarks) = self.simulate(workspace, &mut chart_data)?;
-        let scenario = &Scenario { replications: records.len() as u32, ..self.scenario.clone() };
+        let scenario = &self.scenario;
         let summary = &Summary::of(scenario, &records);
         let run = RunReport {
             assignments: &self.assignments,
@@ -87,10 +87,8 @@ impl RunCommand {
         files.map_or(Ok(()), RunFiles::finish)?;
         workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
 
-        let records = workspace.result(&plan, 0, None)?.records;
-        let planned = self.scenario.replications.into();
-        let mut remarks =
-            Vec::from_iter(workspace.count_finished(records.len() as u64, planned, "runs")?);
+        let records = workspace.result(&plan, 0)?.records;
+        let mut remarks = Vec::new();
         if left_out > 0 {
             let why = match self.scenario.topology_properties().follows_sample {
                 true => "; it only lists those about followed nodes",
@@ -111,10 +109,7 @@ fn rate_changes(
     records: &[RunRecord],
     workspace: &Workspace,
 ) -> Result<Vec<RateChange>, Error> {
-    if workspace.detail == Detail::Data
-        || workspace.is_partial
-        || scenario.changed_parameters().is_empty()
-    {
+    if workspace.detail == Detail::Data || scenario.changed_parameters().is_empty() {
         return Ok(Vec::new());
     }
     let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions)

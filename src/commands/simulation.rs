@@ -65,5 +65,5 @@ pub(super) fn simulate_all(
         Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) },
         &mut [],
     )?;
-    Ok(workspace.result(&plan, 0, None)?.records)
+    Ok(workspace.result(&plan, 0)?.records)
 }

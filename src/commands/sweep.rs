@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, ScenarioInput, Session, Workspace};
-use crate::analysis::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
+use crate::analysis::runner::{Journal, Plan, Runner, Shard};
 use crate::answers::formats::{DataTable, DataWriter, Remark, Report};
 use crate::answers::{
     CellColumns, CellRow, CsvColumns, LOAD_METRICS, SweepReport, conditions_notes, few_runs_remark,
@@ -20,7 +20,6 @@ use crate::model::sweep::Sweep;
 
 pub(crate) struct SweepCommand {
     plan: Plan,
-    precision: Option<PrecisionGoal>,
     /// The text of the file, and whether the request changes it.
     text: String,
     is_changed: bool,
@@ -30,11 +29,7 @@ pub(crate) struct SweepCommand {
 #[derive(Default)]
 struct SweepTotals {
     runs: u64,
-    planned_runs: u64,
-    simulations: u64,
     digest: Digest,
-    /// Cells that did not reach the requested precision.
-    imprecise_cells: u32,
 }
 
 impl SweepCommand {
@@ -42,18 +37,13 @@ impl SweepCommand {
         input: &mut ScenarioInput,
         axes: &[Assignment],
         filters: &[String],
-        precision: Option<PrecisionGoal>,
     ) -> Result<SweepCommand, Error> {
         let mut document = input.document()?;
         let sweep = Sweep::extract(&mut document, axes, filters)?;
         let plan = Plan::of_sweep(document, input.input_files(), sweep)?;
         input.files = plan.files().to_vec();
         let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
-        Ok(SweepCommand { plan, precision, text: input.text.clone(), is_changed })
-    }
-
-    fn runner(&self, shard: Shard) -> Runner<'_> {
-        Runner { shard, precision: self.precision, ..Runner::new(&self.plan) }
+        Ok(SweepCommand { plan, text: input.text.clone(), is_changed })
     }
 
     /// The cells and their cost. `keeps_runs` says whether all finished runs would stay in memory.
@@ -82,23 +72,13 @@ impl SweepCommand {
 
     /// Only simulates the runs of one shard.
     pub(crate) fn simulate(&self, shard: Shard, workspace: &mut Workspace) -> Result<(), Error> {
-        workspace.simulate(self.runner(shard), &mut [])
+        workspace.simulate(Runner { shard, ..Runner::new(&self.plan) }, &mut [])
     }
 
     /// The shards, out of `count`, whose runs are not all in the journal.
-    pub(crate) fn unfinished_shards(
-        &self,
-        count: u32,
-        journal: &mut Journal,
-    ) -> Result<BTreeSet<Shard>, Error> {
-        let mut shards = BTreeSet::new();
-        for group in 0..self.plan.groups() {
-            let units = self.runner(Shard::ALL).missing_units(group, journal)?.into_iter();
-            shards.extend(
-                units.map(|unit| self.plan.shard_of(unit, count, self.precision.is_some())),
-            );
-        }
-        Ok(shards)
+    pub(crate) fn unfinished_shards(&self, count: u32, journal: &Journal) -> BTreeSet<Shard> {
+        let runner = Runner::new(&self.plan);
+        runner.missing_units(journal).map(|unit| self.plan.shard_of(unit, count)).collect()
     }
 
     pub(super) fn execute(
@@ -139,14 +119,12 @@ impl SweepCommand {
             report.add(row);
             Ok(())
         })?;
-        let partial = workspace.count_finished(totals.runs, totals.planned_runs, "runs")?;
 
         let scenario = plan.scenario(0)?;
         let mut report = report.finish(&scenario, self.is_changed, plan.axes());
         report.overview.extend(conditions_notes(&scenario));
-        report.footer = totals.lines(plan, self.precision);
+        report.footer = totals.lines(plan);
         report.data = DataTable { rows, ..csv.into_table() };
-        report.remarks.extend(partial);
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
         report.remarks.extend(few_runs_remark(fewest_runs));
         Ok((report, totals))
@@ -178,42 +156,23 @@ impl SweepCommand {
         handle_row: &mut dyn FnMut(&CellRow) -> Result<(), Error>,
     ) -> Result<SweepTotals, Error> {
         let (plan, mut totals) = (&self.plan, SweepTotals::default());
-        // The largest number of runs of a cell is the number of simulations of its group.
-        let mut simulations = vec![0; plan.groups() as usize];
         for cell in 0..plan.cells() {
-            let result = workspace.result(plan, cell, self.precision.as_ref())?;
-            totals.planned_runs += u64::from(result.scenario.replications);
-            if result.records.is_empty() {
-                continue; // The budget ended before.
-            }
+            let result = workspace.result(plan, cell)?;
             let row = CellRow::of(cell, plan.labels(cell), &result.scenario, &result.records);
-            let runs = result.records.len() as u64;
-            totals.runs += runs;
+            totals.runs += result.records.len() as u64;
             totals.digest.add_digest(row.summary.digest);
-            totals.imprecise_cells +=
-                u32::from(self.precision.is_some_and(|goal| !goal.is_met(&result.records)));
-            let of_group = &mut simulations[plan.group_of(cell) as usize];
-            *of_group = runs.max(*of_group);
             handle_row(&row)?;
         }
-        Ok(SweepTotals { simulations: simulations.iter().sum(), ..totals })
+        Ok(totals)
     }
 }
 
 impl SweepTotals {
     /// The summary below the results.
-    fn lines(&self, plan: &Plan, precision: Option<PrecisionGoal>) -> Vec<String> {
-        let (runs, simulations) =
-            (counted(self.runs as f64, "run"), counted(self.simulations as f64, "simulation"));
-        let mut lines =
-            vec![format!("{}, {runs}, from {simulations}.", counted(plan.cells().into(), "cell"))];
-        if let Some(precision) = precision.filter(|_| self.imprecise_cells > 0) {
-            lines.push(format!(
-                "{} did not reach the precision {precision}.",
-                counted(self.imprecise_cells.into(), "cell")
-            ));
-        }
-        lines.push(format!("digest {}", self.digest));
-        lines
+    fn lines(&self, plan: &Plan) -> Vec<String> {
+        let cells = counted(plan.cells().into(), "cell");
+        let runs = counted(self.runs as f64, "run");
+        let simulations = counted(plan.units().count() as f64, "simulation");
+        vec![format!("{cells}, {runs}, from {simulations}."), format!("digest {}", self.digest)]
     }
 }

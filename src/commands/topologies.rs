@@ -110,15 +110,6 @@ impl Simulator for Rounds<'_> {
         let plan = Plan::of_step(self.scenarios, scenarios);
         self.scenarios += plan.cells();
         self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
-        self.workspace.check_complete()?;
-        let runs = |cell| {
-            let result = self.workspace.result(&plan, cell, None)?;
-            if result.needs_more_runs {
-                Err(self.workspace.no_results())
-            } else {
-                Ok(result.records)
-            }
-        };
-        (0..plan.cells()).map(runs).collect()
+        (0..plan.cells()).map(|cell| Ok(self.workspace.result(&plan, cell)?.records)).collect()
     }
 }

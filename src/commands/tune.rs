@@ -164,8 +164,7 @@ impl Evaluator for Steps<'_> {
         self.count += 1;
         let plan = Plan::of_step(self.count, vec![scenario]);
         self.workspace.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
-        let result = self.workspace.result(&plan, 0, None)?;
-        if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }
+        Ok(self.workspace.result(&plan, 0)?.records)
     }
 
     fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error> {

@@ -1,17 +1,14 @@
 //! Where the runs of an experiment are kept, and where its tables go. All commands that need many
 //! runs ask it for them, and it has the missing ones simulated.
 
-use std::sync::Arc;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Session;
-use crate::analysis::runner::{CellResult, Journal, Plan, PrecisionGoal, RunId, Runner};
-use crate::answers::formats::{DataFormat, Remark};
+use crate::analysis::runner::{CellResult, Journal, Plan, RunId, Runner, missing_runs};
+use crate::answers::formats::DataFormat;
 use crate::base::error::{Error, ErrorKind, printable};
 use crate::base::files::{Manifest, ResultsFolder};
-use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
 use crate::model::metrics::RunSink;
 use crate::model::scenario::Scenario;
@@ -24,7 +21,6 @@ pub(crate) struct Workspace {
     pub journal: Journal,
     /// Whether missing runs stay missing, because stored results are being shown.
     pub is_read_only: bool,
-    pub budget: Option<Budget>,
     pub detail: Detail,
     /// The folder for the tables, and their format.
     pub folder: Option<ResultsFolder>,
@@ -33,15 +29,6 @@ pub(crate) struct Workspace {
     pub manifest: Manifest,
     /// The largest number of threads that were used.
     pub threads: usize,
-    /// Whether the budget ended before all runs were finished.
-    pub is_partial: bool,
-}
-
-/// A time after which the finished runs are the result.
-#[derive(Clone)]
-pub(crate) struct Budget {
-    pub length: Span,
-    pub is_over: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 /// How much of a report is needed. Each level includes those before it, and takes more time or
@@ -65,18 +52,15 @@ impl Workspace {
             control: session.control(),
             journal: Journal::in_memory(),
             is_read_only: false,
-            budget: None,
             detail: Detail::Everything,
             folder: None,
             csv: DataFormat::Csv { all_columns: false },
             manifest: Manifest::new(),
             threads: 1,
-            is_partial: false,
         }
     }
 
-    /// Simulates all runs that are not finished yet. If the budget ends before, the finished runs
-    /// are the result.
+    /// Simulates all runs that are not finished yet.
     pub(super) fn simulate(
         &mut self,
         mut runner: Runner<'_>,
@@ -86,14 +70,10 @@ impl Workspace {
             return runner.deliver_finished(&mut self.journal, sinks);
         }
         runner.threads = self.session.threads_for(runner.plan, !self.journal.is_on_disk())?;
-        runner.by_run = self.budget.is_some();
         self.threads = self.threads.max(runner.threads);
-        let control = self.control_within_budget();
-        match runner.run(&mut self.journal, &control, sinks) {
-            Err(error) if error.kind() == ErrorKind::Interrupted => {
-                self.is_partial = true;
-                self.check_interrupted()
-            }
+        match runner.run(&mut self.journal, &self.control, sinks) {
+            // Only the workspace can say where the finished runs are.
+            Err(error) if error.kind() == ErrorKind::Interrupted => self.check_interrupted(),
             result => result,
         }
     }
@@ -109,74 +89,20 @@ impl Workspace {
             return Ok(result);
         }
         if self.is_read_only {
-            return Err(self.no_results());
+            return Err(missing_runs());
         }
         self.session.control_single_runs(scenario, 0)?;
-        let result = simulate(&self.control_within_budget());
+        let result = simulate(&self.control);
         self.check_interrupted()?;
-        let result = result.map_err(|_| self.no_results())?;
+        let result = result?;
         self.journal.add(id, &result)?;
         Ok(result)
     }
 
-    fn control_within_budget(&self) -> RunControl {
-        let budget = self.budget.clone();
-        self.control.until(move || budget.as_ref().is_some_and(|budget| (budget.is_over)()))
-    }
-
     /// The runs of a cell.
-    pub(super) fn result(
-        &mut self,
-        plan: &Plan,
-        cell: u32,
-        precision: Option<&PrecisionGoal>,
-    ) -> Result<CellResult, Error> {
+    pub(super) fn result(&mut self, plan: &Plan, cell: u32) -> Result<CellResult, Error> {
         self.check_interrupted()?;
-        CellResult::read(plan, cell, precision, &mut self.journal)
-    }
-
-    /// If the budget ended before all runs were finished, says how many are. Without any, there is
-    /// no result.
-    pub(super) fn count_finished(
-        &self,
-        finished: u64,
-        planned: u64,
-        what: &str,
-    ) -> Result<Option<Remark>, Error> {
-        if finished == 0 {
-            return Err(self.no_results());
-        }
-        let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else {
-            return Ok(None);
-        };
-        let resume = if self.journal.is_on_disk() { "; --resume adds the others" } else { "" };
-        // With a precision goal, there can be more runs than were planned.
-        let of_planned = if finished < planned { format!(" of {planned}") } else { String::new() };
-        let text = format!(
-            "note: stopped after {} with {finished}{of_planned} {what}{resume}",
-            budget.length
-        );
-        Ok(Some(Remark { is_important: true, ..Remark::new(text) }))
-    }
-
-    /// An error if the budget has stopped a simulation that is of no use in part.
-    pub(crate) fn check_complete(&self) -> Result<(), Error> {
-        let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else { return Ok(()) };
-        let reason = format!("not all runs are finished after {}", budget.length);
-        Err(Error::new(ErrorKind::Incomplete, reason)
-            .with_help("run the command again with --resume"))
-    }
-
-    /// The error if too few runs are finished.
-    pub(super) fn no_results(&self) -> Error {
-        match &self.budget {
-            Some(budget) => {
-                Error::new(ErrorKind::Incomplete, format!("no results after {}", budget.length))
-                    .with_help("use a longer --budget, fewer nodes or a shorter duration")
-            }
-            None => Error::invalid("runs are missing in the stored results")
-                .with_help("run the simulation again"),
-        }
+        CellResult::read(plan, cell, &mut self.journal)
     }
 
     /// Returns an error if the user has cancelled the request. It says where the finished runs are.

@@ -58,20 +58,6 @@ impl RunControl {
         RunControl { work, ..self.clone() }
     }
 
-    /// A control that stops with this one, or alone when `is_over` says so.
-    pub(crate) fn until(&self, is_over: impl Fn() -> bool + Send + Sync + 'static) -> RunControl {
-        let outer = self.clone();
-        let callback = move |_| match outer.must_stop() || is_over() {
-            true => ControlFlow::Break(()),
-            false => ControlFlow::Continue(()),
-        };
-        RunControl {
-            is_stopped: Arc::default(),
-            callback: Some(Arc::new(callback)),
-            ..self.clone()
-        }
-    }
-
     /// Adds work that will be done.
     pub(crate) fn plan(&self, work: u64) {
         self.counters.planned_work.fetch_add(work, Relaxed);

@@ -15,7 +15,7 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
         .and_then(|mut document| Sweep::extract(&mut document, &[], &[]));
     let request = match sweep.map(|sweep| sweep.combinations()) {
         Ok(2..=MAX_CELLS) | Err(_) => {
-            Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new(), precision: None }
+            Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new() }
         }
         Ok(_) => Request::Run { scenario, traffic: false },
     };

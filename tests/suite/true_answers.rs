@@ -472,17 +472,6 @@ fn the_estimate_of_check_and_the_memory_limit_include_fault_sampling() {
     assert!(output.code == Some(2) && output.stderr.contains("of memory"), "{}", output.stderr);
 }
 
-#[test]
-fn a_shard_that_its_budget_has_stopped_says_so() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let out = folder.path().join("parts");
-    let output = hbsim_with_input(
-        "",
-        &["sweep", "loss", "--shard", "1/2", "--out", &out.to_string_lossy(), "--budget", "1ns"],
-    );
-    assert!(output.code == Some(4) && output.stderr.contains("--resume"), "{}", output.stderr);
-}
-
 /// All runs have the pause at the same times, so their count says little about its rate.
 #[test]
 fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_too_rarely() {

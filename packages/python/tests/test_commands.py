@@ -40,8 +40,8 @@ PING_LOG = GC_LOG.with_name("ping.log")
             f"run small.toml --in quiet --gc {GC_LOG} --ping {PING_LOG}",
         ),
         (
-            lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, precision="2%", out="out"),
-            "sweep small.toml --sweep network.loss=0,0.1 --precision 2%",
+            lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, out="out"),
+            "sweep small.toml --sweep network.loss=0,0.1",
         ),
         (
             lambda: hbsim.compare("small.toml", "first", changes={"network.loss": 0.1}, nodes=30, out="out"),

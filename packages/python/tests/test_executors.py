@@ -47,18 +47,14 @@ def test_a_dask_worker_that_is_killed_halfway_changes_nothing(dask: Client) -> N
     assert sorted(os.listdir()) == ["alone", "cluster", "small.toml"]
 
 
-@pytest.mark.parametrize(("shards", "precision"), [(1, None), (100, None), (3, "3%")])
-def test_workers_need_none_of_the_files(
-    shards: int, precision: str | None, tmp_path_factory: pytest.TempPathFactory
-) -> None:
+@pytest.mark.parametrize("shards", [1, 3, 100])
+def test_workers_need_none_of_the_files(shards: int, tmp_path_factory: pytest.TempPathFactory) -> None:
     shutil.copytree(MEASURED, "logs")
     changes = {"network.latency": {"kind": "empirical", "file": "logs/ping.log", "format": "ping"}}
     options: hbsim.Options = {"conditions": "quiet", "gc": "logs/gc.log"}
-    alone = hbsim.sweep("small.toml", VALUES, changes, precision=precision, **options)
+    alone = hbsim.sweep("small.toml", VALUES, changes, **options)
     with ProcessPoolExecutor(2, initializer=os.chdir, initargs=(tmp_path_factory.mktemp("empty"),)) as executor:
-        shared = hbsim.sweep(
-            "small.toml", VALUES, changes, precision=precision, executor=executor, shards=shards, **options
-        )
+        shared = hbsim.sweep("small.toml", VALUES, changes, executor=executor, shards=shards, **options)
     assert shared.equals(alone)
     assert (shared.text, shared.report) == (alone.text, alone.report)
 

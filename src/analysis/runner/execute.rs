@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::panic::resume_unwind;
 use std::sync::{Mutex, MutexGuard};
 
-use super::{CellResult, Journal, Plan, PrecisionGoal, Shard, WorkUnit};
+use super::{Journal, Plan, Shard, WorkUnit};
 use crate::analysis::sampling::sample_together;
 use crate::analysis::single_run::run_together;
 use crate::base::error::Error;
@@ -20,13 +20,8 @@ pub(crate) struct Runner<'a> {
     pub plan: &'a Plan,
     /// The shard to execute.
     pub shard: Shard,
-    /// The precision goal, if runs are added until it is met.
-    pub precision: Option<PrecisionGoal>,
     /// The number of threads.
     pub threads: usize,
-    /// Whether to simulate the first run of all groups, then the second, and so on. So all cells
-    /// have results if the execution is stopped early.
-    pub by_run: bool,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
     /// Whether the first run of a scenario with rare faults also samples these.
@@ -50,15 +45,7 @@ struct SharedState<'a, 's> {
 impl Runner<'_> {
     /// Runs the whole plan on one thread.
     pub(crate) fn new(plan: &Plan) -> Runner<'_> {
-        Runner {
-            plan,
-            shard: Shard::ALL,
-            precision: None,
-            threads: 1,
-            by_run: false,
-            detector: None,
-            samples_faults: true,
-        }
+        Runner { plan, shard: Shard::ALL, threads: 1, detector: None, samples_faults: true }
     }
 
     /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the
@@ -69,30 +56,16 @@ impl Runner<'_> {
         control: &RunControl,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        let mut state = Mutex::new(self.state(journal, sinks));
-        let mut groups: Vec<u32> = (0..self.plan.groups()).collect();
-        loop {
-            let shared = state.get_mut().unwrap_or_else(|poisoned| poisoned.into_inner());
-            shared.deliver()?;
-            let (mut units, mut unfinished) = (Vec::new(), Vec::new());
-            for group in groups {
-                let missing = self.missing_units(group, shared.journal)?;
-                unfinished.extend((!missing.is_empty()).then_some(group));
-                units.extend(missing);
-            }
-            if units.is_empty() {
-                return Ok(());
-            }
-            if self.by_run {
-                units.sort_by_key(|unit| unit.run);
-            }
-            let work = units.iter().map(|unit| self.work(unit.group)).sum();
-            control.plan(work);
-            (shared.units, groups) = (units.into_iter(), unfinished);
-            on_threads(self.threads, || self.simulate_units(&state, control));
-            let shared = state.get_mut().unwrap_or_else(|poisoned| poisoned.into_inner());
-            shared.error.take().map_or(Ok(()), Err)?;
-        }
+        let units: Vec<WorkUnit> = self.missing_units(journal).collect();
+        control.plan(units.iter().map(|unit| self.work(unit.group)).sum());
+
+        let mut state = SharedState { units: units.into_iter(), ..self.state(journal, sinks) };
+        // The runs of an interrupted command come first.
+        state.deliver()?;
+
+        let state = Mutex::new(state);
+        on_threads(self.threads, || self.simulate_units(&state, control));
+        lock(&state).error.take().map_or(Ok(()), Err)
     }
 
     /// Passes the finished runs to the sinks, without simulating any.
@@ -113,51 +86,14 @@ impl Runner<'_> {
         SharedState { plan: self.plan, journal, sinks, units, delivered: 0, early, error: None }
     }
 
-    /// The units of a group that are not finished. With a precision goal, this can be repeated:
-    /// each round doubles the number of runs.
-    pub(crate) fn missing_units(
-        &self,
-        group: u32,
-        journal: &mut Journal,
-    ) -> Result<Vec<WorkUnit>, Error> {
+    /// The units of the shard that are not finished.
+    pub(crate) fn missing_units(&self, journal: &Journal) -> impl Iterator<Item = WorkUnit> {
         let plan = self.plan;
-        let missing = |replications: u32, journal: &Journal| -> Vec<WorkUnit> {
-            let units = (0..replications).map(|run| WorkUnit { group, run });
-            let is_finished = |unit: &WorkUnit| {
-                plan.cells_in_group(group)
-                    .iter()
-                    .all(|cell| journal.contains(plan.run_id(*cell, unit.run)))
-            };
-            let is_ours = |unit: &WorkUnit| {
-                plan.shard_of(*unit, self.shard.count, self.precision.is_some()) == self.shard
-            };
-            units.filter(|unit| is_ours(unit) && !is_finished(unit)).collect()
-        };
-        let mut replications = plan.replications(group);
-        let mut units = missing(replications, journal);
-        if let Some(precision) = &self.precision
-            && units.is_empty()
-            && self.needs_more_runs(group, journal)?
-        {
-            while units.is_empty()
-                && let Some(more) = precision.next_round(replications)
-            {
-                replications = more;
-                units = missing(replications, journal);
-            }
-        }
-        Ok(units)
-    }
-
-    /// Whether a cell of the group is not precise enough.
-    fn needs_more_runs(&self, group: u32, journal: &mut Journal) -> Result<bool, Error> {
-        for cell in self.plan.cells_in_group(group) {
-            if CellResult::read(self.plan, *cell, self.precision.as_ref(), journal)?.needs_more_runs
-            {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        plan.units().filter(move |unit| {
+            let mut cells = plan.cells_in_group(unit.group).iter();
+            plan.shard_of(*unit, self.shard.count) == self.shard
+                && cells.any(|cell| !journal.contains(plan.run_id(*cell, unit.run)))
+        })
     }
 
     /// The estimated work of one run of a group, in microseconds.

@@ -265,14 +265,15 @@ impl Plan {
         self.by_second
     }
 
-    /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a
-    /// group are in one shard, because their number depends on their results.
-    pub(crate) fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
-        let WorkUnit { group, run } = unit;
-        let index = match keep_groups_together {
-            true => u64::from(group),
-            false => u64::from(group) * u64::from(self.replications(group)) + u64::from(run),
-        };
+    /// All simulations, group by group.
+    pub(crate) fn units(&self) -> impl Iterator<Item = WorkUnit> {
+        (0..self.groups())
+            .flat_map(|group| (0..self.replications(group)).map(move |run| WorkUnit { group, run }))
+    }
+
+    /// The shard, out of `count`, that executes a unit.
+    pub(crate) fn shard_of(&self, WorkUnit { group, run }: WorkUnit, count: u32) -> Shard {
+        let index = u64::from(group) * u64::from(self.replications(group)) + u64::from(run);
         Shard { number: (index % u64::from(count)) as u32 + 1, count }
     }
 

@@ -53,7 +53,7 @@ impl Parts<'_> {
             }
             workspace.journal.import(&mut part.journal)?;
         }
-        let missing = sweep.unfinished_shards(self.first.shard.count, &mut workspace.journal)?;
+        let missing = sweep.unfinished_shards(self.first.shard.count, &workspace.journal);
         let count = match missing.len() {
             0 => return Ok(()),
             1 => "1 shard is".to_owned(),

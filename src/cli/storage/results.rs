@@ -71,7 +71,7 @@ impl StoredResults {
     /// Adds the runs to the journal of a comparison, as those of this cell.
     pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario()?.read()?], false);
-        let records = CellResult::read(&plan, 0, None, &mut self.journal)?.records;
+        let records = CellResult::read(&plan, 0, &mut self.journal)?.records;
         records
             .iter()
             .try_for_each(|record| to.add(RunId { combination: cell, run: record.number }, record))

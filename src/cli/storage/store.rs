@@ -39,11 +39,8 @@ impl Store<'_> {
         workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
         self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
         match self.earlier_runs()? {
-            // Finished results are not simulated again. A budget could even replace them by fewer
-            // runs.
-            Some(mut earlier) if self.resume || workspace.budget.is_some() => {
-                workspace.journal.import(&mut earlier)
-            }
+            // Finished results are not simulated again.
+            Some(mut earlier) if self.resume => workspace.journal.import(&mut earlier),
             _ => Ok(()),
         }
     }
@@ -136,9 +133,7 @@ impl Store<'_> {
             format!("{} {}", std::env::consts::ARCH, std::env::consts::OS),
         );
         folder.finish(std::mem::take(&mut workspace.manifest))?;
-        if !workspace.is_partial {
-            workspace.journal.delete();
-        }
+        workspace.journal.delete();
         Ok(())
     }
 }

@@ -134,47 +134,6 @@ fn too_little_memory_is_an_error_that_names_the_sizes() {
 }
 
 #[test]
-fn a_budget_ends_a_run_with_the_finished_runs() {
-    let many = [
-        "run",
-        "first",
-        "--replications",
-        "1000000",
-        "--memory",
-        "1TB",
-        "--quiet",
-        "--format",
-        "csv",
-    ];
-    // The budget grows until it is enough for a run on this machine.
-    let with_budget = |seconds: u32| {
-        (seconds, hbsim(&[&many[..], &["--budget", &format!("{seconds}s")]].concat()))
-    };
-    let (seconds, output) =
-        (1..60).map(with_budget).find(|(_, output)| output.code != Some(4)).expect("a run ends");
-    assert_eq!(output.code, Some(0), "{}", output.stderr);
-    let finished = CsvTable::parse(&output.stdout).first().text("replications").to_owned();
-    assert_eq!(
-        output.stderr,
-        format!("note: stopped after {seconds}s with {finished} of 1000000 runs\n")
-    );
-    let output = hbsim(&["run", "first", "--set", "duration=3650d", "--budget", "200ms"]);
-    assert_eq!((output.code, &output.stdout[..]), (Some(4), ""), "{}", output.stderr);
-    assert!(
-        output.stderr.contains("incomplete: no results after 200ms\n  = use a longer --budget"),
-        "{}",
-        output.stderr
-    );
-}
-
-#[test]
-fn a_budget_does_not_replace_finished_results_by_fewer_runs() {
-    let out = scratch("run-budget-finished").join("out");
-    let complete = run_first(&["--out", utf8(&out)]).stdout;
-    assert_eq!(run_first(&["--out", utf8(&out), "--budget", "1ns"]).stdout, complete);
-}
-
-#[test]
 fn traffic_adds_a_table_to_the_output_folder() {
     let out = scratch("run-traffic").join("out");
     let without_folder = hbsim(&["run", "first", "--traffic"]);

@@ -100,7 +100,6 @@ fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
         ("--replications 4", "--replications not given there, 4 here"),
         ("--set verdict.successes=2", "--set not given there, verdict.successes=2 here"),
         ("--sweep cluster.nodes=5,6", "--sweep not given there, cluster.nodes=5,6 here"),
-        ("--precision 5%", "--precision not given there, 5%, at most 1000 runs here"),
     ] {
         assert_rejected(options, &format!("belongs to another experiment: {difference}"));
     }

@@ -21,55 +21,41 @@ fn digest_and_runs(results: &Path) -> [String; 2] {
 #[ignore = "long: run by .ci/nightly"]
 fn results_do_not_depend_on_threads_shards_and_interruptions() {
     let mut random = Random(6);
-    for precision in ["", " --precision 30%"] {
-        let folder = TestFolder::new("same-results");
-        folder.hbsim_ok(&format!("sweep small.toml --quiet --out out{precision}"));
-        let (expected, manifest) = (folder.results("out"), digest_and_runs(&folder.path("out")));
-        let needs_more_runs = manifest[1] != "runs = 72";
-        assert_eq!(needs_more_runs, !precision.is_empty(), "{manifest:?}");
-        let kill_after = |arguments: &str, milliseconds: u64| {
-            let mut child = folder.start(arguments);
-            sleep(Duration::from_millis(milliseconds));
-            child.kill().expect("it can be killed");
-            let _ = child.wait();
-        };
-        for (threads, shards, is_interrupted) in [
-            (1, 1, true),
-            (1, 3, false),
-            (2, 3, true),
-            (2, 16, false),
-            (5, 1, false),
-            (5, 16, true),
-        ] {
-            folder.clear();
-            for number in 1..=shards {
-                let arguments = format!(
-                    "sweep small.toml --quiet{precision} --threads {threads} --shard \
-                     {number}/{shards} --out parts --resume"
-                );
-                if is_interrupted {
-                    kill_after(&arguments, random.below(20) as u64);
-                    kill_after(&arguments, random.below(20) as u64);
-                }
-                folder.hbsim_ok(&arguments);
-            }
-            folder.hbsim_ok("merge parts --quiet --out out");
-            let context = format!("{precision} {threads} threads, {shards} shards");
-            assert_same_files(&folder.results("out"), &expected, &context);
-            assert_eq!(digest_and_runs(&folder.path("out")), manifest, "{context}");
-        }
-        for threads in [1, 2, 5] {
-            folder.clear();
+    let folder = TestFolder::new("same-results");
+    folder.hbsim_ok("sweep small.toml --quiet --out out");
+    let (expected, manifest) = (folder.results("out"), digest_and_runs(&folder.path("out")));
+    assert_eq!(manifest[1], "runs = 72");
+    let kill_after = |arguments: &str, milliseconds: u64| {
+        let mut child = folder.start(arguments);
+        sleep(Duration::from_millis(milliseconds));
+        child.kill().expect("it can be killed");
+        let _ = child.wait();
+    };
+    for (threads, shards, is_interrupted) in
+        [(1, 1, true), (1, 3, false), (2, 3, true), (2, 16, false), (5, 1, false), (5, 16, true)]
+    {
+        folder.clear();
+        for number in 1..=shards {
             let arguments = format!(
-                "sweep small.toml --quiet{precision} --threads {threads} --out out --resume"
+                "sweep small.toml --quiet --threads {threads} --shard \
+                 {number}/{shards} --out parts --resume"
             );
-            kill_after(&arguments, 20);
+            if is_interrupted {
+                kill_after(&arguments, random.below(20) as u64);
+                kill_after(&arguments, random.below(20) as u64);
+            }
             folder.hbsim_ok(&arguments);
-            assert_same_files(
-                &folder.results("out"),
-                &expected,
-                &format!("{precision} {threads} threads"),
-            );
         }
+        folder.hbsim_ok("merge parts --quiet --out out");
+        let context = format!("{threads} threads, {shards} shards");
+        assert_same_files(&folder.results("out"), &expected, &context);
+        assert_eq!(digest_and_runs(&folder.path("out")), manifest, "{context}");
+    }
+    for threads in [1, 2, 5] {
+        folder.clear();
+        let arguments = format!("sweep small.toml --quiet --threads {threads} --out out --resume");
+        kill_after(&arguments, 20);
+        folder.hbsim_ok(&arguments);
+        assert_same_files(&folder.results("out"), &expected, &format!("{threads} threads"));
     }
 }

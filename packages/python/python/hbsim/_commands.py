@@ -47,7 +47,6 @@ def sweep(
     changes: Changes | None = None,
     *,
     where: str | Iterable[str] | None = None,
-    precision: str | None = None,
     executor: Executor | None = None,
     shards: int = 64,
     **options: Unpack[Options],
@@ -56,14 +55,13 @@ def sweep(
 
     hbsim.sweep("first", {"topology.interval": ["1s", "5s"], "detector.misses": "2..4"})
 
-    `where` selects combinations: "detector.timeout >= 2 * topology.interval". `precision` adds runs until each
-    95 % interval is this narrow: "5%".
+    `where` selects combinations: "detector.timeout >= 2 * topology.interval".
 
     With an `executor`, the sweep is split into `shards` tasks. Each has one thread, unless `threads` says otherwise.
     The results are the same as without it.
     """
     arguments = command("sweep", [scenario], changes, options, Options)
-    arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
+    arguments += assignments("--sweep", values) + option("--where", where)
     if executor is None:
         return simulate(arguments, options)
     if not isinstance(executor, Executor):

@@ -72,24 +72,17 @@ fn the_first_error_is_reported() {
 fn shards_split_the_work_without_overlap() {
     let plan = plan(ONE_MONITOR, &["topology.interval=100ms..1s log 7", "replications=10"]);
     let plan = plan.expect("all cells are valid");
-    for (count, together) in [(1, false), (3, false), (16, false), (3, true), (16, true)] {
+    for count in [1, 3, 16] {
         let mut work: BTreeMap<u32, Vec<WorkUnit>> = BTreeMap::new();
-        let units = |group| (0..plan.replications(group)).map(move |run| WorkUnit { group, run });
-        for unit in (0..plan.groups()).flat_map(units) {
-            let shard = plan.shard_of(unit, count, together);
+        for unit in plan.units() {
+            let shard = plan.shard_of(unit, count);
             assert!((1..=count).contains(&shard.number) && shard.count == count);
             work.entry(shard.number).or_default().push(unit);
         }
         assert_eq!(work.values().map(Vec::len).sum::<usize>(), 70);
-        if together {
-            // All ten runs of a cell are in the same shard.
-            assert!(work.values().all(|units| units.len().is_multiple_of(10)));
-        } else {
-            let sizes = work.values().map(Vec::len);
-            assert!(
-                work.len() == count as usize
-                    && sizes.clone().max() <= sizes.min().map(|min| min + 1)
-            );
-        }
+        let sizes = work.values().map(Vec::len);
+        assert!(
+            work.len() == count as usize && sizes.clone().max() <= sizes.min().map(|min| min + 1)
+        );
     }
 }
