@@ -34,8 +34,7 @@ mod trace;
 mod tune;
 mod why;
 
-pub use compare::ComparedScenario;
-pub(crate) use compare::{comparison_report, differences_table};
+pub(crate) use compare::{ComparedScenario, comparison_report};
 pub(crate) use conditions::{RateChange, conditions_notes};
 pub(crate) use expectations::check_expectation;
 pub(crate) use explain::Explanation;

@@ -63,7 +63,7 @@ enum Command {
     Sweep(Box<sweep::SweepArguments>),
     /// Review your timeouts, and recommend others if they miss a goal
     Tune(Box<tune::TuneArguments>),
-    /// Simulate several scenarios and compare each with the first
+    /// Simulate several scenarios side by side
     #[command(after_help = "Goals in [[expect]] are ignored.")]
     Compare(compare::CompareArguments),
     /// Open the playground: an essay, a calculator and an editor

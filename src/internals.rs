@@ -4,7 +4,6 @@ pub use crate::analysis::runner::{Journal, encode_block, is_plausible};
 pub use crate::analysis::sampling::sample_together;
 pub use crate::analysis::single_run::{run_alone, run_in_detail, run_together, simulate_scenarios};
 pub use crate::analysis::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
-pub use crate::answers::ComparedScenario;
 pub use crate::answers::formats::chart::{
     AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar,
     HeatmapCell, Lane, NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar,
@@ -13,7 +12,6 @@ pub use crate::answers::formats::chart::{
 pub use crate::answers::formats::{Block, ReportTable, Section};
 pub use crate::base::config::{Document, FileLoader};
 pub use crate::base::statistics::Bounds;
-pub use crate::base::statistics::ComparisonEstimate;
 pub use crate::base::statistics::special::clopper_pearson;
 pub use crate::base::units::numbers::{round_to_two_digits, short_number};
 pub use crate::base::units::range::MinMax;
@@ -35,7 +33,7 @@ pub use crate::model::clients::{ClientOutcome, Collapse, FailureCause};
 pub use crate::model::detectors::DetectorKind;
 pub use crate::model::faults::FaultConfig;
 pub use crate::model::latencies::DistributionKind;
-pub use crate::model::metrics::{Estimates, IntervalMethod, LongTermRate, RunRecord};
+pub use crate::model::metrics::{Estimates, LongTermRate, RunRecord};
 pub use crate::model::scenario::{Scenario, built_in};
 pub use crate::model::sweep::Sweep;
 pub use crate::model::topologies::TopologyConfig;

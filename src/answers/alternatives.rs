@@ -134,7 +134,7 @@ pub(super) struct Alternative {
 
 /// The alternatives that are compared. Other functions refer to them by their index.
 #[derive(Clone)]
-pub(super) struct Alternatives<'a> {
+pub(super) struct Alternatives {
     /// `scenario` or `setting`.
     pub(super) noun: &'static str,
     /// Whether they are settings to choose from. A setting is no better than another because its
@@ -143,9 +143,6 @@ pub(super) struct Alternatives<'a> {
     /// The headings above the labels.
     pub(super) columns: Vec<String>,
     pub(super) all: Vec<Alternative>,
-    /// Whether pairs of runs show a difference in a metric between two alternatives whose own
-    /// intervals overlap.
-    pub(super) pairs_differ: &'a dyn Fn([usize; 2], Metric) -> bool,
 }
 
 /// A metric by which alternatives are compared. Lower values are better.
@@ -202,7 +199,7 @@ struct Extreme {
     members: Vec<usize>,
 }
 
-impl Alternatives<'_> {
+impl Alternatives {
     /// The same alternatives, but those that are overloaded have no results. Theirs would hide all
     /// other differences.
     pub(super) fn without_overload(&self) -> Self {
@@ -481,8 +478,8 @@ impl Alternatives<'_> {
             .iter()
             .filter_map(|index| Some((*index, self.estimate(*index, criterion)?)))
             .collect();
-        let extreme = |&(index, estimate): &(usize, Estimate)| {
-            let is_tied = |(other_index, other): &&(usize, Estimate)| {
+        let extreme = |&(_, estimate): &(usize, Estimate)| {
+            let is_tied = |(_, other): &&(usize, Estimate)| {
                 // A sum that is zero in all runs has no interval.
                 let interval = |of: Estimate| {
                     of.interval.or((of.value == 0.0).then_some(Interval { low: 0.0, high: 0.0 }))
@@ -490,8 +487,7 @@ impl Alternatives<'_> {
                 let are_apart = interval(estimate)
                     .zip(interval(*other))
                     .is_some_and(|(one, other)| one.high < other.low || other.high < one.low);
-                !(differ(estimate.value, other.value)
-                    && (are_apart || (self.pairs_differ)([index, *other_index], criterion.metric)))
+                !(differ(estimate.value, other.value) && are_apart)
             };
             Extreme {
                 value: estimate.value,

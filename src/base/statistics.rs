@@ -11,8 +11,6 @@
 //! | What is the sum of classes with known weights? | [`weighted_sum()`] |
 //! | How does a falling rate continue?          | [`Trend`]                    |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
-//! | How much do two scenarios differ?          | [`compare_paired`], [`compare_unpaired`], [`compare_rates`] |
-//! | … if only their intervals are known?       | [`interval_difference`], [`interval_ratio`] |
 //!
 //! Only runs are independent: events within one run are correlated, so a thousand events of one run
 //! count for less than a thousand events of a thousand runs. [`ratio`] therefore compares runs.
@@ -29,21 +27,14 @@
 // Test tables contain exact values, and more digits than a float has.
 #![cfg_attr(test, allow(clippy::float_cmp, clippy::excessive_precision))]
 
-mod difference;
 mod means;
-mod paired_difference;
 mod poisson;
 mod quantiles;
 pub(crate) mod special;
 mod trend;
 mod weighted_sum;
 
-pub(crate) use difference::{interval_difference, interval_ratio};
 pub(crate) use means::{mean, ratio};
-pub use paired_difference::ComparisonEstimate;
-pub(crate) use paired_difference::{
-    IntervalSource, SampleComparison, compare_paired, compare_rates, compare_unpaired,
-};
 pub(crate) use poisson::{count, expected_total_interval, rate};
 pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
 pub(crate) use trend::{CountAt, Trend};

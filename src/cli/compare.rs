@@ -1,4 +1,4 @@
-//! `hbsim compare`: simulates several scenarios and compares each with the first.
+//! `hbsim compare`: simulates several scenarios side by side.
 
 use std::path::{Path, PathBuf};
 
@@ -16,8 +16,7 @@ use crate::model::scenario::built_in;
 #[derive(Debug, Args)]
 pub(super) struct CompareArguments {
     /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups:
-    /// same-heartbeats (eight detectors), systems (real systems). All are compared with the first
-    /// one
+    /// same-heartbeats (eight detectors), systems (real systems)
     #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
     /// Compare topologies in one scenario, at the same false positives; write it after the scenario

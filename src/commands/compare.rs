@@ -1,9 +1,9 @@
-//! `compare`: simulates several scenarios and compares each with the first.
+//! `compare`: simulates several scenarios side by side.
 
 use super::{ScenarioInput, Workspace};
 use crate::analysis::runner::{CellResult, Plan, Runner};
 use crate::answers::formats::Report;
-use crate::answers::{ComparedScenario, comparison_report, differences_table};
+use crate::answers::{ComparedScenario, comparison_report};
 use crate::base::error::Error;
 use crate::model::scenario::Scenario;
 
@@ -44,7 +44,6 @@ impl CompareCommand {
         let report = comparison_report(&compared);
         if let Some(folder) = &workspace.folder {
             report.write_data(workspace.csv, folder.file("summary.csv")?)?;
-            differences_table(&compared).write(workspace.csv, folder.file("differences.csv")?)?;
             let digests: Vec<String> = compared.iter().map(|one| one.summary.digest()).collect();
             workspace.add_to_manifest("digests", digests);
         }

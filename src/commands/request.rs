@@ -60,7 +60,7 @@ pub enum Request {
         #[serde(default)]
         filters: Vec<String>,
     },
-    /// How do some scenarios differ from the first one?
+    /// How do some scenarios differ?
     ///
     /// ```
     /// # use hbsim::*;

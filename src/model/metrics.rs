@@ -6,17 +6,12 @@
 //! A metric is a formula over the records of runs. Over one record it gives a cell of `runs.csv`;
 //! over all records of a scenario it gives an estimate with its interval in `summary.csv`.
 
-mod comparison;
 mod followed;
 mod formula;
 mod long_term;
 mod metric;
 mod run_record;
 
-pub use comparison::IntervalMethod;
-pub(crate) use comparison::{
-    MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
-};
 use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use long_term::LongTermRate;

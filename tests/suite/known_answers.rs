@@ -33,7 +33,6 @@ mod calculations;
 mod channels;
 mod clock_drift;
 mod closed_connections;
-mod common_random_numbers;
 mod crashes;
 mod experiment;
 mod freshness;

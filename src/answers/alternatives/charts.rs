@@ -11,7 +11,7 @@ const MAX_POINTS: usize = 600;
 /// With more points than this, only some of the best have a label. The table has them, too.
 const MAX_LABELS: usize = 12;
 
-impl Alternatives<'_> {
+impl Alternatives {
     /// The values of a criterion with their intervals, if they differ.
     pub(in crate::answers) fn error_bars(&self, criterion: Criterion) -> Option<Chart> {
         let bar = |index: usize| {

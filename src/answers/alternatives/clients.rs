@@ -25,7 +25,7 @@ const LEAVE: Criterion =
 const JOIN: Criterion =
     Criterion { metric: Metric::JoinMean, label: "mean time of a join", format: short_duration };
 
-impl Alternatives<'_> {
+impl Alternatives {
     fn all_have(&self, metric: Metric) -> bool {
         self.all.iter().all(|one| one.metrics.estimate(metric).is_some())
     }

@@ -4,7 +4,9 @@ use super::{
     Alternative, Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, BYTES, Criterion, DETECTION,
     FAILED_PER_MONTH, MESSAGES, PER_RUN, evenly_spaced,
 };
-use crate::answers::charts::{format_estimate, is_bound, value_or_limit, with_margin};
+use crate::answers::charts::{
+    format_estimate, interval_text, is_bound, value_or_limit, with_margin,
+};
 use crate::answers::formats::{Block, ReportTable, Section};
 use crate::answers::setup::few_runs_note;
 use crate::base::statistics::Estimate;
@@ -15,7 +17,7 @@ use crate::model::metrics::Metric;
 pub(in crate::answers) const OVERVIEW_ROWS: usize = 12;
 const DETAIL_ROWS: usize = 400;
 
-impl Alternatives<'_> {
+impl Alternatives {
     /// The table below the answer. Of many alternatives it shows the best trade-offs, or else a
     /// sample.
     pub(in crate::answers) fn overview(&self) -> Vec<Block> {
@@ -79,6 +81,22 @@ impl Alternatives<'_> {
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
         blocks.extend(self.clients_table(&shown).map(Block::Table));
         blocks
+    }
+
+    /// The intervals of the main estimates, from which a reader can tell a difference from chance.
+    pub(in crate::answers) fn intervals(&self) -> Vec<Block> {
+        let false_positives = self.false_positives();
+        let columns =
+            ["#detection\ntime, mean", "#p99", &heading(false_positives), "#messages\nper s"];
+        let table = self.table(&self.indices(), &columns, |one| {
+            vec![
+                one.cell(DETECTION.metric, |mean| interval_cell(mean, short_duration)),
+                one.cell(Metric::DetectionP99, |p99| interval_cell(p99, short_duration)),
+                one.false_positives(false_positives, |rate| interval_cell(rate, short_number)),
+                one.cell(MESSAGES.metric, |rate| interval_cell(rate, MESSAGES.format)),
+            ]
+        });
+        vec![Block::Paragraph("The 95 % intervals:".to_owned()), Block::Table(table)]
     }
 
     /// All alternatives, with intervals and further metrics.
@@ -195,6 +213,15 @@ impl Alternatives<'_> {
             }
         }
         ReportTable::new(&columns, rows)
+    }
+}
+
+/// An interval that is short enough for a table.
+fn interval_cell(estimate: Estimate, format: fn(f64) -> String) -> String {
+    match estimate.interval {
+        Some(ends) if format(ends.low) == format(ends.high) => format(ends.low),
+        Some(ends) if ends.low.is_finite() => interval_text(estimate, format),
+        _ => "unknown".to_owned(),
     }
 }
 

@@ -18,7 +18,7 @@ const MAX_CURVES: usize = 8;
 const MAX_POINTS_PER_CURVE: usize = 200;
 
 pub(super) fn heatmap(
-    settings: &Alternatives<'_>,
+    settings: &Alternatives,
     keys: [&SweptKey<'_>; 2],
     criterion: Criterion,
 ) -> Option<Chart> {
@@ -54,7 +54,7 @@ pub(super) fn heatmap(
 
 /// A curve over one key for each combination of the other keys.
 pub(super) fn curves(
-    settings: &Alternatives<'_>,
+    settings: &Alternatives,
     keys: &[SweptKey<'_>],
     across: &SweptKey<'_>,
     criterion: Criterion,
@@ -78,7 +78,7 @@ pub(super) fn curves(
 /// Says that false positives go down or up, if each of several lines ends clearly below or above
 /// its start.
 fn trend(
-    settings: &Alternatives<'_>,
+    settings: &Alternatives,
     across: &SweptKey<'_>,
     lines: &[(String, Vec<usize>)],
     criterion: Criterion,
@@ -99,7 +99,7 @@ fn trend(
 }
 
 /// The failed requests over one key, and a curve for each of their causes.
-pub(super) fn curves_by_cause(settings: &Alternatives<'_>, across: &SweptKey<'_>) -> Option<Chart> {
+pub(super) fn curves_by_cause(settings: &Alternatives, across: &SweptKey<'_>) -> Option<Chart> {
     let (_, indices) = lines(&[], across).pop()?;
     let curve = |name: &str, metric| {
         curve(settings, across, name.to_owned(), &indices, Criterion { metric, ..FAILED_PER_MONTH })
@@ -131,7 +131,7 @@ pub(super) fn curves_by_cause(settings: &Alternatives<'_>, across: &SweptKey<'_>
 
 /// A criterion of some settings over one key.
 fn curve(
-    settings: &Alternatives<'_>,
+    settings: &Alternatives,
     across: &SweptKey<'_>,
     name: String,
     indices: &[usize],

@@ -64,13 +64,7 @@ impl SweepReport {
         let given = ["network", "faults", "conditions", "case", "cluster", "seed"];
         let is_choice =
             !axes.iter().any(|axis| given.iter().any(|table| axis.path.starts_with(table)));
-        let settings = Alternatives {
-            noun: "setting",
-            is_choice,
-            columns,
-            all: self.settings,
-            pairs_differ: &|_, _| false,
-        };
+        let settings = Alternatives { noun: "setting", is_choice, columns, all: self.settings };
 
         let growth = Growth::of(&settings, &keys);
         let (overview, more_charts) = match &growth {
@@ -118,7 +112,7 @@ impl SweepReport {
 }
 
 /// The charts below the answer, and those for the details.
-fn charts(settings: &Alternatives<'_>, keys: &[SweptKey<'_>]) -> [Vec<Chart>; 2] {
+fn charts(settings: &Alternatives, keys: &[SweptKey<'_>]) -> [Vec<Chart>; 2] {
     let (across, wrong) = (horizontal_key(keys), settings.false_positives());
     let line = |index| across.and_then(|across| line_name(keys, across, index)).unwrap_or_default();
     let mut trade_off = settings.trade_off(&line);
@@ -139,11 +133,7 @@ fn charts(settings: &Alternatives<'_>, keys: &[SweptKey<'_>]) -> [Vec<Chart>; 2]
 }
 
 /// A criterion over all keys: a heat map over two, or curves over a numeric one, or error bars.
-fn chart(
-    settings: &Alternatives<'_>,
-    keys: &[SweptKey<'_>],
-    criterion: Criterion,
-) -> Option<Chart> {
+fn chart(settings: &Alternatives, keys: &[SweptKey<'_>], criterion: Criterion) -> Option<Chart> {
     match (keys, horizontal_key(keys)) {
         ([down, across], _) => heatmap(settings, [down, across], criterion),
         (_, Some(across)) => curves(settings, keys, across, criterion),

@@ -14,7 +14,7 @@ use crate::base::units::numbers::{format_number, sort_by_number};
 
 /// The cells of a sweep as lines from the smallest cluster to the largest.
 pub(super) struct Growth<'a> {
-    settings: &'a Alternatives<'a>,
+    settings: &'a Alternatives,
     keys: &'a [SweptKey<'a>],
     size: &'a SweptKey<'a>,
     lines: Vec<(String, Vec<usize>)>,
@@ -22,10 +22,7 @@ pub(super) struct Growth<'a> {
 
 impl<'a> Growth<'a> {
     /// `None` if the sweep does not vary the size, or is mainly about something else.
-    pub(super) fn of(
-        settings: &'a Alternatives<'a>,
-        keys: &'a [SweptKey<'a>],
-    ) -> Option<Growth<'a>> {
+    pub(super) fn of(settings: &'a Alternatives, keys: &'a [SweptKey<'a>]) -> Option<Growth<'a>> {
         let size = keys.iter().find(|key| key.is_size())?;
         let lines = lines(keys, size);
         let is_about_size = lines.len() <= OVERVIEW_ROWS

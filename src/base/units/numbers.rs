@@ -161,14 +161,6 @@ pub(crate) fn format_seconds_in_one_unit<const N: usize>(
     (values.map(|value| format_with_decimals(value * factor, decimals)), unit)
 }
 
-/// Formats a ratio so that a difference of `step` is visible, with at least two significant digits.
-pub(crate) fn format_ratio(value: f64, step: f64) -> String {
-    if value == f64::INFINITY {
-        return format_number(value);
-    }
-    format_with_decimals(value, decimals_for_digits(step, 2).max(decimals_for_digits(value, 2)))
-}
-
 /// The number of decimals that show `digits` significant digits of `value`.
 fn decimals_for_digits(value: f64, digits: usize) -> usize {
     const MAX_DECIMALS: i32 = 9;
@@ -359,16 +351,6 @@ mod tests {
                 (texts.map(str::to_owned), unit),
                 "{values:?}"
             );
-        }
-        for (value, step, text) in [
-            (3.96, 1.0, "4"),
-            (83.4, 16.0, "83"),
-            (1.002_34, 0.0002, "1.00234"),
-            (0.010_4, 12.0, "0.01"),
-            (0.5, 0.0, "0.5"),
-            (f64::INFINITY, 1.0, "∞"),
-        ] {
-            assert_eq!(format_ratio(value, step), text, "{value}");
         }
     }
 }

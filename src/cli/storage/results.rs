@@ -44,7 +44,7 @@ impl StoredResults {
         report_of_runs(self.request, self.journal, session)
     }
 
-    /// Compares the results of several `hbsim run` with the first.
+    /// Compares the results of several `hbsim run`.
     pub(crate) fn compare(all: &mut [StoredResults], session: &Session) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
         (0..)

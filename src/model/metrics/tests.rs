@@ -1,7 +1,5 @@
 //! Metrics of records with known results.
 
-mod comparison;
-
 use super::*;
 use crate::base::statistics::{Bounds, Interval};
 use crate::base::units::time::{Span, Time};

@@ -110,35 +110,12 @@ fn comparisons_are_as_stored_in_tests_compare() {
 }
 
 #[test]
-fn the_output_folder_contains_all_metrics_and_their_differences() {
+fn the_output_folder_contains_the_table_and_a_manifest() {
     let out = scratch("compare-out").join("deep/out");
     let compare = ["compare", "tests/data/compare/timeouts", "--quiet", "--format"];
     let summary = hbsim_ok(&[&compare[..], &["csv", "--out", utf8(&out)]].concat()).stdout;
     let read = |file: &str| fs::read_to_string(out.join(file)).expect("the file was written");
     assert_eq!(read("summary.csv"), summary);
-    let differences = CsvTable::read(&out, "differences.csv");
-    let row = |scenario: &str, metric: &str| {
-        let mut rows = differences.rows();
-        rows.find(|row| row.text("scenario") == scenario && row.text("metric") == metric)
-            .expect("the row")
-    };
-    for scenario in ["patient", "stoic"] {
-        let mean = row(scenario, "detection_s_mean");
-        let number = |column: &str| mean.number(column).expect("a number");
-        let difference = number("value") - number("reference_value");
-        assert!((difference - number("difference")).abs() < 1e-7, "{mean:?}");
-        assert!(
-            number("difference_low") < number("difference")
-                && number("ratio") < number("ratio_high")
-        );
-        assert!(number("variance_ratio") > 2.0 && number("replications") == 12.0, "{mean:?}");
-        assert_eq!(
-            ["reference", "method", "note"].map(|column| mean.text(column)),
-            ["brisk", "paired", ""]
-        );
-    }
-    assert_eq!(row("stoic", "wrong_opinions").text("method"), "counts");
-    assert_eq!(row("stoic", "detection_s_max").text("note"), "too few events for an interval");
     let manifest = read("manifest.toml");
     for line in ["command = \"hbsim compare ", "engine_revision = ", "digests = ["] {
         assert!(manifest.lines().any(|found| found.starts_with(line)), "{line}\n{manifest}");

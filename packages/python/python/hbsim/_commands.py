@@ -88,8 +88,6 @@ def compare(
 
     hbsim.compare("same-heartbeats/timeout", "same-heartbeats/chen", nodes=50)
 
-    `tables["differences"]` has their differences from the first one.
-
     With `topologies`, one scenario gets each of them, and the rows have about the same false positives. `True` stands
     for the usual five. `tables["curves"]` has all timeouts that were tried.
 

@@ -63,7 +63,7 @@ class Results(pd.DataFrame):
     missed_goal: bool
     """Whether a goal of `tune` or of `[[expect]]` was not shown to be met."""
     tables: dict[str, pd.DataFrame]
-    """All CSV files by name, such as `runs`, `detections` or `differences`."""
+    """All CSV files by name, such as `runs` or `detections`."""
 
     def _repr_html_(self) -> str:
         shown = self.report if self._is_unchanged() else pd.DataFrame(self)
