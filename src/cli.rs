@@ -82,8 +82,6 @@ enum Command {
     Why(why::WhyArguments),
     /// Show what theory predicts for a scenario, with formulas
     Explain(explain::ExplainArguments),
-    /// Write the events of one run as JSON lines
-    Trace(Box<trace::TraceArguments>),
     /// Turn results into one HTML file with charts and tables
     Report(report::ReportArguments),
     /// Combine the parts of a sweep that was split with --shard
@@ -151,7 +149,6 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::New(arguments) => new::new(arguments),
         Command::Schema(arguments) => schema::schema(arguments),
         Command::Why(arguments) => why::why(arguments),
-        Command::Trace(arguments) => trace::trace(arguments),
         Command::Completions { shell } => manual::completions(Cli::command(), *shell),
         Command::Man => manual::man(Cli::command()),
     }

@@ -135,7 +135,7 @@ impl<'a> Timeline<'a> {
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
         let note = format!(
             "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, \
-             and hbsim trace lists all events."
+             and hbsim run --trace lists all events."
         );
         let charts =
             self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);

@@ -8,7 +8,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["run", "sweep", "tune", "compare", "play"]),
     ("Find or write a scenario", &["list", "new", "show", "check", "measure"]),
-    ("Understand a result", &["why", "explain", "trace", "report"]),
+    ("Understand a result", &["why", "explain", "report"]),
     ("Other commands", &["merge", "schema", "completions", "man"]),
 ];
 

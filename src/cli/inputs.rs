@@ -11,7 +11,6 @@ use flate2::bufread::MultiGzDecoder;
 use crate::base::config::{Assignment, Document, InputFile};
 use crate::base::error::{Error, printable};
 use crate::base::files::file_error;
-use crate::base::units::time::Span;
 use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
 use crate::model::logs::decode;
 use crate::model::scenario::built_in::presets_of;
@@ -192,8 +191,4 @@ pub(super) fn paths_of(input: &ScenarioInput) -> Vec<PathBuf> {
     }
     paths.retain(|path| path.is_file());
     paths
-}
-
-pub(super) fn parse_time(text: &str) -> Result<Span, String> {
-    text.parse().map_err(|error| format!("{error}"))
 }

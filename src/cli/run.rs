@@ -1,12 +1,19 @@
 //! `hbsim run`: simulates a scenario and reports the results.
 
+use std::path::PathBuf;
+
 use clap::Args;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
+use super::trace::{TraceOptions, trace};
 use crate::base::error::Error;
 use crate::commands::{Job, Request};
+
+/// These would have no effect on a trace.
+const OPTIONS_OF_RESULTS: [&str; 8] =
+    ["out", "report", "format", "all", "all_columns", "traffic", "replace", "resume"];
 
 #[derive(Debug, Args)]
 pub(super) struct RunArguments {
@@ -17,12 +24,18 @@ pub(super) struct RunArguments {
     /// Also write traffic.csv: messages by kind for each simulated second
     #[arg(long, requires = "out")]
     traffic: bool,
+    /// Instead of results, write the events of one run as JSON lines; - is standard output
+    #[arg(long, value_name = "FILE", conflicts_with_all = OPTIONS_OF_RESULTS)]
+    trace: Option<PathBuf>,
+    #[command(flatten)]
+    trace_options: TraceOptions,
 }
 
 pub(super) fn run(arguments: &RunArguments) -> Result<Status, Error> {
-    let job = Job::prepare(Request::Run {
-        scenario: arguments.scenario.read()?,
-        traffic: arguments.traffic,
-    })?;
+    let scenario = arguments.scenario.read()?;
+    if let Some(file) = &arguments.trace {
+        return trace(file, scenario, &arguments.trace_options, &arguments.options);
+    }
+    let job = Job::prepare(Request::Run { scenario, traffic: arguments.traffic })?;
     arguments.options.execute(&job)
 }

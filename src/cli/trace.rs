@@ -1,20 +1,20 @@
-//! `hbsim trace`: writes all events of one run, or of a part of it.
+//! `hbsim run --trace`: writes all events of one run, or of a part of it.
 
-use std::path::PathBuf;
+use std::path::Path;
 
 use clap::Args;
 
-use super::inputs::{ScenarioArguments, parse_time};
+use super::experiment::ExperimentOptions;
 use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
 use crate::base::error::Error;
 use crate::base::units::time::Span;
-use crate::commands::{self, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
+use crate::commands::{self, ScenarioInput, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
+/// Which events a trace contains.
 #[derive(Debug, Args)]
-pub(super) struct TraceArguments {
-    #[command(flatten)]
-    scenario: ScenarioArguments,
+#[group(requires = "trace")]
+pub(super) struct TraceOptions {
     /// The run: its number in the column `run` of the tables
     #[arg(long, value_name = "R", default_value_t = 0)]
     run: u32,
@@ -34,18 +34,17 @@ pub(super) struct TraceArguments {
     /// The maximum number of events
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     max_events: u32,
-    /// The file to write; an earlier trace is replaced [default: standard output]
-    #[arg(long, short, value_name = "FILE", default_value = "-", hide_default_value = true)]
-    out: PathBuf,
-    /// Print only errors to standard error
-    #[arg(long, short)]
-    quiet: bool,
 }
 
-pub(super) fn trace(arguments: &TraceArguments) -> Result<Status, Error> {
-    let TraceArguments { run, from, until, quiet, .. } = *arguments;
+pub(super) fn trace(
+    file: &Path,
+    scenario: ScenarioInput,
+    arguments: &TraceOptions,
+    options: &ExperimentOptions,
+) -> Result<Status, Error> {
+    let TraceOptions { run, from, until, .. } = *arguments;
     let request = TraceRequest {
-        scenario: arguments.scenario.read()?,
+        scenario,
         run,
         from,
         until,
@@ -56,13 +55,19 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<Status, Error> {
             .or(arguments.among.clone().map(TracedNodes::Among)),
         max_events: arguments.max_events as usize,
     };
-    let write =
-        output_target(&arguments.out, TRACE_SIGNATURE, "use another name, such as trace.json")?;
-    let (text, note) =
-        with_progress(Session::new(), quiet, |session| commands::trace(&request, session))?;
+
+    let quiet = options.output.quiet;
+    let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.json")?;
+    let (text, note) = with_progress(options.resources.session(), quiet, |session| {
+        commands::trace(&request, session)
+    })?;
     write(&text)?;
     if let Some(note) = note.filter(|_| !quiet) {
         print_to_stderr(note);
     }
     Ok(Status::Success)
+}
+
+fn parse_time(text: &str) -> Result<Span, String> {
+    text.parse().map_err(|error| format!("{error}"))
 }

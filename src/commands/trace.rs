@@ -1,5 +1,5 @@
-//! `trace`: all events of one run, or of a part of it. Its result is a file for other programs, not
-//! a report.
+//! `run --trace`: all events of one run, or of a part of it. Its result is a file for other
+//! programs, not a report.
 
 use std::io;
 use std::sync::Arc;

@@ -649,7 +649,7 @@ fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
         ),
         ("tune restart-loop --set conditions={name='none'}", "is killed again before it is back"),
         ("why fencing", "Then an action killed n0."),
-        ("trace fencing", "\"by_action\":true"),
+        ("run fencing --trace -", "\"by_action\":true"),
         ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),
         (
             "check paused-lease-holder --set topology.renew_deadline=1ms",

@@ -109,7 +109,7 @@ fn only_large_clusters_are_sampled_and_the_output_says_so() {
             "{text}"
         );
     }
-    for command in ["why --crash 1", "trace --from 10s --max-events 100000"] {
+    for command in ["why --crash 1", "run --trace - --from 10s --max-events 100000"] {
         let text = hbsim_ok(
             &format!("{command} benches/large.toml --nodes 1001 {small}")
                 .split(' ')

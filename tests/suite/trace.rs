@@ -1,4 +1,4 @@
-//! `hbsim trace`: the events of one run as JSON lines.
+//! `hbsim run --trace`: the events of one run as JSON lines.
 
 use std::fs;
 
@@ -11,9 +11,9 @@ use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
 /// A small scenario whose region names contain special characters.
 const TINY: &str = "tests/data/trace/tiny.toml";
 
-/// Runs `hbsim trace`, which must print no notes.
+/// Runs `hbsim run --trace`, which must print no notes.
 fn trace(arguments: &[&str]) -> String {
-    let output = hbsim_ok(&[&["trace"], arguments].concat());
+    let output = hbsim_ok(&[&["run", "--trace=-"], arguments].concat());
     assert_eq!(output.stderr, "", "{arguments:?}");
     output.stdout
 }
@@ -108,7 +108,7 @@ fn a_probe_that_begins_while_the_output_is_blocked_leaves_when_the_pause_ends() 
 
 #[test]
 fn a_trace_with_too_many_events_is_cut_with_a_note() {
-    let trace = ["trace", TINY, "--max-events", "10"];
+    let trace = ["run", "--trace=-", TINY, "--max-events", "10"];
     let output = hbsim_ok(&trace);
     assert!(
         output.stderr.starts_with("note: the trace contains the first 10 of "),
@@ -134,8 +134,17 @@ fn the_note_suggests_only_options_that_help() {
     for (until, limit, has_later_events, max_lines) in
         [("60s", "200", false, 102), ("61s", "10", true, 12)]
     {
-        let trace =
-            ["trace", utf8(&file), "--from", "60s", "--until", until, "--max-events", limit];
+        let trace = [
+            "run",
+            "--trace=-",
+            utf8(&file),
+            "--from",
+            "60s",
+            "--until",
+            until,
+            "--max-events",
+            limit,
+        ];
         let output = hbsim_ok(&trace);
         assert!(output.stdout.lines().count() <= max_lines, "{}", output.stdout);
         for words in
@@ -174,9 +183,10 @@ fn invalid_arguments_are_rejected_with_help() {
         (&["--run", "1"], "there is no run 1", "--replications"),
         (&["--from", "soon"], "invalid value 'soon'", "--from"),
         (&["--of", "n0", "--among", "n1"], "cannot be used with", "--among"),
+        (&["--format", "csv"], "cannot be used with", "--trace"),
         (&["--max-events", "0"], "invalid value '0'", "--max-events"),
     ] {
-        let output = hbsim(&[&["trace", TINY], arguments].concat());
+        let output = hbsim(&[&["run", "--trace=-", TINY], arguments].concat());
         assert_eq!(
             (output.code, output.stdout.as_str()),
             (Some(2), ""),
@@ -201,13 +211,22 @@ fn out_writes_a_complete_file_or_none() {
     let [file, in_missing_folder] =
         ["trace.json", "missing/trace.json"].map(|name| folder.join(name));
     for _ in 0..2 {
-        assert_eq!(trace(&[TINY, "--out", utf8(&file)]), "");
+        assert_eq!(hbsim_ok(&["run", TINY, "--trace", utf8(&file)]).stdout, "");
         assert_eq!(fs::read_to_string(&file).expect("the file"), trace(&[TINY]));
     }
     for path in [&in_missing_folder, &folder] {
-        let output = hbsim(&["trace", TINY, "-o", utf8(path)]);
+        let output = hbsim(&["run", TINY, "--trace", utf8(path)]);
         assert_eq!(output.code, Some(3), "{}", output.stderr);
         assert!(output.stderr.starts_with("error: cannot write "), "{}", output.stderr);
     }
     assert_eq!(fs::read_dir(&folder).expect("the folder can be read").count(), 1);
+}
+
+#[test]
+fn the_options_of_a_trace_need_one() {
+    for option in ["--run=0", "--from=1s", "--until=9s", "--of=n0", "--among=n0", "--max-events=9"]
+    {
+        let output = hbsim(&["run", TINY, option]);
+        assert!(output.code == Some(2) && output.stderr.contains("--trace"), "{option}");
+    }
 }

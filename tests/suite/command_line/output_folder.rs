@@ -213,7 +213,7 @@ fn files_that_hbsim_did_not_write_are_never_replaced() {
     for arguments in [
         &["run", utf8(&scenario), "--report", utf8(&scenario)][..],
         &["run", utf8(&scenario), "--report", utf8(&link)],
-        &["trace", utf8(&scenario), "-o", utf8(&scenario)],
+        &["run", utf8(&scenario), "--trace", utf8(&scenario)],
         &["report", utf8(&out), "-o", utf8(&notes)],
         &["report", utf8(&out), "-o", utf8(&out.join("summary.csv"))],
         &["sweep", utf8(&scenario), "--sweep", "seed=1,2", "--out", utf8(&out)],

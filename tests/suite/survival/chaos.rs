@@ -23,7 +23,7 @@ const COMMANDS: [(&str, &str); 8] = [
     ("compare run.toml first --replications 3 --out out --resume --format csv", "out"),
     ("tune run.toml --detect mean<9s --out out --resume", "out"),
     ("report results -o out.html", "out.html"),
-    ("trace run.toml -o out.json", "out.json"),
+    ("run run.toml --trace out.json", "out.json"),
 ];
 
 /// What happens to a process.

@@ -180,7 +180,7 @@ fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
         ("compare", run, &[], "compare small.toml small.toml --out out", "out"),
         ("tune", run, &[], "tune small.toml --detect mean<9s --out out", "out"),
         ("report", run, other_run, "report out -o report.html", "report.html"),
-        ("trace", run, &[], "trace small.toml -o trace.json", "trace.json"),
+        ("trace", run, &[], "run small.toml --trace trace.json", "trace.json"),
     ] {
         let folder = TestFolder::with_scenario(&format!("disk-{name}"), scenario);
         let threads =
