@@ -16,7 +16,6 @@ mod help;
 mod inputs;
 mod list;
 mod manual;
-mod measure;
 mod merge;
 mod new;
 mod play;
@@ -72,12 +71,10 @@ enum Command {
     List(list::ListArguments),
     /// Write a commented scenario to start from
     New(new::NewArguments),
-    /// Print a scenario
+    /// Print a scenario, or the conditions that your logs show
     Show(show::ShowArguments),
     /// Find errors in a scenario, and estimate its cost
     Check(check::CheckArguments),
-    /// Turn ping and garbage collection logs into conditions for --in
-    Measure(measure::MeasureArguments),
     /// Explain one wrong opinion or one detection, event by event
     Why(why::WhyArguments),
     /// Show what theory predicts for a scenario, with formulas
@@ -137,7 +134,6 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::Sweep(arguments) => sweep::sweep(arguments),
         Command::Tune(arguments) => tune::tune(arguments),
         Command::Play(arguments) => play::play(arguments),
-        Command::Measure(arguments) => measure::measure(arguments),
         Command::Merge(arguments) => merge::merge(arguments),
         Command::Shard(arguments) => shard::shard(arguments),
         Command::Compare(arguments) => compare::compare(arguments),

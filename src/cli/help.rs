@@ -7,7 +7,7 @@ use clap::Command;
 /// The commands by purpose. The everyday ones come first.
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["run", "sweep", "tune", "compare", "play"]),
-    ("Find or write a scenario", &["list", "new", "show", "check", "measure"]),
+    ("Find or write a scenario", &["list", "new", "show", "check"]),
     ("Understand a result", &["why", "explain", "report"]),
     ("Other commands", &["merge", "schema", "completions", "man"]),
 ];

@@ -22,18 +22,18 @@ const MAX_LOG_BYTES: u64 = 512 << 20;
 #[derive(Debug, Args)]
 pub(super) struct ScenarioArguments {
     /// A scenario file, the name of a built-in scenario, or - for standard input
-    pub(super) scenario: String,
+    scenario: String,
     #[command(flatten)]
-    pub(super) overrides: Overrides,
+    overrides: Overrides,
 }
 
 /// Changes to a scenario.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct Overrides {
-    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure.
+    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim show.
     /// Logs are added to them [default with logs: zone]
     #[arg(long = "in", value_name = "CONDITIONS")]
-    conditions: Option<String>,
+    pub(super) conditions: Option<String>,
     #[command(flatten)]
     pub(super) logs: LogFiles,
     /// Change a value, such as topology.interval=2s, or a setting of a real system, such as
@@ -88,6 +88,11 @@ impl Overrides {
             .map(|set| Assignment::parse("--set", set))
             .collect::<Result<_, _>>()?;
         Ok(ScenarioInput { conditions, set, nodes, seed, replications, ..ScenarioInput::default() })
+    }
+
+    /// Whether there are options besides the conditions and the logs.
+    pub(super) fn changes_keys(&self) -> bool {
+        !self.sets.is_empty() || self.seed.is_some() || self.nodes.or(self.replications).is_some()
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -1,46 +1,88 @@
-//! `hbsim show`: prints a scenario, optionally with all defaults.
+//! `hbsim show`: prints a scenario, or the conditions that logs show.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::inputs::ScenarioArguments;
-use super::printing::{Status, print};
+use super::inputs::{Overrides, read_conditions, read_scenario};
+use super::printing::{Status, print, print_to_stderr};
 use crate::base::error::Error;
+use crate::base::files::create_new;
+use crate::commands::{Request, Session};
 use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct ShowArguments {
+    /// A scenario file, the name of a built-in scenario or of conditions, or - for standard input.
+    /// Without it, the logs of --ping and --gc become conditions for --in
+    #[arg(required_unless_present_any = ["ping", "gc"])]
+    scenario: Option<String>,
     #[command(flatten)]
-    scenario: ScenarioArguments,
+    overrides: Overrides,
     /// Include all defaults
-    #[arg(long)]
+    #[arg(long, requires = "scenario")]
     resolved: bool,
+    /// The file to write; it must not exist yet [default: standard output]
+    #[arg(long, short, value_name = "FILE")]
+    out: Option<PathBuf>,
 }
 
 pub(super) fn show(arguments: &ShowArguments) -> Result<Status, Error> {
-    let ScenarioArguments { scenario: name, overrides } = &arguments.scenario;
+    let text = match &arguments.scenario {
+        Some(name) => scenario_text(name, arguments)?,
+        None => measured_conditions(&arguments.overrides)?,
+    };
+    match &arguments.out {
+        Some(file) if file != Path::new("-") => {
+            create_new(file, &text)?;
+            Ok(Status::Success)
+        }
+        _ => print(text),
+    }
+}
+
+fn scenario_text(name: &str, arguments: &ShowArguments) -> Result<String, Error> {
+    let ShowArguments { overrides, resolved, .. } = arguments;
     if !Path::new(name).exists() {
         // The files of built-in scenarios can be printed, too, so that users can copy them together
         // with the scenario.
-        if let Some(text) = built_in::find_file(name).filter(|_| !arguments.resolved) {
-            return print(text);
+        if !resolved && let Some(text) = built_in::find_file(name) {
+            return Ok(text.to_owned());
         }
         if let Some(conditions) = built_in::find_conditions(name) {
-            let reason =
-                "conditions are not a scenario, so they can only be printed without options";
-            let has_options = arguments.resolved || !overrides.is_empty();
-            return if has_options { Err(Error::invalid(reason)) } else { print(conditions.text) };
+            if *resolved || !overrides.is_empty() {
+                return Err(Error::invalid(
+                    "conditions are not a scenario, so they can only be printed without options",
+                )
+                .with_help(format!("to add logs to them, write --in {name}")));
+            }
+            return Ok(conditions.text.to_owned());
         }
     }
-    let input = arguments.scenario.read()?;
-    if arguments.resolved {
-        return print(input.resolved()?.text);
+
+    let input = read_scenario(name, overrides.read()?)?;
+    if *resolved {
+        return Ok(input.resolved()?.text);
     }
     if !overrides.is_empty() {
         return Err(Error::invalid("show prints the original file")
-            .with_help("add --resolved to apply --set, --nodes, --seed and --replications"));
+            .with_help("add --resolved to apply options such as --set, --nodes and --ping"));
     }
     input.read_first_cell()?;
-    print(input.text)
+    Ok(input.text)
+}
+
+fn measured_conditions(overrides: &Overrides) -> Result<String, Error> {
+    if overrides.changes_keys() {
+        return Err(Error::invalid("--set, --nodes, --seed and --replications need a scenario")
+            .with_help("leave them out, or name a scenario first and add --resolved"));
+    }
+    let (ping, gc) = overrides.logs.read()?;
+    let base = overrides.conditions.as_deref().map(read_conditions).transpose()?;
+
+    let report = Session::new().answer(&Request::Measure { ping, gc, base })?;
+    for remark in &report.remarks {
+        print_to_stderr(&remark.text);
+    }
+    Ok(report.to_text(false))
 }

@@ -1,4 +1,4 @@
-//! `measure`: turns logs into conditions.
+//! `show --ping` and `show --gc`: turns logs into conditions.
 
 use std::path::Path;
 

@@ -16,7 +16,7 @@ use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 
 crate::table! {
-    /// Each affected node experiences the events of a log, again and again. `hbsim measure` writes
+    /// Each affected node experiences the events of a log, again and again. `hbsim show` writes
     /// such faults.
     pub struct Replay(context: FaultReadContext<'_>) {
         /// The affected nodes.

@@ -1,4 +1,4 @@
-//! `--in`, `--ping`, `--gc` and `hbsim measure`.
+//! `--in`, `--ping`, `--gc` and `hbsim show`.
 
 use std::fs;
 use std::io::Write;
@@ -38,7 +38,7 @@ fn a_resolved_scenario_has_the_faults_of_its_conditions_once() {
 #[test]
 fn a_file_of_measure_is_the_same_as_its_logs_and_is_not_overwritten() {
     let file = scratch("measure").join("mine.toml");
-    let measure = [&["measure", "--out", utf8(&file)], &LOGS[..]].concat();
+    let measure = [&["show", "--out", utf8(&file)], &LOGS[..]].concat();
     assert!(hbsim_ok(&measure).stderr.contains("ping.log: 180 pings"));
     assert_eq!(
         resolved(&["first", "--in", utf8(&file)]),
@@ -75,7 +75,7 @@ fn measured_conditions_say_what_they_rest_on() {
         (&["--in", "quiet"], "judged by gc.log alone (17.1 min)", false, 0.0001),
     ] {
         let file: toml::Table =
-            hbsim_ok(&[&["measure"], &LOGS[2..], base].concat()).stdout.parse().expect("TOML");
+            hbsim_ok(&[&["show"], &LOGS[2..], base].concat()).stdout.parse().expect("TOML");
         assert_eq!(file["about"].as_str(), Some(about));
         assert_eq!(file["estimated"].as_bool(), Some(estimated), "{about}");
         assert_eq!(file["loss"].as_float(), Some(loss), "{about}");
@@ -90,11 +90,11 @@ fn several_and_gzipped_logs_are_read() {
     let (packed, file) = (encoder.finish().expect("it is in memory"), folder.join("gc.log.1.gz"));
     fs::write(&file, &packed).expect("it can be written");
     for files in [&[LOGS[3], utf8(&file)][..], &[LOGS[3], "--gc", utf8(&file)]] {
-        let notes = hbsim_ok(&[&["measure", "--gc"], files].concat()).stderr;
+        let notes = hbsim_ok(&[&["show", "--gc"], files].concat()).stderr;
         assert!(notes.starts_with("gc.log (and 1 more file): 236 pauses in 34.2 min."), "{notes}");
     }
     fs::write(&file, &packed[..packed.len() / 2]).expect("it can be written");
-    let truncated = hbsim(&["measure", "--gc", utf8(&file)]);
+    let truncated = hbsim(&["show", "--gc", utf8(&file)]);
     assert!(
         truncated.code == Some(2) && truncated.stderr.contains("cannot read"),
         "{}",
@@ -118,7 +118,7 @@ fn the_time_between_two_files_of_pings_is_a_silence_unless_it_is_long() {
             fs::write(file, (start..start + 100).map(reply).collect::<String>())
                 .expect("it can be written");
         }
-        let notes = hbsim_ok(&["measure", "--ping", utf8(&files[0]), utf8(&files[1])]).stderr;
+        let notes = hbsim_ok(&["show", "--ping", utf8(&files[0]), utf8(&files[1])]).stderr;
         assert!(notes.replace('\n', " ").contains(note), "{notes}");
     }
 }
@@ -175,13 +175,11 @@ fn wrong_conditions_and_logs_are_refused() {
             &["run", "first", "--in", "scenarios/first.toml"],
             "`duration` is not a key of [conditions]",
         ),
-        (
-            &["measure", "--in", "scenarios/first.toml", "--gc", LOGS[3]],
-            "not a conditions file: line",
-        ),
+        (&["show", "--in", "scenarios/first.toml", "--gc", LOGS[3]], "not a conditions file: line"),
         (&["run", "first", "--ping", LOGS[3]], "gc.log holds no replies"),
         (&["run", "zone"], "--in zone"),
-        (&["measure"], "--ping"),
+        (&["show"], "<SCENARIO>"),
+        (&["show", "--gc", LOGS[3], "--nodes", "5"], "need a scenario"),
     ] {
         let output = hbsim(arguments);
         assert!(output.code == Some(2) && output.stderr.contains(error), "{}", output.stderr);

@@ -27,7 +27,7 @@ class ScenarioOptions(TypedDict, total=False):
     """Options that change a scenario."""
 
     conditions: FileName
-    """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim measure`."""
+    """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim show`."""
     ping: FileName | Iterable[FileName]
     """Logs of `ping`."""
     gc: FileName | Iterable[FileName]
