@@ -12,10 +12,10 @@ mod check;
 mod compare;
 mod experiment;
 mod explain;
+mod generate;
 mod help;
 mod inputs;
 mod list;
-mod manual;
 mod merge;
 mod new;
 mod play;
@@ -23,7 +23,6 @@ mod printing;
 mod progress;
 mod report;
 mod run;
-mod schema;
 mod session;
 mod shard;
 mod show;
@@ -83,15 +82,9 @@ enum Command {
     Report(report::ReportArguments),
     /// Combine the parts of a sweep that was split with --shard
     Merge(merge::MergeArguments),
-    /// Print a JSON schema of scenario files, for editors
-    Schema(schema::SchemaArguments),
-    /// Print completions for a shell
-    Completions {
-        /// The shell
-        shell: clap_complete::Shell,
-    },
-    /// Print the manual page
-    Man,
+    /// Print a JSON schema, shell completions or the manual
+    #[command(subcommand)]
+    Generate(generate::GeneratedFile),
     /// Simulate a part of the sweep on standard input
     #[command(hide = true)]
     Shard(Box<shard::ShardArguments>),
@@ -143,10 +136,8 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::Show(arguments) => show::show(arguments),
         Command::List(arguments) => list::list(arguments),
         Command::New(arguments) => new::new(arguments),
-        Command::Schema(arguments) => schema::schema(arguments),
         Command::Why(arguments) => why::why(arguments),
-        Command::Completions { shell } => manual::completions(Cli::command(), *shell),
-        Command::Man => manual::man(Cli::command()),
+        Command::Generate(file) => generate::generate(file, Cli::command()),
     }
 }
 

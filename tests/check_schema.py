@@ -25,7 +25,7 @@ def hbsim(*arguments: str) -> str:
 
 
 def validator(subject: str) -> Draft7Validator:
-    schema = json.loads(hbsim("schema", subject))
+    schema = json.loads(hbsim("generate", "schema", subject))
     Draft7Validator.check_schema(schema)
     return Draft7Validator(schema)
 

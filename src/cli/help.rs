@@ -9,7 +9,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["run", "sweep", "tune", "compare", "play"]),
     ("Find or write a scenario", &["list", "new", "show", "check"]),
     ("Understand a result", &["why", "explain", "report"]),
-    ("Other commands", &["merge", "schema", "completions", "man"]),
+    ("Other commands", &["merge", "generate"]),
 ];
 
 const EXAMPLES: &str = "  hbsim run first
@@ -25,7 +25,7 @@ pub(super) fn with_grouped_commands(program: Command) -> Command {
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let (name, about) =
                 (command.get_name(), command.get_about().cloned().unwrap_or_default());
-            let _ = writeln!(groups, "  {literal}{name:11}{literal:#}  {about}");
+            let _ = writeln!(groups, "  {literal}{name:8}{literal:#}  {about}");
         }
         groups.push('\n');
     }

@@ -4,8 +4,8 @@ use crate::program::hbsim_ok;
 
 #[test]
 fn the_schema_has_a_version_and_an_identifier() {
-    let schema = hbsim_ok(&["schema"]).stdout;
-    assert_eq!(schema, hbsim_ok(&["schema", "scenarios"]).stdout);
+    let schema = hbsim_ok(&["generate", "schema"]).stdout;
+    assert_eq!(schema, hbsim_ok(&["generate", "schema", "scenarios"]).stdout);
     assert!(!schema.contains("Not described yet."), "a key has no description");
     for line in [
         "\"$schema\": \"http://json-schema.org/draft-07/schema#\"",
@@ -19,7 +19,7 @@ fn the_schema_has_a_version_and_an_identifier() {
 #[test]
 fn descriptions_contain_the_values_and_the_default() {
     let schema: serde_json::Value =
-        serde_json::from_str(&hbsim_ok(&["schema"]).stdout).expect("JSON");
+        serde_json::from_str(&hbsim_ok(&["generate", "schema"]).stdout).expect("JSON");
     for (table, key, words) in [
         ("TopologyConfig", "catch_up", "\"one\" or \"none\" or \"all\". Default: `\"one\"`."),
         ("TopologyConfig", "fanout", "- kind `gossip`: How many nodes"),

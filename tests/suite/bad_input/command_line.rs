@@ -75,7 +75,7 @@ fn wrong_usage_is_rejected() {
         &["run", "no-such-scenario"],
         &["run", "frist"],
         &["show", "first", "--set", "seed=2"],
-        &["completions", "clam"],
+        &["generate", "completions", "clam"],
         &["explain"],
         &["explain", "first", "--format", "csv"],
     ] {

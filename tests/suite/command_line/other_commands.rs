@@ -1,4 +1,4 @@
-//! The commands `check`, `show`, `list`, `new`, `completions` and `man`.
+//! The commands `check`, `show`, `list`, `new` and `generate`.
 
 use std::fs;
 use std::path::Path;
@@ -291,7 +291,7 @@ fn completions_and_the_manual_contain_the_commands() {
     for (shell, start) in
         [("bash", "complete -F"), ("zsh", "#compdef hbsim"), ("fish", "complete -c hbsim")]
     {
-        let script = hbsim_ok(&["completions", shell]).stdout;
+        let script = hbsim_ok(&["generate", "completions", shell]).stdout;
         for word in [
             start,
             "run",
@@ -307,7 +307,7 @@ fn completions_and_the_manual_contain_the_commands() {
             assert!(script.contains(word), "{shell}: {word}");
         }
     }
-    let manual = hbsim_ok(&["man"]).stdout;
+    let manual = hbsim_ok(&["generate", "man"]).stdout;
     assert!(
         manual.contains(".TH hbsim") && manual.to_lowercase().contains("exit codes"),
         "{manual}"

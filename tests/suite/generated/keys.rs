@@ -111,7 +111,8 @@ impl<'a> Keys<'a> {
 
 #[test]
 fn the_generator_sets_every_key_that_affects_the_simulation() {
-    let schema: Value = serde_json::from_str(&hbsim_ok(&["schema"]).stdout).expect("JSON");
+    let schema: Value =
+        serde_json::from_str(&hbsim_ok(&["generate", "schema"]).stdout).expect("JSON");
     let [mut declared, mut set] =
         [(); 2].map(|()| Keys { schema: &schema, found: BTreeSet::new() });
     declared.add_keys("Scenario", &schema, None);

@@ -1,0 +1,63 @@
+//! `hbsim generate`: prints files for editors, shells and `man`.
+
+use clap::{Command, Subcommand, ValueEnum};
+
+use super::printing::{Status, print};
+use crate::base::error::Error;
+use crate::model::scenario::{conditions_schema, scenario_schema};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum GeneratedFile {
+    /// A JSON schema, for editors
+    Schema {
+        /// The kind of file
+        #[arg(value_enum, default_value_t = SchemaSubject::Scenarios)]
+        what: SchemaSubject,
+    },
+    /// Completions for a shell
+    Completions {
+        /// The shell
+        shell: clap_complete::Shell,
+    },
+    /// The manual pages
+    Man,
+}
+
+/// Kinds of files with a schema.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum SchemaSubject {
+    /// Scenarios and sweeps
+    Scenarios,
+    /// Conditions for --in
+    Conditions,
+}
+
+pub(super) fn generate(file: &GeneratedFile, program: Command) -> Result<Status, Error> {
+    match file {
+        GeneratedFile::Schema { what: SchemaSubject::Scenarios } => print(scenario_schema()),
+        GeneratedFile::Schema { what: SchemaSubject::Conditions } => print(conditions_schema()),
+        GeneratedFile::Completions { shell } => completions(program, *shell),
+        GeneratedFile::Man => man(program),
+    }
+}
+
+fn completions(mut all: Command, shell: clap_complete::Shell) -> Result<Status, Error> {
+    let mut text = Vec::new();
+    clap_complete::generate(shell, &mut all, "hbsim", &mut text);
+    print(String::from_utf8_lossy(&text))
+}
+
+fn man(mut all: Command) -> Result<Status, Error> {
+    let mut text = Vec::new();
+    all.build();
+    // One page for the program, then one for each command.
+    let commands = all
+        .get_subcommands()
+        .filter(|command| command.get_name() != "help" && !command.is_hide_set());
+    for page in std::iter::once(&all).chain(commands) {
+        clap_mangen::Man::new(page.clone())
+            .source(concat!("hbsim ", env!("CARGO_PKG_VERSION")))
+            .render(&mut text)?;
+    }
+    print(String::from_utf8_lossy(&text))
+}
