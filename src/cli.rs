@@ -104,11 +104,15 @@ pub fn main() -> ExitCode {
     })
 }
 
+fn program() -> clap::Command {
+    help::with_grouped_commands(Cli::command()).mut_subcommands(help::with_grouped_options)
+}
+
 /// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option
 /// takes one file.
 fn parse_arguments() -> Cli {
     let parse = |program: clap::Command| Cli::from_arg_matches(&program.try_get_matches()?);
-    parse(help::with_grouped_commands(Cli::command())).unwrap_or_else(|error| {
+    parse(program()).unwrap_or_else(|error| {
         if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
             error.exit();
         }
@@ -137,7 +141,7 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::List(arguments) => list::list(arguments),
         Command::New(arguments) => new::new(arguments),
         Command::Why(arguments) => why::why(arguments),
-        Command::Generate(file) => generate::generate(file, Cli::command()),
+        Command::Generate(file) => generate::generate(file, program()),
     }
 }
 

@@ -16,7 +16,7 @@ use crate::commands::{self, ScenarioInput, TRACE_SIGNATURE, TraceRequest, Traced
 #[group(requires = "trace")]
 pub(super) struct TraceOptions {
     /// The run: its number in the column `run` of the tables
-    #[arg(long, value_name = "R", default_value_t = 0)]
+    #[arg(id = "traced_run", long = "run", value_name = "R", default_value_t = 0)]
     run: u32,
     /// The start of the trace, such as 90s [default: the start of the run]
     #[arg(long, value_name = "T", value_parser = parse_time)]

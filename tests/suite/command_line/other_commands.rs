@@ -347,6 +347,14 @@ fn the_help_begins_with_examples_that_work_and_the_everyday_commands() {
 }
 
 #[test]
+fn the_help_of_a_command_begins_with_the_everyday_options() {
+    let help = hbsim_ok(&["run", "--help"]).stdout;
+    let parts =
+        ["Options:", "--set", "--out", "Network and pauses:", "Large simulations:", "--threads"];
+    assert!(parts.map(|part| help.find(part).expect(part)).is_sorted(), "{help}");
+}
+
+#[test]
 fn more_details_are_only_offered_if_there_are_some() {
     for (arguments, last_line) in [
         (["run", "game"], "More with --all, charts with --report FILE.html."),
