@@ -6,6 +6,9 @@
 //!
 //! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of
 //! [`WORDS`].
+//!
+//! Tests name the seeds that once failed, so a seed must keep its scenario. That is why a deleted
+//! key leaves an empty setting or choice, which draws the same random numbers.
 
 use hbsim::internals::{Document, Random, RandomPurpose, RandomStreams, Scenario};
 use toml::{Table, Value};
@@ -50,7 +53,7 @@ const DETECTION: &[&str] = &[
     "detector = { check = { every = '1s' }, timestamp = 'noticed' }",
     "detector.at_deadline = <'in-time'|'late'>",
     "detector.timestamp = <'arrival'|'sent'>",
-    "detector.late_heartbeats = <'ignore'|'count'>",
+    "<|>",
     "detector.cutoff = <'150ms'|'2s'>",
     "detector.margin = '300ms'",
     "detector.count_by = <'elapsed'|'ticks'>",
@@ -65,7 +68,7 @@ const DETECTION: &[&str] = &[
     "detector.max_interval = '2s'",
     "detector.outages = <'learn'|'skip'>",
     "detector = { min = '2s', max = '6s' }",
-    "detector = { hold = '20s', lower_by = 0.5 }",
+    "detector = { hold = '20s' }",
     "verdict.confirm_after = <'300ms'|'1s'>",
     "verdict.probation = <'1s'|'4s'>",
     "verdict.successes = <2|3>",
@@ -115,7 +118,7 @@ const SETTINGS: &[&str] = &[
     "topology.push_pull_interval = <'0s'|'10s'>",
     "topology.gossip_to_dead = <'5s'|'1h'>",
     "topology = { reconnect_interval = <'4s'|'30s'><|, gossip_to_dead = '3s'> }",
-    "topology = { tcp_fallback = true<|, tcp_fallback_rto = '50ms'> }",
+    "topology = { tcp_fallback = true<|> }",
     "topology = { coordinators = 2<|, takeover_timeout = '2s', election_delay = '1s'> }",
     "topology = { globals = <2|3>, quorum = <1|2> }",
     "topology.uplink = { interval = <'2s'|'5s'>, report = <'event'|'periodic'> }",
@@ -136,7 +139,7 @@ const SETTINGS: &[&str] = &[
     "network.latency = LATENCY",
     "network.loss = <0.01|0.05>",
     "network.loss = <0.01|0.2>",
-    "network.duplicate = 0.1",
+    "",
     "network.bursts = BURSTS",
     "network.transport = <'udp'|'tcp'>",
     "network = { transport = 'tcp', rto = '700ms' }",
@@ -197,8 +200,7 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'crash', nodes = NODES, TIMING",
             "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
             "kind = 'hang', nodes = NODES, TIMING",
-            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|, \
-             receive_buffer = 2>, TIMING",
+            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|>, TIMING",
             "kind = 'pause', nodes = NODES, scope = <'process'|'application'|'io'|'io'>, TIMING",
             "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = \
              '300ms' }>, TIMING",
@@ -241,7 +243,7 @@ const WORDS: &[(&str, &[&str])] = &[
         "LINK",
         &[
             "loss = <0.1|0.3><|, transport = 'tcp'|, transport = 'tcp', rto = '500ms'>",
-            "<latency = LATENCY|bursts = BURSTS|duplicate = 0.2>",
+            "<latency = LATENCY|bursts = BURSTS|transport = 'udp'>",
         ],
     ),
     (

@@ -19,7 +19,7 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
-/// Duplicates multiplied the requests for a lease without end. And a write may wait for nodes that
+/// Late replies multiplied the requests for a lease. And a write may wait for nodes that
 /// restart. Verdicts came after a join or a restart. Requests waited through two troubles in a row,
 /// or for a process that ended.
 #[test]
@@ -61,7 +61,7 @@ fn simulate(scenario: &Scenario) -> RunRecord {
     run_alone(scenario, 0, &RunControl::default()).expect("nothing stops it")
 }
 
-/// Each message was delivered, lost, blocked or dropped. A duplicated message counts once or twice.
+/// Each message was delivered, lost, blocked or dropped.
 ///
 /// No message may be on its way at the end. So all nodes crash long before, and nothing replaces
 /// them. `None` if the scenario cannot be changed like that.
@@ -70,16 +70,12 @@ fn assert_all_messages_are_counted(generated: &Generated) -> Option<()> {
         faults = [{ kind = 'crash', nodes = 'everybody', at = '150s' }]";
     let quiet_at_end =
         generated.changed(&["topology.replaced_after", "actions", "clients"], ending)?;
-    let copies = if generated.text().contains("duplicate") { 2 } else { 1 };
     let traffic = simulate(&quiet_at_end.scenario).traffic;
     for (kind, name) in traffic.kinds.iter().enumerate() {
         let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];
         let (sent, ended) =
             (traffic.sent[kind], ends.iter().map(|counts| counts[kind]).sum::<u64>());
-        assert!(
-            (sent..=copies * sent).contains(&ended),
-            "{name}: {sent} sent, {ended} counted: {traffic:?}"
-        );
+        assert_eq!(sent, ended, "{name}: {traffic:?}");
     }
     Some(())
 }
