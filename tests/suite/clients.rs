@@ -471,7 +471,7 @@ fn in_scenarios_with_faults_the_history_has_the_false_downtime_and_clients_chang
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_digest() {
     assert!(compare_with_and_without_clients("") > 40);
 }

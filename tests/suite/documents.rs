@@ -301,7 +301,7 @@ fn commands_in_the_documentation_work_as_shown() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn long_commands_in_the_documentation_work_as_shown() {
     if !is_rewriting() {
         test_documentation(Selection::Long);

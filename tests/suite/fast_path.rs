@@ -47,7 +47,7 @@ fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn all_built_in_scenarios_have_the_same_results() {
     compare_built_in_scenarios(|_| true);
 }

@@ -111,7 +111,7 @@ fn the_sampled_rate_agrees_with_long_runs_for_monitors() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_sampled_rate_agrees_with_long_runs_for_every_topology() {
     for (_, cluster) in CLUSTERS {
         Experiment::new(program(), cluster).assert_agreement();
@@ -119,7 +119,7 @@ fn the_sampled_rate_agrees_with_long_runs_for_every_topology() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
     const SEEDS: u32 = 60;
     let mut table = Vec::new();
@@ -142,7 +142,7 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
 /// These rates are too low for the first look at the time between faults. So they are extrapolated,
 /// or counted for longer.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_rate_of_chance_losses_is_neither_too_low_nor_too_cautious() {
     let (push, bursts) =
         ("topology={kind='centralized'}", "network.bursts={good_to_bad=0.001,bad_to_good=0.5}");

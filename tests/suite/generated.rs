@@ -14,48 +14,68 @@ mod shortcuts;
 mod theory;
 mod topologies;
 
-use std::fs;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::{fs, iter, thread};
 
 pub(crate) use generator::Generated;
 
-/// The seeds of `cargo test`, and those of the nightly checks.
+/// The seeds of `cargo test`, and those of which the long tests take a slice.
 const FEW: Range<u64> = 0..200;
 const MANY: Range<u64> = 200..20_000;
 
-/// Runs a check for the scenario of each seed, and returns its results. The check fails with a
-/// panic.
-fn for_each_scenario<T>(
-    usual: Range<u64>,
+/// Runs a check for the scenario of each seed, on all cores, and returns its results in the order
+/// of the seeds. The check fails with a panic.
+fn for_each_scenario<T: Send>(
+    usual: impl IntoIterator<Item = u64>,
     generate: fn(u64) -> Generated,
-    check: impl Fn(&Generated) -> T,
+    check: impl Fn(&Generated) -> T + Sync,
 ) -> Vec<T> {
-    let (mut results, mut failures) = (Vec::new(), Vec::new());
-    for seed in chosen_seeds().unwrap_or(usual) {
+    let seeds = chosen_seeds().map_or_else(|| Vec::from_iter(usual), Vec::from_iter);
+    let outcomes = Mutex::new(BTreeMap::new());
+    on_all_cores(seeds, &|seed| {
         let generated = generate(seed);
         // It is written first, because a run that never ends reports nothing.
         let file = write_scenario(&generated);
-        match catch_unwind(AssertUnwindSafe(|| check(&generated))) {
-            Ok(result) => {
-                fs::remove_file(file).expect("the file can be removed");
-                results.push(result);
-            }
-            Err(_) => failures.push(format!("seed {seed}: {}", file.display())),
+        let result = catch_unwind(AssertUnwindSafe(|| check(&generated))).ok();
+        if result.is_some() {
+            fs::remove_file(&file).expect("the file can be removed");
+        }
+        outcomes.lock().expect("panics are caught").insert(seed, result.ok_or(file));
+    });
+
+    let (mut results, mut failures) = (Vec::new(), String::new());
+    for (seed, outcome) in outcomes.into_inner().expect("panics are caught") {
+        match outcome {
+            Ok(result) => results.push(result),
+            Err(file) => failures += &format!("\nseed {seed}: {}", file.display()),
         }
     }
-    assert!(
-        failures.is_empty(),
-        "these scenarios fail, for the reasons above:\n{}",
-        failures.join("\n")
-    );
+    assert!(failures.is_empty(), "these scenarios fail, for the reasons above:{failures}");
     results
+}
+
+fn on_all_cores(seeds: Vec<u64>, work: &(dyn Fn(u64) + Sync)) {
+    let seeds = Mutex::new(seeds.into_iter());
+    let next = || seeds.lock().expect("taking a seed cannot panic").next();
+    thread::scope(|scope| {
+        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
+            let worker = thread::Builder::new().name(test_name());
+            worker.spawn_scoped(scope, || iter::from_fn(next).for_each(work)).expect("a thread");
+        }
+    });
+}
+
+fn test_name() -> String {
+    thread::current().name().unwrap_or_default().replace("::", "-")
 }
 
 /// Returns the path of its file.
 fn write_scenario(generated: &Generated) -> PathBuf {
-    let test = std::thread::current().name().unwrap_or_default().replace("::", "-");
+    let test = test_name();
     let file =
         Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}.toml", generated.seed()));
     fs::write(&file, generated.text()).expect("the file can be written");

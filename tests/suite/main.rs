@@ -30,6 +30,7 @@ mod reports;
 mod scenario_notes;
 mod schema;
 mod shared_traffic;
+mod slice;
 mod studies;
 mod survival;
 mod sweeps;

@@ -221,7 +221,7 @@ fn detections_by_healthy(run: &RunRecord, blocked: u32) -> Vec<Vec<f64>> {
 
 /// The paper ran each of its 432 settings ten times. Here each runs once.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn blocked_members_accuse_healthy_ones_as_often_as_in_table_4_of_lifeguard() {
     let mut table = Table::default();
     for (name, lifeguard, published) in

@@ -461,7 +461,7 @@ fn the_servers_were_started_with_the_lines_that_hbsim_prints() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn recommended_settings_keep_their_promises_on_real_servers() {
     let mut checked = Vec::new();
     for (name, preset) in presets() {

@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::golden::assert_stored;
 use crate::library::summary_with;
 use crate::program::{hbsim, hbsim_with_input, project};
+use crate::slice::slice;
 
 const MONTH_S: f64 = 30.0 * 86_400.0;
 
@@ -79,7 +80,7 @@ fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_the
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_answers_to_all_operators_do_the_same() {
     check_answers(|_| true);
 }
@@ -127,7 +128,7 @@ fn the_upper_limits_of_vrrp_are_close_to_counted_false_positives_and_never_lower
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_upper_limits_of_other_presets_are_close_to_counted_false_positives_and_never_lower() {
     check_upper_limits(|system| system != "vrrp");
 }
@@ -225,7 +226,7 @@ fn the_rate_of_a_timeout_just_above_a_host_update_does_not_hang_on_its_length() 
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn no_rate_of_a_preset_or_a_recommendation_hangs_on_the_length_of_a_fault() {
     let systems = built_in::all_scenarios().filter(|one| one.path.starts_with("systems/"));
     let presets = systems
@@ -236,7 +237,7 @@ fn no_rate_of_a_preset_or_a_recommendation_hangs_on_the_length_of_a_fault() {
             changes.as_ref()?.split_whitespace().flat_map(|change| [" --set ", change]).collect();
         Some((format!("{} --nodes {}{changes}", words[0], words[1]), words[2]))
     });
-    check_sensitivity(presets.chain(recommended));
+    check_sensitivity(slice(12, presets.chain(recommended)));
 }
 
 /// Each case has the arguments for a cluster, and its conditions.
@@ -340,7 +341,7 @@ fn check(
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn recommendations_meet_their_goals_in_all_built_in_conditions() {
     // Systems, their nodes, and the goals in quiet and rack, zone, busy and wan: seconds, and false
     // positives a month.

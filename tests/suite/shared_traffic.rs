@@ -247,7 +247,7 @@ fn shared_traffic_gives_the_same_results_for_every_topology() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     let mut groups: Vec<(String, Vec<Scenario>)> = Vec::new();
     for built_in in built_in::all_scenarios() {

@@ -79,7 +79,7 @@ fn assert_none_outdated(outdated: &[String]) {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn studies_are_up_to_date() {
     let studies = studies();
     assert!(studies.len() >= 3, "only {} studies were found", studies.len());

@@ -347,13 +347,13 @@ fn platforms() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn gossip_and_swim() {
     compare("gossip", GOSSIP);
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn gossip_and_swim_in_large_clusters() {
     compare("gossip-large", LARGE_GOSSIP);
 }
@@ -364,13 +364,13 @@ fn coordination_and_consensus() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn data_stores() {
     compare("stores", STORES);
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn load_balancers_and_networks() {
     compare("networks", NETWORKS);
 }

@@ -24,7 +24,7 @@ fn simulate(scenario: &Scenario) -> EngineOutput {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
     for built_in in built_in::all_scenarios() {
         let mut scenario =
@@ -57,7 +57,7 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
     let text = "duration = \"3m\"\ncluster.nodes = 80\ntopology.kind = \"gossip\"\n\
         topology.interval = \"2s\"";

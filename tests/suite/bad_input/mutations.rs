@@ -144,7 +144,7 @@ fn a_damaged_scenario_never_causes_a_panic() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn many_more_damaged_scenarios_never_cause_a_panic() {
     damage_each_scenario(150..1500);
 }

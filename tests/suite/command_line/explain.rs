@@ -95,7 +95,7 @@ const MIN_AGREEING: &[(&str, usize)] = &[
 ];
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn theory_agrees_with_the_simulation_of_every_built_in_scenario() {
     for path in scenarios().iter().filter(|path| !path.starts_with("systems/")) {
         let name = short_name(path);
@@ -255,7 +255,7 @@ const DETECTION: &[(&str, &str, &str, &str, usize)] = &[
 ];
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn theory_gives_the_detection_time_for_the_detection_of_real_systems() {
     for (topology, detector, latency, connections, agreeing) in DETECTION {
         let scenario = format!(

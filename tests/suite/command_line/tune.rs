@@ -81,7 +81,7 @@ fn goals_that_are_not_shown_are_not_met() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
@@ -326,7 +326,7 @@ fn without_goals_the_current_settings_are_reviewed() {
 /// After an outage of 1.7 s, TCP sends again only 3.3 s after its start. The followers then often
 /// elect another leader.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn an_outage_that_causes_an_election_is_not_survived() {
     let outage = &result("etcd-raft --set election-timeout=3400")["current"]["survives_outage_s"];
     assert!(outage.as_f64().is_some_and(|seconds| (1.0..1.7).contains(&seconds)), "{outage}");
@@ -421,7 +421,7 @@ fn the_recommended_scenario_can_be_run() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn simulated_results_do_not_depend_on_the_threads() {
     let [one, two] = [1, 2]
         .map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));

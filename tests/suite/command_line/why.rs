@@ -79,7 +79,7 @@ fn wrong_opinions(out: &Path, arguments: &[&str]) -> Vec<[String; 3]> {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn each_suggested_setting_prevents_the_wrong_opinion() {
     let folder = scratch("why-suggestions");
     for (case, scenario, set) in [

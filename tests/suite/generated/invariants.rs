@@ -10,6 +10,7 @@ use hbsim::internals::{
 use hbsim::{Metric, Span, Time};
 
 use super::{FEW, Generated, MANY, for_each_scenario};
+use crate::slice::slice;
 
 /// Sums of requests are floating-point numbers.
 const ROUNDING: f64 = 1e-9;
@@ -30,12 +31,12 @@ fn all_invariants_hold_where_they_once_failed() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn all_invariants_hold_in_many_more_scenarios() {
-    check(MANY);
+    check(slice(1000, MANY));
 }
 
-fn check(seeds: Range<u64>) {
+fn check(seeds: impl IntoIterator<Item = u64>) {
     let were_counted = for_each_scenario(seeds, Generated::new, check_scenario);
     assert!(
         2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len()

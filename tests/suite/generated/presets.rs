@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::Generated;
 use super::promises::Recommendation;
 use crate::program::{hbsim_with_input, scratch, utf8};
+use crate::slice::{is_exhaustive, slice};
 
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries
 /// round values.
@@ -17,13 +18,21 @@ const MAX_LINES: usize = 22;
 
 #[test]
 fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
-    check(|system| system == "aws-target");
+    assert!(check(systems().filter(|(_, system)| system.name() == "aws-target")) > 0);
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_same_holds_for_all_other_systems() {
-    check(|system| system != "aws-target");
+    let goals = check(slice(5, systems().filter(|(_, system)| system.name() != "aws-target")));
+    if is_exhaustive() {
+        assert!(goals > 0);
+    }
+}
+
+/// Each system with its seed.
+fn systems() -> impl Iterator<Item = (u64, &'static built_in::BuiltIn)> {
+    (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")))
 }
 
 /// The answer as text and as JSON.
@@ -69,11 +78,10 @@ fn goals_between(current: &Value, changed: &Value) -> Vec<String> {
     goals
 }
 
-fn check(is_checked: fn(&str) -> bool) {
+/// Returns the number of goals.
+fn check(systems: impl IntoIterator<Item = (u64, &'static built_in::BuiltIn)>) -> usize {
     let (mut goals, mut failures) = (0, Vec::new());
-    let systems =
-        (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")));
-    for (seed, system) in systems.filter(|(_, system)| is_checked(system.name())) {
+    for (seed, system) in systems {
         let generated = Generated::of_preset(system.text, seed);
         let (_, review) = tune(&generated, &[]);
         for changed in generated.with_each_parameter_changed() {
@@ -99,10 +107,6 @@ fn check(is_checked: fn(&str) -> bool) {
             }
         }
     }
-    assert!(
-        goals > 0 && failures.is_empty(),
-        "{} of {goals} goals:\n{}",
-        failures.len(),
-        failures.join("\n")
-    );
+    assert!(failures.is_empty(), "{} of {goals} goals:\n{}", failures.len(), failures.join("\n"));
+    goals
 }

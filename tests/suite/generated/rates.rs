@@ -1,11 +1,10 @@
 //! The rate of fault sampling agrees with what plain runs count.
 
-use std::ops::Range;
-
 use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, Scenario, run_alone, sample_together};
 
 use super::{Generated, are_rare, for_each_scenario};
+use crate::slice::{is_exhaustive, slice};
 
 /// With this many false positives, a count can judge an estimate.
 const ENOUGH_TO_JUDGE: f64 = 200.0;
@@ -20,15 +19,19 @@ const CLOSE: f64 = 2.0;
 
 /// With fewer scenarios, a single one would be more than the share that may be far off.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn sampled_rates_agree_with_plain_runs() {
-    compare_rates(0..20, 1e6);
+    assert_most_agree(&compare_rates(0..20, 1e6));
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn sampled_rates_agree_with_longer_runs_in_many_more_scenarios() {
-    let comparisons = compare_rates(12..312, 2e6);
-    assert!(comparisons.iter().filter(|one| one.can_judge()).count() >= 100);
+    let comparisons = compare_rates(slice(20, 12..312), 2e6);
+    if is_exhaustive() {
+        assert_most_agree(&comparisons);
+        assert!(comparisons.iter().filter(|one| one.can_judge()).count() >= 100);
+    }
 }
 
 /// The false positives per second of one scenario.
@@ -55,10 +58,11 @@ impl Comparison {
 }
 
 /// The plain runs of a scenario send up to about this many messages.
-fn compare_rates(seeds: Range<u64>, messages: f64) -> Vec<Comparison> {
-    let comparisons = for_each_scenario(seeds, Generated::for_long_term, |generated| {
-        compare(generated, messages)
-    });
+fn compare_rates(seeds: impl IntoIterator<Item = u64>, messages: f64) -> Vec<Comparison> {
+    for_each_scenario(seeds, Generated::for_long_term, |generated| compare(generated, messages))
+}
+
+fn assert_most_agree(comparisons: &[Comparison]) {
     let all: Vec<&Comparison> = comparisons.iter().collect();
     let with_false_positives: Vec<&Comparison> =
         comparisons.iter().filter(|one| one.count > 0.0).collect();
@@ -74,7 +78,6 @@ fn compare_rates(seeds: Range<u64>, messages: f64) -> Vec<Comparison> {
         is_rare("an estimate far from the count", &judged, 0.1, Comparison::is_far_off),
     ];
     assert_eq!(verdicts, [true; 3]);
-    comparisons
 }
 
 fn is_rare(

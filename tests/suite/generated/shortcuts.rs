@@ -1,7 +1,6 @@
 //! The fast path, shared traffic and the followed sample give the results of the plain engine.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use hbsim::Metric;
 use hbsim::internals::{
@@ -10,6 +9,7 @@ use hbsim::internals::{
 
 use super::{FEW, Generated, MANY, for_each_scenario};
 use crate::fast_path::compare_both_ways;
+use crate::slice::{is_exhaustive, slice};
 
 /// How many other detectors share the traffic of a scenario.
 const OTHER_DETECTORS: u64 = 3;
@@ -20,20 +20,23 @@ fn exact_shortcuts_change_no_result() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn exact_shortcuts_change_no_result_in_many_more_scenarios() {
-    compare_exact_shortcuts(MANY);
+    compare_exact_shortcuts(slice(1000, MANY));
 }
 
 #[test]
 fn a_followed_sample_has_the_same_crashes_and_a_true_interval() {
-    compare_followed_samples(0..30);
+    assert_rarely_too_low(&compare_followed_samples(0..30));
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_followed_sample_has_a_true_interval_in_many_more_scenarios() {
-    compare_followed_samples(30..4_000);
+    let is_too_low = compare_followed_samples(slice(150, 30..4_000));
+    if is_exhaustive() {
+        assert_rarely_too_low(&is_too_low);
+    }
 }
 
 /// How much the shortcuts had to do.
@@ -44,7 +47,7 @@ struct Work {
     wrong_opinions: u64,
 }
 
-fn compare_exact_shortcuts(seeds: Range<u64>) {
+fn compare_exact_shortcuts(seeds: impl IntoIterator<Item = u64>) {
     let results = for_each_scenario(seeds, Generated::new, |generated| {
         let mut output = compare_both_ways(&generated.scenario, "the fast path");
         // A slow start turns the fast path off, but the rest of the scenario should be tried with
@@ -107,11 +110,16 @@ fn simulate(scenario: &Scenario, run: u32) -> RunRecord {
     run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")
 }
 
+fn compare_followed_samples(seeds: impl IntoIterator<Item = u64>) -> Vec<bool> {
+    for_each_scenario(seeds, Generated::new, compare_followed_sample)
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
 /// An interval of 95 % may be too low now and then, but never by much.
-fn compare_followed_samples(seeds: Range<u64>) {
+fn assert_rarely_too_low(is_too_low: &[bool]) {
     const MAX_SHARE_TOO_LOW: f64 = 0.05;
-    let results = for_each_scenario(seeds, Generated::new, compare_followed_sample);
-    let is_too_low: Vec<bool> = results.into_iter().flatten().collect();
     let too_low = is_too_low.iter().filter(|is_too_low| **is_too_low).count();
     assert!(!is_too_low.is_empty(), "no scenario can follow a sample");
     assert!(

@@ -1,7 +1,5 @@
 //! No formula of `hbsim explain` disagrees with the simulation. Where it has none, it says so.
 
-use std::ops::Range;
-
 use super::{Generated, for_each_scenario};
 use crate::theory::agreeing_claims;
 
@@ -15,12 +13,12 @@ fn theory_agrees_with_the_simulation() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn theory_agrees_in_many_more_scenarios() {
     check(200..900);
 }
 
-fn check(seeds: Range<u64>) {
+fn check(seeds: impl IntoIterator<Item = u64>) {
     let agreeing =
         for_each_scenario(seeds, with_crashes, |generated| agreeing_claims([generated.text()]));
     let total: usize = agreeing.iter().sum();

@@ -1,16 +1,15 @@
 //! A comparison of topologies either says why it is impossible, or has rows that plain runs repeat.
 
-use std::ops::Range;
-
 use super::{Generated, for_each_scenario};
 use crate::csv_table::CsvTable;
 use crate::program::hbsim_with_input;
+use crate::slice::{is_exhaustive, slice};
 
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
 #[test]
 fn plain_runs_repeat_each_row() {
-    check(0..20);
+    assert_many_were_compared(&for_each_scenario(0..20, Generated::new, compare));
 }
 
 /// The search for timeouts began at zero, and never ended.
@@ -21,13 +20,15 @@ fn swim_without_suspicion_can_be_compared() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
-    check(20..200);
+    let were_compared = for_each_scenario(slice(30, 20..200), Generated::new, compare);
+    if is_exhaustive() {
+        assert_many_were_compared(&were_compared);
+    }
 }
 
-fn check(seeds: Range<u64>) {
-    let were_compared = for_each_scenario(seeds, Generated::new, compare);
+fn assert_many_were_compared(were_compared: &[bool]) {
     let compared = were_compared.iter().filter(|was_compared| **was_compared).count();
     assert!(
         5 * compared >= were_compared.len(),

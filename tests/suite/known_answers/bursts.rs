@@ -19,7 +19,7 @@ const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
 /// losses, A = P L, k losses in a row and v = π (I − L) Aᵏ: wrong opinions per second = v1/η, their
 /// mean duration = η (k + 1) − T + η v A (I − A)⁻¹ 1 / (v1).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn timeout_with_bursts_of_loss() {
     let mut answers = AnswerTable::new("bursts");
     for (seed, row) in (5601..).zip(BURSTS) {

@@ -35,7 +35,7 @@ const SILENT: [([f64; 3], u32, f64, u32); 8] = [
 /// q₁q₂q₃. The timeout is two intervals, so two losses in a row are needed, and qᵢ is the square of
 /// the loss.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn wrong_opinions_with_three_channels() {
     let mut answers = AnswerTable::new("channels");
     for (seed, (silent, required_channels, known, nodes)) in (5701..).zip(SILENT) {

@@ -68,7 +68,7 @@ const DETECTION: [(f64, f64, f64, Distribution, f64, f64); 4] = [
 /// Detection time ≤ δ + η; on average Σ q (1 − q)ᵏ (cₖ² − max(0, cₖ − η)²) / 2η, over cₖ = δ + η −
 /// kη > 0.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn detection_time() {
     let mut answers = AnswerTable::new("freshness-detection");
     for (seed, (interval, shift, loss, latency, mean, sd)) in (8301..).zip(DETECTION) {

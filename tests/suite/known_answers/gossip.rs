@@ -53,7 +53,7 @@ const ALIGNED: [(usize, usize, f64); 9] = [
 /// All nodes gossip at whole seconds, and the member crashes half a second after its last round.
 /// The number of nodes that have received its last heartbeat is a Markov chain, see [`PushRounds`].
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn gossip_with_aligned_rounds() {
     let mut answers = AnswerTable::new("gossip");
     for (seed, &(members, fanout, loss)) in (2101..).zip(&ALIGNED) {
@@ -91,7 +91,7 @@ const RANDOM_PHASES: [(usize, &str, usize, f64); 5] = [
 
 /// No formula is known for random phases, so the times are compared with a reference simulation.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn gossip_with_random_phases() {
     let mut answers = AnswerTable::new("gossip-random-phases");
     for (seed, &(members, exchange, fanout, latency)) in (2201..).zip(&RANDOM_PHASES) {

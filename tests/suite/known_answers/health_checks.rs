@@ -116,7 +116,7 @@ const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
 /// resets the counter. If it decrements it: the mean hitting time of k by a walk that goes up with
 /// probability f, and otherwise down, but not below 0. Checks until up = (1 − sʳ) / ((1 − s) sʳ).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn checks_until_marked_down_and_up() {
     let mut answers = AnswerTable::new("health-checks");
     for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(&COUNTERS) {

@@ -100,7 +100,7 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
 /// coordinator's verdict to the global one is compared; the time before it is known from the rows
 /// without loss.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn detection_time_of_the_global_monitor() {
     const MEMBERS: u32 = 1000;
     let mut answers = AnswerTable::new("hierarchy-detection");

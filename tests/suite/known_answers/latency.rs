@@ -45,7 +45,7 @@ const WITH_LOSS: [(f64, f64, f64); 2] = [(0.1, 5.5e-05, 11.22334), (0.05, 3.2812
 /// Heartbeats every 2 s and a timeout of 10 s. After four losses in a row, the fifth heartbeat is
 /// lost or comes later than usual: P(wrong opinion after a heartbeat) = p⁴ (1 + p) / 2.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn wrong_opinions_with_a_loss_of_5_and_10_percent() {
     let mut answers = AnswerTable::new("latency-packet-loss");
     for &(loss, per_heartbeat, hours) in &WITH_LOSS {

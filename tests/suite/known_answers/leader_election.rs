@@ -40,7 +40,7 @@ const FIRST_FOLLOWER: [(f64, f64, u32, f64); 5] = [
 /// U + T (1 + min of n uniform numbers): mean L − η/2 + T (1 + 1/(n + 1)), variance η²/12 + T² n /
 /// ((n + 1)² (n + 2)).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_first_of_several_followers_detects_the_crash() {
     const CRASHES: u32 = 100;
     const RUNS: u32 = 80;

@@ -40,7 +40,7 @@ const PROBES: [(u32, u32, f64, f64); 4] =
 /// Monitors that probe with their own phases are independent: the share of time is P(at least k of
 /// m), a binomial probability.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_quorum_of_monitors_that_probe() {
     let mut answers = AnswerTable::new("monitors-probes");
     for (seed, &(monitors, quorum, each, known)) in (101..).zip(&PROBES) {
@@ -70,7 +70,7 @@ const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
 /// heartbeat was sent is the same for all. With n + r = T/η, n whole: r P(at least k of m, pⁿ⁺¹) +
 /// (1 − r) P(at least k of m, pⁿ).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_quorum_of_monitors_that_receive_heartbeats() {
     let mut answers = AnswerTable::new("monitors-heartbeats");
     for (seed, (timeout, loss, monitors, quorum, known)) in (201..).zip(HEARTBEATS) {

@@ -16,7 +16,7 @@ const CRASHES: [(u32, u32, u32, u32); 5] = [
 /// With c of N members crashed and r observers of each: c C(c − 1, r) / C(N − 1, r) crashed members
 /// have no live observer and are never declared dead.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn crashed_members_without_a_live_observer() {
     let mut answers = AnswerTable::new("observers");
     for (seed, &(nodes, observers, crashes, replications)) in (2301..).zip(&CRASHES) {

@@ -55,7 +55,7 @@ const CONSTANT_LATENCY: [(f64, f64, f64, Silence, f64, (f64, f64), f64, [f64; 3]
 /// a multiple of η and a silence of exactly T counts too, j is one less. The mean rest of a good
 /// period G at a random moment is E G² / 2 E G.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn timeout_with_constant_latency() {
     let mut answers = AnswerTable::new("packet-loss");
     for (seed, row) in (801..).zip(CONSTANT_LATENCY) {
@@ -95,7 +95,7 @@ const RANDOM_LATENCY: [(f64, f64, f64, Distribution, f64, f64, f64, f64); 8] = [
 /// with probability Σ (1 − p) pᵏ P(X > T − (k + 1) η) over k ≥ 0. The rate per second is (1 − p)/η
 /// times that.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn timeout_with_random_latency() {
     let mut answers = AnswerTable::new("packet-loss-random-latency");
     for (seed, row) in (901..).zip(RANDOM_LATENCY) {
@@ -125,7 +125,7 @@ const TICKS: [(f64, u32, f64, f64, f64, (f64, f64)); 4] = [
 /// With k misses and a tick g after each arrival: wrong opinions per second = (1 − p) pᵏ / η, their
 /// mean duration = η/(1 − p) − g.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn misses_counted_by_ticks() {
     const LATENCY: f64 = 0.01;
     let mut answers = AnswerTable::new("packet-loss-ticks");

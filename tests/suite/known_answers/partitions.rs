@@ -109,7 +109,7 @@ const SHORT_PARTITIONS: [(&[u32], f64, f64, f64, f64, f64, u32); 5] = [
 /// ⌊T/η⌋ η) / η, at least 0 and at most 1. It lasts η ⌈(U + P)/η⌉ − T. Messages on their way are
 /// blocked, too, so a latency L has the same effect as a partition that is longer by L.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn wrong_opinions_during_a_partition() {
     let mut answers = AnswerTable::new("partitions-wrong-opinions");
     for (seed, row) in (5501..).zip(SHORT_PARTITIONS) {

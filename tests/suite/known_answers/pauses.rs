@@ -39,7 +39,7 @@ const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 
 /// − η to T. With `catch_up = "none"`, η ⌊T/η⌋ replaces T in P. With m = ⌊T/η⌋ and Y = U + X, the
 /// duration is ((η (m + 1) − T) P(Y > mη) + η Σ P(Y > cη)) / P over c > m.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn single_pauses_of_nodes() {
     const NODES: u32 = 1000;
     let mut answers = AnswerTable::new("pauses");

@@ -20,7 +20,7 @@ const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
 /// With V the time to the next check, uniform from 0 to s: detection time = T + D − U + V. Mean T +
 /// E D − η/2 + s/2, variance Var D + (η² + s²)/12.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn checks_with_a_random_phase() {
     let mut answers = AnswerTable::new("periodic-checks");
     for (seed, (interval, timeout, every, latency, mean, sd, quantiles)) in
@@ -106,7 +106,7 @@ const TICKS: [(f64, u32, f64, Option<f64>, f64, [f64; 2]); 6] = [
 /// next tick: detection time = L + kη + g − U. For random phases the mean is L + kη and the
 /// standard deviation η/√6, for a fixed g it is η/√12.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn misses_counted_by_ticks() {
     let mut answers = AnswerTable::new("periodic-ticks");
     for (seed, (interval, misses, latency, tick_after, mean, quantiles)) in (501..).zip(TICKS) {

@@ -19,7 +19,7 @@ const REGULAR: [(f64, Option<f64>, f64, &str, f64, f64, f64); 5] = [
 /// Detection time = t + L − U, where t is the silence at which φ reaches the threshold. All
 /// intervals are equal, so the standard deviation that the detector uses is `min_deviation`.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn detection_time_after_regular_heartbeats() {
     let mut answers = AnswerTable::new("phi-detection");
     for (seed, row) in (2801..).zip(REGULAR) {

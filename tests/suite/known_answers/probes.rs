@@ -17,7 +17,7 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
 /// Probes every η with timeout τ; k failures in a row are needed. Detection time = R − L + (k − 1)
 /// η + τ, with R uniform from 0 to η.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn probes_at_a_fixed_rate() {
     let mut answers = AnswerTable::new("probes");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (601..).zip(FIXED_RATE) {
@@ -43,7 +43,7 @@ const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
 /// The same, but the interval begins when a probe ends: with its reply after 2L, or with its
 /// timeout. Detection time = R − L + (k − 1)(η + τ) + τ, with R uniform from 0 to η + 2L.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn probes_with_a_fixed_delay() {
     let mut answers = AnswerTable::new("probes-fixed-delay");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (651..).zip(FIXED_DELAY) {
@@ -73,7 +73,7 @@ const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
 /// (1 − (1 + x) e⁻ˣ). Wrong opinions per second = (1 − f) fᵏ / η, their mean duration = η/(1 − f) −
 /// τ + 2d − τ x e⁻ˣ / (1 − (1 + x) e⁻ˣ).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn wrong_opinions_of_probes_with_packet_loss() {
     let mut answers = AnswerTable::new("probes-packet-loss");
     for (seed, &row) in (1701..).zip(&PACKET_LOSS) {

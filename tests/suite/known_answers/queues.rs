@@ -41,7 +41,7 @@ const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
 /// heartbeats in an interval. The share that waits is (N − 1) / C. The mean wait is that of the
 /// nD/D/1 queue, which follows from the ballot theorem.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn heartbeats_with_random_phases_wait() {
     let mut answers = AnswerTable::new("queues");
     for (seed, (nodes, capacity, wait, share)) in (201..).zip(WAITS) {

@@ -21,7 +21,7 @@ const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
 
 /// The formulas are those of [`super::packet_loss`].
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn runs_shorter_than_a_good_period() {
     const DAY: f64 = 86_400.0;
     let mut answers = AnswerTable::new("short-runs");

@@ -102,7 +102,7 @@ const ALIGNED: [(usize, Order, u32); 8] = [
 /// member is probed = 1 / (1 − (1 − 1/(N − 1))^(N − 1)), which approaches 1.58. With shuffled lists
 /// it is nearly the same.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn first_probe_with_aligned_phases() {
     let mut answers = AnswerTable::new("swim-aligned");
     for (seed, (members, order, replications)) in (3101..).zip(ALIGNED) {
@@ -148,7 +148,7 @@ const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
 /// within j + x intervals) = ((1 − q)ʲ (1 − qx))ᴹ, with q = 1/(N − 1), M live members and 0 ≤ x
 /// < 1. The mean is near 1 interval. For shuffled lists see [`FirstProbe`].
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn first_verdict_with_random_phases() {
     let mut answers = AnswerTable::new("swim");
     for (seed, &(members, crashes, interval, suspicion_mult, order, replications)) in
@@ -176,7 +176,7 @@ const PACKET_LOSS: [(f64, u32); 9] =
 /// The formulas are those of [`false_suspicion`] and [`messages`]. A thousand members probe at the
 /// same time, and the run ends with the results, so no suspicion comes from gossip.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn false_suspicions_and_messages_of_one_round() {
     const MEMBERS: usize = 1000;
     const RUNS: u32 = 250;
@@ -216,7 +216,7 @@ fn false_suspicions_and_messages_of_one_round() {
 /// The same number of messages per member and interval while updates spread, because these use the
 /// same messages.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn messages_while_updates_spread() {
     const MEMBERS: usize = 100;
     const INTERVALS: usize = 100;
@@ -274,7 +274,7 @@ const RESTARTS: [(usize, usize, u32, f64, u32); 7] = [
 /// A member that is down for a while is declared dead with probability 1 − S(downtime − interval −
 /// suspicion), where S(t) is the probability that no member has probed it within t.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn members_that_restart_before_they_are_declared_dead() {
     let mut answers = AnswerTable::new("swim-restarts");
     for (seed, (members, crashes, suspicion_mult, downtime, replications)) in (3901..).zip(RESTARTS)

@@ -61,7 +61,7 @@ const GOSSIP: [(usize, usize, u32); 5] =
 /// members probe once more, shortly after the first verdict, and those that reach an informed
 /// member learn the update. Then no probe follows until all know.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn updates_in_gossip_messages() {
     const INTERVAL: f64 = 1000.0;
     let mut answers = AnswerTable::new("swim-gossip");
@@ -100,7 +100,7 @@ fn updates_in_gossip_messages() {
 
 /// No formula is known, so the rounds are compared with a reference simulation.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn updates_on_probes_and_replies() {
     let mut answers = AnswerTable::new("swim-piggyback");
     for (seed, (members, replications)) in (3651..).zip([(8, 2_500), (32, 1_200), (100, 400)]) {
@@ -133,7 +133,7 @@ const MEMBERLIST: [(usize, f64, u32); 3] = [(10, 5.9, 2_000), (100, 10.1, 500), 
 /// the size used here. There, all members know the update after another 0.3 to 0.7 s. Ten members
 /// are faster, because their own suspicions began at nearly the same time.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn memberlist_with_10_to_1000_members() {
     const ROUNDING: f64 = 0.05;
     const CRASH: f64 = 3.5;

@@ -123,7 +123,7 @@ fn calculated_per_second(scenario: &Scenario, case: &str) -> f64 {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn frequent_wrong_opinions() {
     let mut answers = AnswerTable::new("theory");
     for (seed, (case, topology, detector, loss, latency, lines)) in

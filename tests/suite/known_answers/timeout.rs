@@ -55,7 +55,7 @@ const FURTHER_DISTRIBUTIONS: [(Distribution, f64, f64); 6] = [
 
 /// Mean detection time = T + E D − η/2, whatever the distribution of D.
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn only_the_mean_latency_changes_the_mean_detection_time() {
     let mut answers = AnswerTable::new("timeout-latency-distributions");
     for (seed, (latency, latency_mean, variance)) in (121..).zip(FURTHER_DISTRIBUTIONS) {
@@ -94,7 +94,7 @@ const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
 /// Kη. It is 0 if that is negative, because the node was already declared dead. The mean with
 /// negative times is T + E D − η/2 − ηp/(1 − p).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn packet_loss() {
     let mut answers = AnswerTable::new("timeout-packet-loss");
     for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in
@@ -114,7 +114,7 @@ fn packet_loss() {
 
 /// A heartbeat that was overtaken is ignored, so the detection time is that of [`detection_time`].
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn heartbeats_that_overtake_one_another() {
     let mut answers = AnswerTable::new("timeout-late-heartbeats");
     let (seed, interval, timeout, latency) = (1104, 1.0, 5.0, Exponential(1.0));
@@ -137,7 +137,7 @@ const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
 /// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash.
 /// Mean: T − η/2 − ηp/(1 − p).
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn timeout_since_the_heartbeat_was_sent() {
     let mut answers = AnswerTable::new("timeout-since-sent");
     for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {

@@ -94,7 +94,7 @@ fn disturb(
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
     let folder = TestFolder::new("chaos");
     let run = SWEEP.split("[sweep]").next().unwrap_or_default();

@@ -7,7 +7,7 @@ use super::{RESUME, TestFolder, assert_same_files};
 use crate::program::wait;
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn all_processes_succeed_with_the_same_results() {
     let (folder, expected) = TestFolder::with_results("concurrent");
     let shard = "sweep small.toml --shard 1/1 --out parts --resume --threads 1";

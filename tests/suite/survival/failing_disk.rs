@@ -160,7 +160,7 @@ impl Task<'_> {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
     let Some(library) = compile_library() else { return };
     let run = TINY.split("[sweep]").next().unwrap_or(TINY);

@@ -81,7 +81,7 @@ impl Task<'_> {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_command_that_is_killed_200_times_loses_nothing() {
     let mut kills = BTreeMap::new();
     let mut random = Random(1);

@@ -75,7 +75,7 @@ fn a_combination_needs_at_most_600_bytes() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_sweep_with_100_000_combinations_needs_less_than_90_mb() {
     let folder = TestFolder::with_scenario("memory-large", TINY);
     for options in ["--dry-run", "--shard 1/1 --out parts", "--out out"] {

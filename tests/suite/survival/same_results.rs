@@ -18,7 +18,7 @@ fn digest_and_runs(results: &Path) -> [String; 2] {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn results_do_not_depend_on_threads_shards_and_interruptions() {
     let mut random = Random(6);
     let folder = TestFolder::new("same-results");

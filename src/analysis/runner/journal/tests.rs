@@ -111,7 +111,7 @@ fn all_complete_runs_of_a_truncated_file_are_used() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn a_flipped_bit_loses_the_following_runs_but_changes_none() {
     let file = TestFile::new();
     let (bytes, ends) = file.fill();

@@ -90,7 +90,7 @@ fn the_cdf_reaches_each_level_at_its_quantile() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/nightly"]
+#[ignore = "long: run by .ci/all"]
 fn the_mean_is_the_area_above_the_cdf() {
     for (keys, _) in DISTRIBUTIONS {
         for cap in ["5.5ms", "17ms", "60ms", "900ms"] {
