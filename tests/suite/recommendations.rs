@@ -1,6 +1,6 @@
 //! The recommendations of `hbsim tune` hold when they are simulated.
 //!
-//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in
+//! With `HBSIM_SLICE=all SNAPSHOTS=overwrite`, the long tests write the table in
 //! `docs/guides/recommendations.md`.
 
 use std::fs;
@@ -276,16 +276,9 @@ fn compressed(conditions: &str, month_s: f64) -> String {
     conditions.lines().map(line).collect()
 }
 
-const NOT_MET: &str = ": not met";
-
-/// Tunes a system, and simulates the recommendation, or the nearest setting if there is none.
-/// Returns a row of the table, and whether the runs confirm the answer.
-fn check(
-    system: &str,
-    nodes: u32,
-    conditions: &str,
-    (detect, per_month): (f64, f64),
-) -> (String, bool) {
+/// Tunes a system, and simulates the recommendation, which must meet the goals. Returns a row of
+/// the table.
+fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, f64)) -> String {
     const MONTHS: f64 = 100.0;
     let command = format!(
         "tune {system} --nodes {nodes} --in {conditions} --detect {detect}s --false-positives \
@@ -293,9 +286,8 @@ fn check(
     );
     let output = hbsim(&command.split(' ').collect::<Vec<_>>());
     let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
-    assert!(matches!(output.code, Some(0 | 1)), "{command}\n{}", output.stderr);
-    let is_met = output.code == Some(0);
-    let recommendation = &result[if is_met { "recommendation" } else { "best" }];
+    assert_eq!(output.code, Some(0), "no setting was found: {command}");
+    let recommendation = &result["recommendation"];
     let text = |value: &Value| value.as_str().expect("a text").to_owned();
     let mut changes: Vec<String> =
         recommendation["set"].as_array().expect("a list").iter().map(text).collect();
@@ -324,53 +316,91 @@ fn check(
     let [sampled, value, low, high] =
         [sampled, rate.value, rate.low, rate.high].map(round_to_two_digits);
     let row = format!(
-        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month}{} | {}, {} | {} s | \
+        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month} | {}, {} | {} s | \
          {sampled} | {value} ({low}–{high}) |\n",
-        if is_met { "" } else { NOT_MET },
         text(&recommendation["interval"]),
         text(&recommendation["timeout"]),
         short_number(detection.value),
     );
-    let upper_limit = |metric: &str| number(&recommendation[metric]["high"]);
-    let limits = if is_met {
-        (detect, per_month)
-    } else {
-        (upper_limit("detection"), upper_limit("false_positives"))
-    };
-    (row, detection.low < limits.0 && rate.low < limits.1)
+    assert!(detection.low < detect && rate.low < per_month, "the goals are missed: {row}");
+    row
 }
+
+/// Seconds until detection, and false positives a month.
+type Goals = (f64, f64);
+
+/// Systems, their nodes, and the goals in quiet and rack, zone, busy and wan.
+const GOALS: [(&str, u32, [Goals; 4]); 10] = [
+    ("kubernetes-node", 50, [(60.0, 1.0), (60.0, 1.0), (90.0, 1.0), (300.0, 5.0)]),
+    ("kubernetes-liveness", 20, [(30.0, 1.0), (40.0, 1.0), (60.0, 1.0), (120.0, 4.0)]),
+    ("kafka-consumer", 30, [(15.0, 1.0), (45.0, 1.0), (60.0, 1.0), (120.0, 5.0)]),
+    ("zookeeper-session", 20, [(20.0, 1.0), (30.0, 3.0), (40.0, 3.0), (40.0, 10.0)]),
+    ("haproxy", 10, [(10.0, 1.0), (20.0, 1.0), (30.0, 2.0), (60.0, 3.0)]),
+    ("redis-sentinel", 6, [(5.0, 1.0), (15.0, 1.0), (30.0, 1.0), (60.0, 2.0)]),
+    ("etcd-raft", 5, [(5.0, 2.0), (20.0, 2.0), (30.0, 3.0), (60.0, 5.0)]),
+    ("akka-cluster", 10, [(20.0, 2.0), (45.0, 1.0), (90.0, 1.0), (120.0, 20.0)]),
+    ("cassandra", 6, [(20.0, 1.0), (30.0, 1.0), (45.0, 1.0), (60.0, 10.0)]),
+    ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 60.0)]),
+];
+
+/// Where `tune` once lost its answer. Each has a test of its own, and so runs for every commit.
+const ONCE_LOST: [(&str, &str); 4] = [
+    ("akka-cluster", "zone"),
+    ("akka-cluster", "busy"),
+    ("akka-cluster", "wan"),
+    ("cassandra", "wan"),
+];
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn recommendations_meet_their_goals_in_all_built_in_conditions() {
-    // Systems, their nodes, and the goals in quiet and rack, zone, busy and wan: seconds, and false
-    // positives a month.
-    let systems = [
-        ("kubernetes-node", 50, [(60.0, 1.0), (60.0, 1.0), (90.0, 1.0), (300.0, 5.0)]),
-        ("kubernetes-liveness", 20, [(30.0, 1.0), (40.0, 1.0), (60.0, 1.0), (120.0, 4.0)]),
-        ("kafka-consumer", 30, [(15.0, 1.0), (45.0, 1.0), (60.0, 1.0), (120.0, 5.0)]),
-        ("zookeeper-session", 20, [(20.0, 1.0), (30.0, 3.0), (40.0, 3.0), (40.0, 10.0)]),
-        ("haproxy", 10, [(10.0, 1.0), (20.0, 1.0), (30.0, 2.0), (60.0, 3.0)]),
-        ("redis-sentinel", 6, [(5.0, 1.0), (15.0, 1.0), (30.0, 1.0), (60.0, 2.0)]),
-        ("etcd-raft", 5, [(5.0, 2.0), (20.0, 2.0), (30.0, 3.0), (60.0, 5.0)]),
-        ("akka-cluster", 10, [(20.0, 2.0), (45.0, 1.0), (90.0, 1.0), (120.0, 20.0)]),
-        ("cassandra", 6, [(20.0, 1.0), (30.0, 1.0), (45.0, 1.0), (60.0, 10.0)]),
-        ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 60.0)]),
-    ];
-    let (mut table, mut missed) = (String::new(), String::new());
-    for (system, nodes, [rack, zone, busy, wan]) in systems {
-        for (conditions, goals) in
-            [("quiet", rack), ("rack", rack), ("zone", zone), ("busy", busy), ("wan", wan)]
-        {
-            let (row, holds) = check(system, nodes, conditions, goals);
-            table += &row;
-            missed += if holds { "" } else { &row };
-        }
+    let all = GOALS.iter().flat_map(|(system, ..)| {
+        ["quiet", "rack", "zone", "busy", "wan"].map(|name| (*system, name))
+    });
+    for (system, conditions) in slice(10, all.filter(|case| !ONCE_LOST.contains(case))) {
+        check_row(system, conditions);
     }
-    assert!(missed.is_empty(), "{missed}");
-    assert!(3 * table.matches(NOT_MET).count() < table.lines().count(), "{table}");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn akka_gets_a_recommendation_in_zone() {
+    check_row("akka-cluster", "zone");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn akka_gets_a_recommendation_in_busy() {
+    check_row("akka-cluster", "busy");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn akka_gets_a_recommendation_in_wan() {
+    check_row("akka-cluster", "wan");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn cassandra_gets_a_recommendation_in_wan() {
+    check_row("cassandra", "wan");
+}
+
+/// Checks a recommendation, and compares it with its row in the guide.
+fn check_row(system: &str, conditions: &str) {
+    let (_, nodes, [rack, zone, busy, wan]) =
+        GOALS.into_iter().find(|(name, ..)| *name == system).expect("it has goals");
+    let goals = match conditions {
+        "zone" => zone,
+        "busy" => busy,
+        "wan" => wan,
+        _ => rack,
+    };
+    let row = check(system, nodes, conditions, goals);
+
     let path = project().join("docs/guides/recommendations.md");
     let page = fs::read_to_string(&path).expect("the document");
-    let (text, _) = page.rsplit_once("---:|\n").expect("the document ends with the table");
-    assert_stored(&path, &format!("{text}---:|\n{table}"));
+    let start = format!("| {system} ({nodes}) | {conditions} |");
+    let stored = page.lines().find(|line| line.starts_with(&start)).expect("the table has the row");
+    assert_stored(&path, &page.replace(stored, row.trim_end()));
 }
