@@ -208,6 +208,33 @@ fn check_upper_limits(is_checked: fn(&str) -> bool) {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn the_rates_of_presets_are_precise() {
+    let systems = built_in::all_scenarios().filter(|one| one.path.starts_with("systems/"));
+    for system in slice(12, systems.filter(|one| one.name() != "etcd-raft")) {
+        assert_precise_rate(system.name());
+    }
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn the_rate_of_etcd_is_precise() {
+    assert_precise_rate("etcd-raft");
+}
+
+/// The false positives are known within 20 %, or they are less than one a year.
+fn assert_precise_rate(system: &str) {
+    let output = hbsim(&["run", system, "--in", "zone", "--replications", "1", "--format", "json"]);
+    let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    let per_year = |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
+    let [low, rate, high] = ["_low", "", "_high"].map(per_year);
+    assert!(
+        high < 1.0 || low >= 0.8 * rate && high <= 1.2 * rate,
+        "{system}: not within 20 %: {rate} ({low} to {high}) a year"
+    );
+}
+
 /// The built-in conditions with faults that last a third longer.
 fn with_longer_faults(conditions: &str) -> String {
     let longer = |word: &str| {
