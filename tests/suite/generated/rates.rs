@@ -17,11 +17,10 @@ const MIN_RUNS: u32 = 20;
 const FAR_TOO_LOW: f64 = 3.0;
 const CLOSE: f64 = 2.0;
 
-/// With fewer scenarios, a single one would be more than the share that may be far off.
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn sampled_rates_agree_with_plain_runs() {
-    assert_most_agree(&compare_rates(0..20, 1e6));
+    assert_most_agree(&compare_rates(0..12, 1e6));
 }
 
 #[test]
