@@ -48,7 +48,7 @@ fn check_scenario(generated: &Generated) -> bool {
     let (scenario, run) = (&generated.scenario, simulate(&generated.scenario));
     assert!(is_plausible(&run, scenario), "a journal would reject this run");
     assert_causes_sum_to_totals(&run);
-    assert_each_false_positive_has_a_wrong_opinion(scenario, &run);
+    assert_each_false_positive_has_a_wrong_opinion(generated, &run);
     assert_metrics_are_in_range(&run);
     assert_no_more_failures_than_requests(&run);
     assert_only_a_majority_commits(generated);
@@ -118,20 +118,11 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
 
 /// Except that the holder of a lease gives up by itself, and that an opinion can begin in the
 /// warm-up.
-fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &RunRecord) {
+fn assert_each_false_positive_has_a_wrong_opinion(generated: &Generated, run: &RunRecord) {
+    let scenario = &generated.scenario;
     if scenario.topology.kind() != "lease" && scenario.warmup == Span::ZERO {
         let (false_positives, opinions) =
             (run.outcome.false_positives, run.outcome.wrong_opinions_total());
-        // Votes expire at an overloaded monitor, and count again when the next ones get through. So
-        // with a quorum, the same wrong opinions can cause several false positives.
-        let has_late_votes = run.traffic.wait_times.is_some()
-            && scenario.topology.kind() != "leader"
-            && run
-                .traffic
-                .kinds
-                .iter()
-                .zip(&run.traffic.sent)
-                .any(|(kind, sent)| *kind == "vote" && *sent > 0);
         // A verdict that needs several opinions can come after the node is back, although each of
         // them was right.
         let needs_several = scenario.topology_properties().authority != Authority::FirstObserver;
@@ -141,10 +132,27 @@ fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &Run
             + run.restarts().count;
         let late_verdicts = if needs_several { returns } else { 0 };
         assert!(
-            false_positives <= opinions + late_verdicts || has_late_votes && opinions > 0,
+            false_positives <= opinions + late_verdicts + expired_votes(generated, run),
             "{false_positives} false positives, but {opinions} wrong opinions"
         );
     }
+}
+
+/// Votes expire at an overloaded monitor, and count again when the next ones get through. So a
+/// wrong opinion can cause a further false positive for each lifetime of its vote.
+fn expired_votes(generated: &Generated, run: &RunRecord) -> u64 {
+    const VOTE_LIFETIME_INTERVALS: u64 = 3;
+    let mut sent = run.traffic.kinds.iter().zip(&run.traffic.sent);
+    let has_quorum = generated.scenario.topology.kind() != "leader"
+        && sent.any(|(kind, sent)| *kind == "vote" && *sent > 0);
+    if !has_quorum || run.traffic.wait_times.is_none() {
+        return 0;
+    }
+
+    let interval = generated.table["topology"]["interval"].as_str().expect("it has one");
+    let lifetime = VOTE_LIFETIME_INTERVALS * interval.parse::<Span>().expect("a duration").nanos();
+    let opinions = run.outcome.wrong_opinions.iter();
+    opinions.map(|opinion| (opinion.end - opinion.start).nanos() / lifetime).sum()
 }
 
 /// No metric is negative, and shares are between 0 and 1.
