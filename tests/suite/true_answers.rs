@@ -52,12 +52,15 @@ fn the_detection_time_of_tune_includes_the_wait_for_an_alarm_that_leaves_raise()
 /// In the long term, the timeout is 2.56 s + 2 s, and the last heartbeat can be 2 s old. After 100
 /// heartbeats, the first estimate still adds about 3 s.
 #[test]
-fn a_node_survives_no_more_than_when_phi_has_forgotten_its_first_estimate() {
+#[ignore = "long: run by .ci/all"]
+fn a_node_survives_as_much_as_when_phi_has_forgotten_its_first_estimate() {
     let scenario = "cluster.nodes = 4\ntopology = { kind = 'centralized', interval = '2s' }\n\
         detector = { kind = 'phi', first_estimate = '6s', acceptable_pause = '2s' }";
     let survived =
         number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
-    assert!((1.0..=2.56).contains(&survived), "{survived} s");
+    assert!((1.0..=2.56).contains(&survived), "far off: {survived} s");
+    // No time that `tune` promises may be wrong by more than a tenth.
+    assert!(survived >= 0.9 * 2.56, "too cautious: {survived} s");
 }
 
 /// The tail of this latency makes the timeout grow for minutes. A node that restarts begins again
