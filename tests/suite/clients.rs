@@ -427,9 +427,9 @@ fn tune_shows_the_failover_time_where_there_are_clients() {
     }
 }
 
-fn simulate(name: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
+fn simulate(name: &str, text: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
     let built_in = built_in::find(name).expect(name);
-    let mut document = Document::parse(name, built_in.text).expect("it is TOML");
+    let mut document = Document::parse(name, text).expect("it is TOML");
     changes.iter().for_each(|change| document.set(change).expect(change));
     let scenario =
         Scenario::read(&document, built_in.input_files()).unwrap_or_else(|error| panic!("{error}"));
@@ -480,12 +480,20 @@ fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_dig
 fn compare_with_and_without_clients(folder: &str) -> u32 {
     let mut with_downtime = 0;
     for name in golden::scenarios().into_iter().filter(|path| path.starts_with(folder)) {
-        // Requests that wait in a backlog change the run.
-        let has_backlog =
-            built_in::find(&name).expect("it is built in").text.contains("\nbacklog = ");
-        let changes: &[&str] = if has_backlog { &[] } else { &["clients.rate=1/s"] };
-        let ((scenario, with_clients), (_, as_shipped)) =
-            (simulate(&name, changes), simulate(&name, &[]));
+        let text = built_in::find(&name).expect("it is built in").text;
+        let mut table: toml::Table = text.parse().expect("it is TOML");
+        let mut text = text.to_owned();
+        // Requests that wait in a backlog change the run. So it is compared without its own
+        // clients.
+        if table.remove("clients").is_some_and(|clients| clients.get("backlog").is_some()) {
+            let (scenario, output) = simulate(&name, &text, &[]);
+            let downtime = false_downtime_nanos(&output, Time::ZERO + scenario.warmup);
+            assert_eq!(downtime, output.outcome.false_downtime_nanos, "{name}");
+            text = table.to_string();
+        }
+
+        let (scenario, with_clients) = simulate(&name, &text, &["clients.rate=1/s"]);
+        let (_, as_shipped) = simulate(&name, &text, &[]);
         let expected = as_shipped.outcome.false_downtime_nanos;
         assert_eq!(
             false_downtime_nanos(&with_clients, Time::ZERO + scenario.warmup),
@@ -510,7 +518,8 @@ fn only_actions_that_change_a_node_leave_the_fast_path() {
         ("restart={takes='5s'}", false),
         ("fence={}", false),
     ] {
-        let (_, output) = simulate("hung-node", &[&format!("actions={{{actions}}}")]);
+        let text = built_in::find("hung-node").expect("it is built in").text;
+        let (_, output) = simulate("hung-node", text, &[&format!("actions={{{actions}}}")]);
         assert_eq!(output.counted_messages > 0, is_fast, "{actions}");
     }
 }
