@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Checks the recommendations of `hbsim tune` for logs whose true losses, outages and pauses are known.
 
-    tests/replay_recommendations.py target/release/hbsim [FOLDER FOR THE LOGS]
+    .ci/all replay
 
 It shares no code with hbsim and never reads the logs: it sends heartbeats through the true events in many phases.
 A recommendation must meet both goals, and its upper limit must not be far below the true rate. It must not shorten
@@ -10,12 +9,12 @@ the interval more than the goals require.
 
 import json
 import math
+import os
 import random
 import subprocess
-import sys
-import tempfile
 from dataclasses import dataclass
-from pathlib import Path
+
+import pytest
 
 NODES, MONTH = 60, 30 * 86400
 PING_INTERVAL, LATENCY = 1.014, 0.0004
@@ -129,34 +128,28 @@ def is_clearly_enough(case, interval):
     return timeout >= 3 * interval and false_positives(case, interval, timeout) < 0.1
 
 
-def check(hbsim, case, folder):
+@pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
+def test_recommendation(case, tmp_path):
     chance, stem = random.Random(case.name), case.name.replace(" ", "-")
-    ping, gc = folder / f"{stem}.ping", folder / f"{stem}.gc"
+    ping, gc = tmp_path / f"{stem}.ping", tmp_path / f"{stem}.gc"
     ping.write_text(ping_log(case, chance))
     gc.write_text(gc_log(case, chance))
     goals = ["--detect", f"< {case.detect}s", "--false-positives", "< 1/month"]
     logs = ["--in", "quiet", "--ping", ping, "--gc", gc]
-    command = [hbsim, "tune", "first", "--nodes", str(NODES), *logs, *goals, "--format", "json"]
+    command = [os.environ["HBSIM"], "tune", "first", "--nodes", str(NODES), *logs, *goals, "--format", "json"]
     result = subprocess.run(command, stdout=subprocess.PIPE, check=False)
     recommendation = json.loads(result.stdout)["recommendation"]
+
     if recommendation is None:
+        assert result.returncode == 1
         is_possible = any(meets_goals(case, interval, case.detect) for interval in INTERVALS)
-        is_right, text = not is_possible and result.returncode == 1, "no setting"
-    else:
-        interval, timeout = (float(recommendation[key].rstrip("s")) for key in ("interval", "timeout"))
-        truth, upper_limit = false_positives(case, interval, timeout), recommendation["false_positives"]["high"]
-        is_right = (
-            result.returncode == 0
-            and meets_goals(case, interval, timeout)
-            and not any(is_clearly_enough(case, longer) for longer in INTERVALS if longer > interval)
-            and (upper_limit >= truth / 2 or truth < NEGLIGIBLE)
-        )
-        text = f"{interval} s / {timeout} s: {truth:.2g} a month (hbsim: at most {upper_limit:.2g})"
-    print(f"{'ok   ' if is_right else 'WRONG'} {case.name:27} {text}")
-    return is_right
+        assert not is_possible, "too cautious: no setting"
+        return
 
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as temporary:
-        results = [check(sys.argv[1], case, Path(sys.argv[2] if sys.argv[2:] else temporary)) for case in CASES]
-    sys.exit(0 if all(results) else 1)
+    interval, timeout = (float(recommendation[key].rstrip("s")) for key in ("interval", "timeout"))
+    truth, upper_limit = false_positives(case, interval, timeout), recommendation["false_positives"]["high"]
+    assert result.returncode == 0
+    assert meets_goals(case, interval, timeout)
+    assert upper_limit >= truth / 2 or truth < NEGLIGIBLE
+    enough = [longer for longer in INTERVALS if longer > interval and is_clearly_enough(case, longer)]
+    assert not enough, f"too cautious: an interval of {interval} s"

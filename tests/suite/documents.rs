@@ -57,7 +57,7 @@ const NOT_RUN: [(&str, &str); 16] = [
     ("cargo test", "runs this test"),
     ("CARGO_INCREMENTAL=", "runs this test"),
     ("SNAPSHOTS=", "changes stored results"),
-    ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/nightly"),
+    ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/all"),
     ("ping ", "takes an hour and needs a network"),
     ("results/", "studies.rs runs the commands that write there"),
 ];

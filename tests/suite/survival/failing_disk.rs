@@ -287,7 +287,7 @@ fn finished_runs_are_kept_on_a_full_disk() {
     assert_same_files(&results.expect("the results"), &expected, "resumed on a larger disk");
 }
 
-/// Unlike `println!`, this is not captured, so that `.ci/nightly` sees it.
+/// Unlike `println!`, this is not captured, so that `.ci/all` sees it.
 fn report_skip(reason: &str) {
     let _ = std::io::Write::write_fmt(&mut std::io::stderr(), format_args!("skipped: {reason}\n"));
 }
