@@ -412,6 +412,7 @@ fn each_scenario_answers_its_question_in_the_first_line() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn tune_shows_the_failover_time_where_there_are_clients() {
     for (preset, expected) in
         [("kubernetes-liveness", Some(66.0)), ("patroni", Some(25.25)), ("vrrp", None)]
@@ -648,6 +649,7 @@ fn failed_requests_per_month_need_faults_that_go_on() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
     for (command, expected) in [
         ("why hung-node", "Only a deep check finds it"),

@@ -211,6 +211,7 @@ fn sampled_rates_have_the_values_that_are_derived_by_hand() {
 /// No plain run could count these. An extrapolation by many powers of ten is not precise, but its
 /// upper limit holds.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn extrapolated_rates_are_near_those_that_are_derived_by_hand() {
     let network = |keys: &str| format!("topology.kind = 'centralized'\nnetwork = {{ {keys} }}");
     let outages =
@@ -262,6 +263,7 @@ fn extrapolated_rates_are_near_those_that_are_derived_by_hand() {
 /// Three of these outages must follow each other. Plain runs count 15 a month with a tenth of the
 /// time between them.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_first_level_without_false_positives_does_not_end_an_extrapolation() {
     for seed in 1..=4 {
         let text = format!(
@@ -280,6 +282,7 @@ fn a_first_level_without_false_positives_does_not_end_an_extrapolation() {
 /// Now and then nobody chooses a node for eleven rounds. Plain runs count 243 false positives in
 /// 16.7 days.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn gossip_that_misses_a_node_by_chance_counts_over_tcp_too() {
     const COUNTED_PER_S: f64 = 243.0 / (16.7 * 86_400.0);
     for seed in 2..=4 {
@@ -327,6 +330,7 @@ fn a_cluster_that_cannot_elect_another_leader_has_no_false_positives() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn timeouts_that_share_their_traffic_have_the_same_rates_as_alone() {
     let faults =
         ["kind = 'pause', nodes = 'everybody', for = { kind = 'exponential', mean = '2s' }"];
@@ -350,6 +354,7 @@ fn detectors_that_differ_in_their_checks_have_the_same_rates_as_alone() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn every_command_has_the_sampled_rate_in_its_answer_and_in_csv() {
     for command in
         [&["run"][..], &["sweep", "--sweep", "seed=1,2"], &["compare", "vrrp"], &["tune"]]

@@ -34,6 +34,7 @@ const DETECTION: [&str; 4] =
     ["detection_s_mean", "detection_s_p99", "detection_majority_s_mean", "detection_all_s_mean"];
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partners() {
     for change in [
         "topology.exchange=push",

@@ -74,6 +74,7 @@ fn a_request_gives_the_same_bytes_as_its_command() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_example_prints_the_same_bytes_as_hbsim_tune() {
     let example = Path::new(env!("CARGO_BIN_EXE_hbsim")).with_file_name("examples").join("tune");
     let example = example.with_extension(std::env::consts::EXE_EXTENSION);

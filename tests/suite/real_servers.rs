@@ -378,6 +378,7 @@ impl Comparison {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     let (mut table, mut differences) =
         (format!("{COLUMNS},easy,predicted,agreed\n"), BTreeSet::new());

@@ -164,6 +164,7 @@ fn report_of_a_comparison_or_of_several_results_folders() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn report_of_a_comparison_under_conditions() {
     let (folder, file) = folder_with_scenario("reports-conditions");
     let compare = ["compare", utf8(&file), "leader-tight", "--replications", "3", "--in", "zone"];
@@ -178,6 +179,7 @@ fn report_of_a_comparison_under_conditions() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn report_of_a_search() {
     let (folder, file) = folder_with_scenario("reports-tune");
     let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
@@ -297,6 +299,7 @@ fn no_report_is_made_from_damaged_records_or_those_of_another_engine_revision() 
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_report_with_many_crashes_and_wrong_opinions_is_smaller_than_1_mb() {
     let report = scratch("reports-size").join("report.html");
     // 20,000 crashes and even more wrong opinions.

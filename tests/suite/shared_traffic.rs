@@ -207,6 +207,7 @@ impl Totals {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn shared_traffic_gives_the_same_results_for_every_topology() {
     for topology in TOPOLOGIES {
         let mut totals = Totals::default();

@@ -342,6 +342,7 @@ fn compare(table: &str, rows: &[Row]) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn platforms() {
     compare("platforms", PLATFORMS);
 }
@@ -359,6 +360,7 @@ fn gossip_and_swim_in_large_clusters() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn coordination_and_consensus() {
     compare("coordination", COORDINATION);
 }

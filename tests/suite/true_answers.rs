@@ -25,6 +25,7 @@ fn number(value: &Value) -> f64 {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() {
     for fault in [
         "{ kind = 'clock', nodes = 'm0', at = '0s', drift = -300000 }",
@@ -79,6 +80,7 @@ fn the_detection_time_of_tune_is_that_of_observers_that_have_finished_learning()
 /// HDFS checks its nodes every 200 s here. Crashes that share a phase of this check all take the
 /// same time.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
     let options = "--nodes 200 --set dfs.namenode.heartbeat.recheck-interval=200000";
     let review = assert_same_detection_time("", "hdfs-datanode", options);
@@ -124,6 +126,7 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
 
 /// The election timeout is shorter than a round trip of 90 ms.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
     let settings = "--set heartbeat-interval=10 --set election-timeout=70";
     let latency = "--set network.latency={kind='constant',value='45ms'}";
@@ -143,6 +146,7 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
 
 /// Each outage is harmless alone.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_rate_includes_a_fault_that_follows_itself() {
     let scenario = "duration = '12h'\nreplications = 20\ncluster.nodes = 60\n\
         topology = { kind = 'centralized', interval = '1s' }\n\
@@ -164,6 +168,7 @@ fn the_rate_includes_a_fault_that_follows_itself() {
 
 /// The trials for the survived outage see no harm at this length. But one of a hundred has some.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
     let scenario = "duration = '1h'\nreplications = 5\ncluster.nodes = 16\n\
         topology = { kind = 'swim', probe_timeout = '200ms', gossip_to_dead = '1h' }\n\
@@ -207,6 +212,7 @@ fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detectio
 
 /// A formula for chance losses knew only the longer of the two timeouts in each of these scenarios.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
     for (keys, loss, days) in [
         (
@@ -423,6 +429,7 @@ fn a_monitor_exits_even_if_it_could_be_replaced_later() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn two_spellings_of_one_setting_get_the_same_advice() {
     let [by_parameter, by_key] =
         ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
@@ -494,6 +501,7 @@ fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_
 /// Its first level of bad luck counts only two false positives. They once gave 21 a month, and 0.9
 /// with half the timeout.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_long_timeout_is_not_blamed_for_chance_losses_that_were_hardly_counted() {
     let run = json("", "run cassandra --nodes 6 --in busy --set phi_convict_threshold=16");
     assert!(number(&run[0]["false_positives_per_month_high"]) < 0.5, "{run}");

@@ -58,6 +58,7 @@ fn search(detection: &str) -> (Advice, f64) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn an_impossible_goal_takes_no_longer_than_a_possible_one() {
     let (possible, impossible) = (search("1s"), search("1ms"));
     assert_eq!((possible.0, impossible.0), (Advice::Change, Advice::NoSetting));

@@ -124,6 +124,7 @@ fn the_time_between_two_files_of_pings_is_a_silence_unless_it_is_long() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn results_do_not_need_their_logs() {
     let folder = scratch("results-without-logs");
     let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));

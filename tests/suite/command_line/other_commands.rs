@@ -332,6 +332,7 @@ fn help_and_version_go_to_standard_output() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_help_begins_with_examples_that_work_and_the_everyday_commands() {
     let help = hbsim_ok(&["--help"]).stdout;
     let [_, _, examples, everyday, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else {
@@ -355,6 +356,7 @@ fn the_help_of_a_command_begins_with_the_everyday_options() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn more_details_are_only_offered_if_there_are_some() {
     for (arguments, last_line) in [
         (["run", "game"], "More with --all, charts with --report FILE.html."),

@@ -40,6 +40,7 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
     let tune = |detect: f64| {
         result(&format!("kafka-consumer --nodes 60 --detect {detect}s --false-positives 1/month"))
@@ -52,6 +53,7 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn goals_that_are_not_shown_are_not_met() {
     assert_not_met(&[
         (
@@ -110,6 +112,7 @@ fn assert_not_met(rows: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_rule_changes_as_little_as_the_goals_require() {
     for (rule, options, interval, timeout) in [
         (
@@ -154,6 +157,7 @@ fn the_rule_changes_as_little_as_the_goals_require() {
 
 /// Seven questions from public threads.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn questions_of_operators_get_the_change_that_solved_their_problem() {
     let worker = "first --nodes 30 --set interval=20s --set \
         detector={kind='timeout',timeout='60s',check={every='30s'}}";
@@ -195,6 +199,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
     let (poll, session) = ("max.poll.interval.ms=600s", "session.timeout.ms=550s");
     for (goals, for_all, for_stall) in [
@@ -231,6 +236,7 @@ fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
     for (question, changes, line) in [
@@ -333,6 +339,7 @@ fn an_outage_that_causes_an_election_is_not_survived() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_answer_says_what_it_rests_on() {
     let log = "--gc scenarios/measured/gc.log";
     for (arguments, code, part) in [
@@ -460,6 +467,7 @@ fn invalid_searches_are_rejected() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
     let pings = |is_lost: fn(u32) -> bool| -> String {
         let reply = |number| {

@@ -110,6 +110,7 @@ impl<'a> Keys<'a> {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_generator_sets_every_key_that_affects_the_simulation() {
     let schema: Value =
         serde_json::from_str(&hbsim_ok(&["generate", "schema"]).stdout).expect("JSON");

@@ -17,6 +17,7 @@ const SLACK: f64 = 1.15;
 const MAX_LINES: usize = 22;
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
     assert!(check(systems().filter(|(_, system)| system.name() == "aws-target")) > 0);
 }

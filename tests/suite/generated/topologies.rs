@@ -8,6 +8,7 @@ use crate::slice::{is_exhaustive, slice};
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row() {
     assert_many_were_compared(&for_each_scenario(0..20, Generated::new, compare));
 }

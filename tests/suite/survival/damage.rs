@@ -49,6 +49,7 @@ fn damaged_runs_are_repeated_with_a_note() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn an_incomplete_head_is_written_again_and_a_changed_head_is_an_error() {
     let (folder, expected) = TestFolder::with_results("damage-head");
     let records = &expected["records.part"];

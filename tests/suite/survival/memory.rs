@@ -66,6 +66,7 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_combination_needs_at_most_600_bytes() {
     let folder = TestFolder::with_scenario("memory", TINY);
     let [small, large] =
