@@ -51,7 +51,8 @@ struct Cli {
 }
 
 const EXIT_CODES: &str = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid \
-    arguments or scenario, 3 input/output error or internal error, 4 parts of a sweep are missing, 130 interrupted";
+    arguments or scenario, 3 input/output error or internal error, 4 parts of a sweep are missing, \
+    130 interrupted";
 
 #[derive(Debug, Subcommand)]
 enum Command {

@@ -45,7 +45,8 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     for (name, changes) in TOPOLOGIES {
         let mut times: Vec<f64> = Vec::new();
         for nodes in sizes {
-            if matches!(times[..], [.., before, last] if last > 1.0 && last * last / before > MAX_SECONDS)
+            if matches!(times[..], [.., before, last]
+                if last > 1.0 && last * last / before > MAX_SECONDS)
             {
                 break;
             }

@@ -534,12 +534,20 @@ fn why_too_slow(tuning: &Tuning) -> String {
         f64::INFINITY if detection.undetected > 0.0 => {
             format!("Cause: {}", never_detected(tuning))
         }
-        f64::INFINITY if tuning.goals.detection_or_default().statistic == Statistic::Quantile(1.0) => {
-            "Cause: no formula limits this detection time, and no simulation shows a maximum. Use p99 or p999.".to_owned()
+        f64::INFINITY
+            if tuning.goals.detection_or_default().statistic == Statistic::Quantile(1.0) =>
+        {
+            "Cause: no formula limits this detection time, and no simulation shows a \
+                maximum. Use p99 or p999."
+                .to_owned()
         }
-        f64::INFINITY => "Cause: there are too few crashes for an upper limit. Add crashes or --replications.".to_owned(),
+        f64::INFINITY => "Cause: there are too few crashes for an upper limit. \
+            Add crashes or --replications."
+            .to_owned(),
         _ if tuning.advice == Advice::CheckFailed => String::new(),
-        high => format!("The fastest advisable setting that was found needs {}.", short_duration(high)),
+        high => {
+            format!("The fastest advisable setting that was found needs {}.", short_duration(high))
+        }
     }
 }
 

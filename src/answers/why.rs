@@ -293,7 +293,8 @@ impl<'a> IncidentContext<'a> {
         // Only faults matter from the time before the observer last started to watch the subject.
         let starts_watching = |logged: &&TimedEvent| {
             silence.is_some_and(|silence| logged.at <= silence.since)
-                && matches!(logged.event, Event::WatchingStarted(pair) if Some(pair.observer) == observer)
+                && matches!(logged.event, Event::WatchingStarted(pair)
+                    if Some(pair.observer) == observer)
         };
         let first = events.iter().rposition(starts_watching).unwrap_or(0);
         let mut position = 0;

@@ -32,7 +32,8 @@ pub(super) struct TraceOptions {
     #[arg(long, value_name = "NODES")]
     among: Option<String>,
     /// The maximum number of events
-    #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
+    #[arg(long, value_name = "N", default_value_t = 100_000)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     max_events: u32,
 }
 

@@ -17,7 +17,8 @@ pub(super) struct WhyArguments {
     run: u32,
     /// The wrong opinion: the number of its row for that run in wrong_opinions.csv, from 1
     /// [default: the first]
-    #[arg(long, value_name = "K", value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "crash")]
+    #[arg(long, value_name = "K")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "crash")]
     wrong_opinion: Option<u32>,
     /// The crash: its number in that run, from 1 [default: the first, if there are no wrong
     /// opinions]

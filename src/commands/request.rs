@@ -12,7 +12,8 @@ use crate::base::config::{Assignment, InputFile};
 ///
 /// ```
 /// let json =
-///     r#"{ "explain": { "scenario": { "name": "mine", "text": "cluster.nodes = 9\ntopology.kind = 'swim'" } } }"#;
+///     r#"{ "explain": { "scenario": { "name": "mine",
+///         "text": "cluster.nodes = 9\ntopology.kind = 'swim'" } } }"#;
 /// let report = hbsim::Session::new().answer(&serde_json::from_str(json)?)?;
 /// assert!(serde_json::to_string(&report)?.contains(r#""answer":"The detection time in theory"#));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
@@ -44,7 +45,8 @@ pub enum Request {
     /// # use hbsim::*;
     /// let report = Session::new().answer(&Request::Sweep {
     ///     scenario: ScenarioInput::built_in("first")?.set("cluster.nodes", 50),
-    ///     axes: vec![Assignment::new("topology.interval", "2s,5s"), Assignment::new("detector.misses", "2..4")],
+    ///     axes: vec![Assignment::new("topology.interval", "2s,5s"),
+    ///         Assignment::new("detector.misses", "2..4")],
     ///     filters: Vec::new(),
     /// })?;
     /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2 * 3);
@@ -245,7 +247,8 @@ pub enum Request {
     ///
     /// ```
     /// # use hbsim::*;
-    /// assert!(Session::new().answer(&Request::ListBuiltIn)?.to_csv(false).contains("\nfirst,scenario,"));
+    /// let report = Session::new().answer(&Request::ListBuiltIn)?;
+    /// assert!(report.to_csv(false).contains("\nfirst,scenario,"));
     /// # Ok::<(), Error>(())
     /// ```
     ListBuiltIn,
@@ -253,7 +256,8 @@ pub enum Request {
     ///
     /// ```
     /// # use hbsim::*;
-    /// assert!(Session::new().answer(&Request::ListSystems)?.to_csv(false).contains("\nkubernetes-node,"));
+    /// let report = Session::new().answer(&Request::ListSystems)?;
+    /// assert!(report.to_csv(false).contains("\nkubernetes-node,"));
     /// # Ok::<(), Error>(())
     /// ```
     ListSystems,

@@ -41,10 +41,11 @@ impl Session {
     /// # use hbsim::*;
     /// use std::ops::ControlFlow::{Break, Continue};
     ///
-    /// let session =
-    ///     Session::new().on_progress(|progress| if progress.share_done < 0.1 { Continue(()) } else { Break(()) });
-    /// let answer =
-    ///     session.answer(&Request::Run { scenario: ScenarioInput::built_in("first")?, traffic: false });
+    /// let session = Session::new().on_progress(|progress| {
+    ///     if progress.share_done < 0.1 { Continue(()) } else { Break(()) }
+    /// });
+    /// let scenario = ScenarioInput::built_in("first")?;
+    /// let answer = session.answer(&Request::Run { scenario, traffic: false });
     /// assert_eq!(answer.unwrap_err().kind(), ErrorKind::Interrupted);
     /// # Ok::<(), Error>(())
     /// ```

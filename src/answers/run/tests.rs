@@ -11,7 +11,8 @@ fn shipped(name: &str) -> &'static str {
 
 #[test]
 fn the_question_decides_the_answer() {
-    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
+    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},\
+        {kind='crash',nodes='n1',at='40s'}]";
     let overload =
         ["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
     for (scenario, changes, start) in [

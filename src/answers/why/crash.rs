@@ -249,7 +249,10 @@ impl CrashExplanation<'_, '_> {
                 "Most of it passed before an earlier verdict was withdrawn.",
             );
         }
-        let starts_watching = |event: &Event| matches!(event, Event::WatchingStarted(pair) if context.is_observer(pair.observer));
+        let starts_watching = |event: &Event| {
+            matches!(event, Event::WatchingStarted(pair)
+            if context.is_observer(pair.observer))
+        };
         if let Some(started) = self.last_event(first, starts_watching) {
             let name = format!("until {} started to watch it", steps.observer);
             steps.add(started, &name, "Most of it passed before its observer started to watch it.");
@@ -320,10 +323,10 @@ impl CrashExplanation<'_, '_> {
             }
         };
         steps.add_with_pauses(suspected, "until the next check", advice);
-        let delayed = self.last_event(
-            declared,
-            |event| matches!(event, Event::VerdictDelayed(pair) if self.context.is_observer(pair.observer)),
-        );
+        let delayed = self.last_event(declared, |event| {
+            matches!(event, Event::VerdictDelayed(pair)
+                if self.context.is_observer(pair.observer))
+        });
         steps.add(
             delayed.unwrap_or(declared),
             "while it was only suspected",
@@ -342,7 +345,8 @@ impl CrashExplanation<'_, '_> {
     fn add_protocol_steps(&self, steps: &mut DetectionSteps, declared: Time) {
         let suspected = self.context.events.iter().find(|logged| {
             (self.crash.at..declared).contains(&logged.at)
-                && matches!(logged.event, Event::OpinionChanged(change) if change.opinion == Opinion::Suspected)
+                && matches!(logged.event, Event::OpinionChanged(change)
+                    if change.opinion == Opinion::Suspected)
         });
         if let Some(suspected) = suspected {
             steps.add_with_pauses(
@@ -377,7 +381,8 @@ impl CrashExplanation<'_, '_> {
             .iter()
             .filter(|logged| {
                 logged.at <= self.crash.at
-                    && matches!(logged.event, Event::Message { message, step: MessageStep::Received }
+                    && matches!(logged.event,
+                        Event::Message { message, step: MessageStep::Received }
                         if message.from == context.subject && context.is_observer(message.to))
             })
             .map(|logged| logged.at)

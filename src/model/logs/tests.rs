@@ -403,7 +403,8 @@ fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
         "process_start_time_seconds 1.7159e+09\ngo_memstats_last_gc_time_seconds 1.7159006e+09\n";
     let series = |limit, values: [u32; 3]| {
         let values: Vec<(u32, u32)> = (1_715_930_000..).step_by(300).zip(values).collect();
-        serde_json::json!({ "metric": { "__name__": "a_seconds_bucket", "le": limit }, "values": values })
+        serde_json::json!({ "metric": { "__name__": "a_seconds_bucket", "le": limit },
+            "values": values })
     };
     for (text, expected) in [
         (format!("{buckets}{uptime}"), "0+1 300+1 300+4"),
