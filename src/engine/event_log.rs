@@ -17,6 +17,7 @@ use super::protocol::cluster::{NodeId, Pair};
 use super::protocol::fault_effect::FaultEffect;
 use super::protocol::opinion::Opinion;
 use crate::base::units::time::Time;
+use crate::engine::protocol::FaultId;
 use lasting_events::LastingEvents;
 pub(crate) use lasting_events::Period;
 
@@ -158,7 +159,7 @@ impl MessageStep {
 pub struct ActiveFault {
     /// Identifies the fault.
     #[serde(skip)]
-    pub id: u64,
+    pub id: FaultId,
     /// The affected node; `None` if the effect says what is affected.
     #[serde(skip)]
     pub node: Option<NodeId>,

@@ -30,7 +30,7 @@ pub(crate) use context::Context;
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use fault::{Fault, FaultContext};
 pub(crate) use fault_effect::{
-    BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget,
+    BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultId, FaultTarget,
     NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
 };
 pub use latency::Latency;

@@ -6,7 +6,7 @@ use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
 use crate::base::units::time::Time;
 use crate::engine::outcome::ElectionRole;
 use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::fault_effect::{FaultEffect, PauseScope};
+use crate::engine::protocol::fault_effect::{FaultEffect, FaultId, PauseScope};
 use crate::engine::protocol::opinion::Opinion;
 
 /// What an event changes for a while. The first variants end when the node crashes.
@@ -21,7 +21,7 @@ enum State {
     VerdictDelayed(NodeId),
     Crashed,
     Absent,
-    OtherFault(u64),
+    OtherFault(FaultId),
     /// The verdict for the cluster that this subject is dead.
     DeclaredDead(NodeId),
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
+use crate::engine::protocol::FaultId;
 use crate::engine::protocol::fault_effect::{
     BlockedDirection, NetworkPartition, PauseEffect, PauseScope,
 };
@@ -21,7 +22,13 @@ fn opinion(observer: NodeId, subject: NodeId, opinion: Opinion) -> Event {
 }
 
 fn fault(id: u64, node: NodeId, effect: FaultEffect) -> ActiveFault {
-    ActiveFault { by_action: false, as_planned: false, id, node: Some(node), effect }
+    ActiveFault {
+        by_action: false,
+        as_planned: false,
+        id: FaultId::Planned(id),
+        node: Some(node),
+        effect,
+    }
 }
 
 fn crash(node: NodeId) -> ActiveFault {

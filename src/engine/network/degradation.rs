@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Degradation, DegradedLinks};
+use crate::engine::protocol::{Degradation, DegradedLinks, FaultId};
 
 /// All active degradations.
 #[derive(Default)]
 pub(super) struct Degradations {
     /// Degradations of named links, by fault id and in the order in which they started.
-    on_named_links: Vec<(u64, Arc<Degradation>)>,
+    on_named_links: Vec<(FaultId, Arc<Degradation>)>,
     /// Degradations of all links of a node, by fault id and in the order in which they started.
-    by_node: BTreeMap<NodeId, Vec<(u64, LinkQuality)>>,
+    by_node: BTreeMap<NodeId, Vec<(FaultId, LinkQuality)>>,
     /// The combined effect of `by_node`, up to the last node that was ever affected.
     node_links: Vec<LinkQuality>,
 }
@@ -90,7 +90,7 @@ impl Degradations {
     /// A degradation starts. Without named links it affects all links of the `affected` node.
     pub(super) fn start(
         &mut self,
-        fault_id: u64,
+        fault_id: FaultId,
         degradation: &Arc<Degradation>,
         affected: Option<NodeId>,
     ) {
@@ -104,7 +104,7 @@ impl Degradations {
     }
 
     /// A degradation ends. Does nothing if it never started.
-    pub(super) fn end(&mut self, fault_id: u64, affected: Option<NodeId>) {
+    pub(super) fn end(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
         let Some((node, degradations)) =
             affected.and_then(|node| Some((node, self.by_node.get_mut(&node)?)))
         else {
@@ -161,18 +161,22 @@ mod tests {
             (quality.loss(0.0), quality.latency_factor)
         };
         degradations.start(
-            1,
+            FaultId::Planned(1),
             &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 3.0),
             Some(NodeId(4)),
         );
-        degradations.start(2, &degradation(DegradedLinks::ToAndFrom(only(1)), 0.25, 1.0), None);
         degradations.start(
-            3,
+            FaultId::Planned(2),
+            &degradation(DegradedLinks::ToAndFrom(only(1)), 0.25, 1.0),
+            None,
+        );
+        degradations.start(
+            FaultId::Planned(3),
             &degradation(DegradedLinks::Between(only(1), only(4)), 0.0, 2.0),
             None,
         );
         degradations.start(
-            4,
+            FaultId::Planned(4),
             &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 1.0),
             Some(NodeId(4)),
         );
@@ -188,11 +192,13 @@ mod tests {
         ] {
             assert_eq!(quality_of(&degradations, from, to), quality, "{from} to {to}");
         }
-        degradations.end(1, Some(NodeId(4)));
-        degradations.end(1, Some(NodeId(4)));
+        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
+        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
         assert_eq!(quality_of(&degradations, 1, 4), (0.625, 2.0));
         let remaining = [(2, None), (3, None), (4, Some(NodeId(4)))];
-        remaining.into_iter().for_each(|(fault_id, affected)| degradations.end(fault_id, affected));
+        remaining.into_iter().for_each(|(fault_id, affected)| {
+            degradations.end(FaultId::Planned(fault_id), affected)
+        });
         assert!(degradations.is_empty());
         assert_eq!(
             quality_of(&degradations, 1, 4),

@@ -9,8 +9,8 @@ use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
 };
 use crate::base::units::time::Time;
-use crate::engine::protocol::Degradation;
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Degradation, FaultId};
 use crate::engine::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
 
 /// The network during one run.
@@ -180,7 +180,7 @@ impl<'a> NetworkState<'a> {
     /// A degradation starts. Without named links it affects all links of the `affected` node.
     pub(crate) fn start_degradation(
         &mut self,
-        fault_id: u64,
+        fault_id: FaultId,
         degradation: &Arc<Degradation>,
         affected: Option<NodeId>,
     ) {
@@ -189,7 +189,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// A degradation ends.
-    pub(crate) fn end_degradation(&mut self, fault_id: u64, affected: Option<NodeId>) {
+    pub(crate) fn end_degradation(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
         self.extras.degradations.end(fault_id, affected);
         self.update_is_plain();
     }

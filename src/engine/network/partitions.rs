@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{BlockedDirection, NetworkPartition};
+use crate::engine::protocol::{BlockedDirection, FaultId, NetworkPartition};
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]
@@ -15,14 +15,14 @@ pub(crate) struct Partitions {
     /// The last few partitions of `active` that ended, and when.
     recent: VecDeque<(ActivePartition, Time)>,
     /// Partitions that isolate a single node, by fault id.
-    isolated: BTreeMap<u64, (NodeId, BlockedDirection)>,
+    isolated: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
     /// The state of each node. Empty until a node is isolated.
     isolations: Vec<NodeIsolation>,
 }
 
 /// A partition between groups of nodes.
 struct ActivePartition {
-    fault_id: u64,
+    fault_id: FaultId,
     direction: BlockedDirection,
     /// For each node, the index of its side, or [`NO_SIDE`].
     sides: Vec<u32>,
@@ -55,7 +55,7 @@ impl Partitions {
     /// A partition starts. If it names no nodes, it isolates `node`.
     pub(crate) fn start(
         &mut self,
-        fault_id: u64,
+        fault_id: FaultId,
         partition: &Arc<NetworkPartition>,
         cluster: Cluster,
         node: Option<NodeId>,
@@ -76,7 +76,7 @@ impl Partitions {
     }
 
     /// A partition ends.
-    pub(crate) fn end(&mut self, fault_id: u64, now: Time) {
+    pub(crate) fn end(&mut self, fault_id: FaultId, now: Time) {
         if let Some((node, direction)) = self.isolated.remove(&fault_id) {
             let isolation = &mut self.isolations[node.index()];
             isolation.update(direction, |count| *count -= 1);
@@ -155,7 +155,7 @@ mod tests {
         let mut partitions = Partitions::default();
         let cluster = Cluster::monitored(4, 1);
         partitions.start(
-            1,
+            FaultId::Planned(1),
             &Arc::new(NetworkPartition { sides, direction }),
             cluster,
             node.map(NodeId),
@@ -195,14 +195,19 @@ mod tests {
             })
         };
         for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
-            partitions.start(fault_id, &partition(node), Cluster::monitored(4, 1), None);
+            partitions.start(
+                FaultId::Planned(fault_id),
+                &partition(node),
+                Cluster::monitored(4, 1),
+                None,
+            );
         }
         assert_eq!(all_blocked_pairs(&partitions).len(), 8);
-        partitions.end(1, Time::from_nanos(1));
+        partitions.end(FaultId::Planned(1), Time::from_nanos(1));
         assert_eq!(all_blocked_pairs(&partitions).len(), 8, "another partition still isolates n0");
-        partitions.end(3, Time::from_nanos(3));
+        partitions.end(FaultId::Planned(3), Time::from_nanos(3));
         assert_eq!(all_blocked_pairs(&partitions), [(1, 0), (1, 2), (1, 3), (1, 4)]);
-        partitions.end(2, Time::from_nanos(2));
+        partitions.end(FaultId::Planned(2), Time::from_nanos(2));
         assert!(partitions.is_empty());
     }
 
@@ -216,8 +221,13 @@ mod tests {
         });
         let isolation =
             Arc::new(NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both });
-        partitions.start(1, &one_side, Cluster::monitored(4, 1), None);
-        partitions.start(2, &isolation, Cluster::monitored(4, 1), Some(NodeId(3)));
+        partitions.start(FaultId::Planned(1), &one_side, Cluster::monitored(4, 1), None);
+        partitions.start(
+            FaultId::Planned(2),
+            &isolation,
+            Cluster::monitored(4, 1),
+            Some(NodeId(3)),
+        );
         let blocked_since = |partitions: &Partitions, since| {
             let pairs = (0..5).flat_map(|one| (one + 1..5).map(move |other| (one, other)));
             let blocked_since = pairs.filter(|(one, other)| {
@@ -226,8 +236,8 @@ mod tests {
             blocked_since.collect::<Vec<(u32, u32)>>()
         };
         assert_eq!(blocked_since(&partitions, 0).len(), 8, "all but n0 and n1, n2 and the monitor");
-        partitions.end(1, at(10));
-        partitions.end(2, at(20));
+        partitions.end(FaultId::Planned(1), at(10));
+        partitions.end(FaultId::Planned(2), at(20));
         assert!(partitions.is_empty() && all_blocked_pairs(&partitions).is_empty());
         assert_eq!(blocked_since(&partitions, 10).len(), 8);
         assert_eq!(blocked_since(&partitions, 11), [(0, 3), (1, 3), (2, 3), (3, 4)]);

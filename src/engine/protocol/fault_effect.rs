@@ -28,6 +28,23 @@ pub(crate) enum FaultEvent {
     },
 }
 
+/// Identifies an active fault. Besides those of the plan, the engine starts faults of its own.
+///
+/// If a restart ends several crashes of a node, they end in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FaultId {
+    /// A fault of the plan, with its number.
+    Planned(u64),
+    /// The crash that keeps a node down after it has left, or before it joins.
+    Stop(NodeId),
+    /// The hang while the application of a node starts.
+    Startup(NodeId),
+    /// The pause by which a stall stops the heartbeats of a node.
+    Silence(NodeId),
+    /// The crash by which an action restarts or fences a node.
+    Action(NodeId),
+}
+
 /// What a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultTarget {

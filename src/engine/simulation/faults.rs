@@ -4,9 +4,7 @@
 
 use std::sync::Arc;
 
-use super::membership::{fault_id_of_start, fault_id_of_stop};
 use super::paused_nodes::{PausedNode, TimerPosition};
-use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
@@ -18,8 +16,8 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::{Status, StopReason};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultEvent, FaultTarget, Latency, MissedTimers, PauseEffect, PauseScope,
-    ResumeOrder, Topology,
+    Detector, FaultEffect, FaultEvent, FaultId, FaultTarget, Latency, MissedTimers, PauseEffect,
+    PauseScope, ResumeOrder, Topology,
 };
 use crate::engine::simulation::node_state::NodeFlag;
 use crate::engine::simulation::periodic_timers::PeriodicTimer;
@@ -28,15 +26,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
         match fault_event {
             FaultEvent::Begin { fault_id, target, effect } => {
-                self.start_fault(*fault_id, *target, effect)
+                self.start_fault(FaultId::Planned(*fault_id), *target, effect)
             }
-            FaultEvent::End { fault_id } => self.end_fault(*fault_id),
+            FaultEvent::End { fault_id } => self.end_fault(FaultId::Planned(*fault_id)),
         }
     }
 
     pub(super) fn start_fault(
         &mut self,
-        fault_id: u64,
+        fault_id: FaultId,
         target: FaultTarget,
         effect: &'a FaultEffect,
     ) {
@@ -109,7 +107,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    pub(super) fn end_fault(&mut self, fault_id: u64) {
+    pub(super) fn end_fault(&mut self, fault_id: FaultId) {
         let state = &mut self.state;
         let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
         let node_index = node.map(|node| state.node_order.index_of(node));
@@ -484,7 +482,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     /// A hang starts. Returns true if the node worked.
-    fn hang(&mut self, node_index: NodeIndex, fault_id: u64) -> bool {
+    fn hang(&mut self, node_index: NodeIndex, fault_id: FaultId) -> bool {
         if !self.node_states[node_index.as_usize()].is_up() {
             return false;
         }
@@ -527,7 +525,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     /// A pause fault starts. Returns true if it pauses a node that was running.
-    fn pause(&mut self, node_index: NodeIndex, fault_id: u64, pause: PauseEffect) -> bool {
+    fn pause(&mut self, node_index: NodeIndex, fault_id: FaultId, pause: PauseEffect) -> bool {
         let node_state = &mut self.node_states[node_index.as_usize()];
         if node_state.has(NodeFlag::Down) {
             return false;
@@ -544,7 +542,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn end_pause(
         &mut self,
         node_index: NodeIndex,
-        fault_id: u64,
+        fault_id: FaultId,
         scope: PauseScope,
     ) -> Option<PausedNode<EventOf<T>>> {
         let mut paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
@@ -561,7 +559,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         Some(paused_node)
     }
 
-    fn slow_down(&mut self, node_index: NodeIndex, fault_id: u64, distribution: &Arc<dyn Latency>) {
+    fn slow_down(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        distribution: &Arc<dyn Latency>,
+    ) {
         self.faults
             .slow_nodes
             .entry(node_index)
@@ -574,7 +577,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
     }
 
-    fn end_slow_down(&mut self, node_index: NodeIndex, fault_id: u64) {
+    fn end_slow_down(&mut self, node_index: NodeIndex, fault_id: FaultId) {
         if let Some(distributions) = self.faults.slow_nodes.get_mut(&node_index) {
             distributions.retain(|(id, _)| *id != fault_id);
             if distributions.is_empty() {
@@ -651,10 +654,9 @@ fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> Resume
     }
 }
 
-fn active_fault(id: u64, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
-    let by_action = node.map(fault_id_of_action) == Some(id);
-    let as_planned =
-        node.is_some_and(|node| [fault_id_of_stop(node), fault_id_of_start(node)].contains(&id));
+fn active_fault(id: FaultId, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
+    let by_action = matches!(id, FaultId::Action(_));
+    let as_planned = matches!(id, FaultId::Stop(_) | FaultId::Startup(_));
     ActiveFault { id, node, effect: effect.clone(), by_action, as_planned }
 }
 

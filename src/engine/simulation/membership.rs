@@ -4,7 +4,6 @@
 //! further states of a node. Only the scorer knows that these two are planned, and does not count
 //! them.
 
-use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
@@ -12,7 +11,7 @@ use crate::engine::monitoring::DetectorId;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, Topology};
+use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, Topology};
 
 /// The process has ended, and its host refuses connections.
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
@@ -37,15 +36,6 @@ pub(super) enum MembershipStep {
     Ready,
     /// The initial delay of this detector is over.
     FirstCheck(DetectorId),
-}
-
-/// Planned faults have far lower numbers, and those of stalls and actions far higher ones.
-pub(super) fn fault_id_of_stop(node: NodeId) -> u64 {
-    u64::MAX / 4 + u64::from(node.0)
-}
-
-pub(super) fn fault_id_of_start(node: NodeId) -> u64 {
-    u64::MAX / 3 + u64::from(node.0)
 }
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
@@ -112,8 +102,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             .detectors
             .iter_mut()
             .for_each(|detector| detector.scorer.absence_ended(node, state.now));
-        self.end_fault(fault_id_of_action(node));
-        self.end_fault(fault_id_of_stop(node));
+        self.end_fault(FaultId::Action(node));
+        self.end_fault(FaultId::Stop(node));
         let state = &mut self.state;
         let node_index = state.node_order.index_of(node);
         if !state.node_states[node_index.as_usize()].is_up() {
@@ -130,8 +120,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// away.
     pub(super) fn tell_of_absences(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
-        let has_stopped =
-            |node: &&NodeId| state.faults.by_id.contains_key(&fault_id_of_stop(**node));
+        let has_stopped = |node: &&NodeId| state.faults.by_id.contains_key(&FaultId::Stop(**node));
         for member in Vec::from_iter(state.faults.absences.keys().filter(has_stopped).copied()) {
             self.topology.begin_without(
                 &mut self.nodes[node_index.as_usize()],
@@ -164,7 +153,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                 state.now + startup,
                 ScheduledEvent::Membership(node, MembershipStep::Ready),
             );
-            self.start_fault(fault_id_of_start(node), FaultTarget::Node(node), STARTING);
+            self.start_fault(FaultId::Startup(node), FaultTarget::Node(node), STARTING);
         }
     }
 
@@ -186,7 +175,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                     .detectors
                     .iter_mut()
                     .for_each(|detector| detector.scorer.startup_ended(node, now));
-                self.end_fault(fault_id_of_start(node));
+                self.end_fault(FaultId::Startup(node));
                 if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
                     self.state.fail_after_start(node);
                     self.notify_observers();
@@ -236,8 +225,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     }
 
     fn stop(&mut self, node: NodeId) {
-        if !self.state.faults.by_id.contains_key(&fault_id_of_stop(node)) {
-            self.start_fault(fault_id_of_stop(node), FaultTarget::Node(node), STOPPED);
+        if !self.state.faults.by_id.contains_key(&FaultId::Stop(node)) {
+            self.start_fault(FaultId::Stop(node), FaultTarget::Node(node), STOPPED);
         }
     }
 }

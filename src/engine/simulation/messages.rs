@@ -10,8 +10,12 @@ use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, MESSAGE_BYTES, PauseScope, Topology};
+use crate::engine::protocol::{Detector, FaultId, MESSAGE_BYTES, PauseScope, Topology};
 use crate::engine::rng::RandomPurpose;
+
+/// The lower half of the number of a planned fault counts its occurrences. The upper half
+/// identifies the fault in the scenario.
+const OCCURRENCE_BITS: u64 = 0xFFFF_FFFF;
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
@@ -252,17 +256,20 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         };
         let node_stream = self.node_order.random_stream_id(node_index);
         let streams = self.setup.random_streams.of(RandomPurpose::ProcessingDelay);
-        let delays = distributions.iter().map(|(fault_id, distribution)| {
-            // The upper half of the number identifies the fault in the scenario, the lower half one
-            // of its occurrences.
-            let (fault, occurrence) = (fault_id >> 32 << 32, fault_id & u64::from(u32::MAX));
-            distribution.sample(
-                &mut streams.at(fault | node_stream, self.now.nanos() ^ occurrence.reverse_bits()),
-            )
-        });
-        delays.fold(Span::ZERO, |sum, delay| {
-            Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST)
-        })
+
+        let mut sum = Span::ZERO;
+        for (fault_id, distribution) in distributions {
+            let FaultId::Planned(number) = fault_id else {
+                unreachable!("only the plan slows nodes down")
+            };
+            // Each occurrence of each fault needs its own random numbers. The occurrence goes into
+            // the highest bits of the time, which rarely change.
+            let (fault, occurrence) = (number & !OCCURRENCE_BITS, number & OCCURRENCE_BITS);
+            let index = self.now.nanos() ^ occurrence.reverse_bits();
+            let delay = distribution.sample(&mut streams.at(fault | node_stream, index));
+            sum = Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST);
+        }
+        sum
     }
 
     /// The messages in the receive queue of a crashed node are lost.

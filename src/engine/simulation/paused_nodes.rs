@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{PauseEffect, ResumeOrder};
+use crate::engine::protocol::{FaultId, PauseEffect, ResumeOrder};
 
 /// All paused processes. `E` is an event.
 pub(super) struct PausedNodes<E> {
@@ -18,7 +18,7 @@ pub(super) struct PausedNode<E> {
     /// What it does first when it resumes.
     pub(super) resume_order: Option<ResumeOrder>,
     /// The pause faults that are active at the node.
-    active_faults: Vec<u64>,
+    active_faults: Vec<FaultId>,
     /// The events that wait, each with the time at which it was due.
     pub(super) delayed_events: Vec<(Time, E)>,
     /// Periodic timers that have expired during the pause, where only the first expiry counts.
@@ -52,7 +52,7 @@ impl<E> PausedNodes<E> {
     pub(super) fn pause(
         &mut self,
         node_index: NodeIndex,
-        fault_id: u64,
+        fault_id: FaultId,
         pause: PauseEffect,
         now: Time,
     ) {
@@ -68,7 +68,11 @@ impl<E> PausedNodes<E> {
 
     /// A pause fault ends. Returns the waiting events if the process resumes, because no other
     /// pause is active.
-    pub(super) fn resume(&mut self, node_index: NodeIndex, fault_id: u64) -> Option<PausedNode<E>> {
+    pub(super) fn resume(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+    ) -> Option<PausedNode<E>> {
         let paused_node = self.by_node.get_mut(&node_index)?;
         let faults_before = paused_node.active_faults.len();
         paused_node.active_faults.retain(|id| *id != fault_id);
@@ -127,20 +131,26 @@ mod tests {
     #[test]
     fn a_process_resumes_when_all_pauses_have_ended() {
         let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
-        paused_nodes.pause(N0, 2, PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, FaultId::Planned(2), PAUSE, Time::ZERO);
         for event in "abc".chars() {
             paused_nodes.delay(N0, event, Time::ZERO);
         }
-        assert!(paused_nodes.resume(N0, 1).is_none() && paused_nodes.resume(N0, 7).is_none());
-        assert_eq!(paused_nodes.resume(N0, 2).map(waiting), Some("abc".to_owned()));
-        assert!(paused_nodes.resume(N0, 2).is_none() && paused_nodes.is_empty());
+        assert!(
+            paused_nodes.resume(N0, FaultId::Planned(1)).is_none()
+                && paused_nodes.resume(N0, FaultId::Planned(7)).is_none()
+        );
+        assert_eq!(
+            paused_nodes.resume(N0, FaultId::Planned(2)).map(waiting),
+            Some("abc".to_owned())
+        );
+        assert!(paused_nodes.resume(N0, FaultId::Planned(2)).is_none() && paused_nodes.is_empty());
     }
 
     #[test]
     fn a_crash_returns_the_events_that_waited() {
         let mut paused_nodes = PausedNodes::new();
-        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
         paused_nodes.delay(N0, 'a', Time::ZERO);
         paused_nodes.delay(N0, 'b', Time::ZERO);
         assert_eq!(paused_nodes.clear(N0), ['a', 'b']);
@@ -149,7 +159,7 @@ mod tests {
     #[test]
     fn only_the_first_expiry_of_a_periodic_timer_counts() {
         let mut paused_nodes: PausedNodes<char> = PausedNodes::new();
-        paused_nodes.pause(N0, 1, PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
         let is_first = [
             TimerPosition::Ring(3),
             TimerPosition::Separate(3),

@@ -4,7 +4,7 @@
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, Topology};
+use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, Topology};
 
 /// How a node is restarted after a verdict.
 #[derive(Clone, Debug)]
@@ -25,11 +25,6 @@ pub(super) enum RestartStep {
     Kill,
     Start,
     KillAgain,
-}
-
-/// Planned faults have far lower numbers.
-pub(super) fn fault_id_of_action(node: NodeId) -> u64 {
-    u64::MAX - u64::from(node.0)
 }
 
 impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
@@ -89,7 +84,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
         }
-        let fault_id = fault_id_of_action(node);
+        let fault_id = FaultId::Action(node);
         if !state.faults.by_id.contains_key(&fault_id) {
             self.start_fault(fault_id, FaultTarget::Node(node), &policy.crash);
         }
@@ -100,7 +95,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let crashes = self.state.faults.by_id.iter().filter(|(_, (affected, effect))| {
             *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
         });
-        let fault_ids: Vec<u64> = crashes.map(|(fault_id, _)| *fault_id).collect();
+        let fault_ids: Vec<FaultId> = crashes.map(|(fault_id, _)| *fault_id).collect();
         fault_ids.into_iter().for_each(|fault_id| self.end_fault(fault_id));
     }
 }

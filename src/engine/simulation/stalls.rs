@@ -10,7 +10,7 @@ use crate::base::units::time::Span;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultTarget, PauseEffect, PauseScope, ResumeOrder, Topology,
+    Detector, FaultEffect, FaultId, FaultTarget, PauseEffect, PauseScope, ResumeOrder, Topology,
 };
 
 /// After a long task, an event loop reads before it looks at its timers.
@@ -20,11 +20,6 @@ const PAUSE: &FaultEffect = &FaultEffect::Pause(PauseEffect {
 });
 const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
-/// Planned faults have far lower numbers, and those of actions far higher ones.
-fn fault_id_of_silence(node: NodeId) -> u64 {
-    u64::MAX / 2 + u64::from(node.0)
-}
-
 impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// The application of a node stops to work.
     pub(super) fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
@@ -33,7 +28,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             return;
         }
         if state.properties.application_sends {
-            self.start_fault(fault_id_of_silence(node), FaultTarget::Node(node), PAUSE);
+            self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), PAUSE);
         } else if let Some(limit) = state.properties.stall_limit {
             state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
         }
@@ -52,12 +47,12 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
         self.leave(node_index);
         let node = self.state.node_order.node_at(node_index);
-        self.start_fault(fault_id_of_silence(node), FaultTarget::Node(node), SILENCE);
+        self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), SILENCE);
     }
 
     /// The application works again.
     pub(super) fn stall_ended(&mut self, node_index: NodeIndex) {
-        self.end_fault(fault_id_of_silence(self.state.node_order.node_at(node_index)));
+        self.end_fault(FaultId::Silence(self.state.node_order.node_at(node_index)));
     }
 
     /// A whole process continues. Its application has done no work either.

@@ -26,14 +26,16 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
-use crate::engine::protocol::{Detector, FaultEffect, Latency, PauseScope, Properties, Topology};
+use crate::engine::protocol::{
+    Detector, FaultEffect, FaultId, Latency, PauseScope, Properties, Topology,
+};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::simulation::event_queue::Queue;
 use crate::engine::simulation::node_state::{NodeFlag, NodeState};
 use crate::engine::simulation::periodic_timers::PeriodicTimers;
 
-/// The effects of several faults on one node, by the number of the fault.
-type ByFault<E> = Vec<(u64, E)>;
+/// The effects of several faults on one node, by fault.
+type ByFault<E> = Vec<(FaultId, E)>;
 
 /// The state of a simulation, except what the nodes themselves remember.
 pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
@@ -74,8 +76,8 @@ pub(super) struct Transit<'a, T: Topology> {
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
 /// healthy node, the event loop only reads its flags in [`NodeState`].
 pub(super) struct ActiveFaults<'a, T: Topology> {
-    /// Each fault by its number, with the affected node.
-    pub(super) by_id: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,
+    /// Each fault, with the affected node.
+    pub(super) by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
     /// The extra time that nodes need for each message, by fault.
     pub(super) slow_nodes: BTreeMap<NodeIndex, ByFault<Arc<dyn Latency>>>,
     /// How fast the clocks of nodes drift, in parts per million, by fault.
@@ -84,7 +86,7 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
     pub(super) blocked_processes: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
-    pub(super) hangs: BTreeMap<NodeId, BTreeSet<u64>>,
+    pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
     /// When an action last killed a node, or will kill it.
     pub(super) kill_times: BTreeMap<NodeId, Time>,
     pub(super) absences: BTreeMap<NodeId, Absence>,

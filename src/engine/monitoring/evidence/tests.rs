@@ -12,7 +12,7 @@ use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches,
+    BlockedDirection, FaultId, HeartbeatArrival, NetworkPartition, Properties, Watches,
 };
 use crate::engine::rng::RandomStreams;
 
@@ -140,8 +140,13 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     sides: Vec::new(),
                     direction: BlockedDirection::Both,
                 });
-                detector.partitions.start(1, &partition, cluster, Some(NodeId(node)));
-                detector.partitions.end(1, at(until));
+                detector.partitions.start(
+                    FaultId::Planned(1),
+                    &partition,
+                    cluster,
+                    Some(NodeId(node)),
+                );
+                detector.partitions.end(FaultId::Planned(1), at(until));
             }
             NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
             SubjectRestarted(now) => {
