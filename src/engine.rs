@@ -23,6 +23,7 @@ pub(crate) mod node_order;
 pub(crate) mod outcome;
 pub(crate) mod protocol;
 pub(crate) mod rng;
+mod run_facts;
 pub(crate) mod simulation;
 
 /// Increases with every change that can change results. The changelog describes these changes under

@@ -30,14 +30,14 @@ mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
-use super::event_log::{Event, EventLog, OpinionChange};
-use super::network::partitions::Partitions;
+use super::event_log::{Event, OpinionChange};
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
 use super::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion, Properties};
 use super::rng::{RandomPurpose, RandomStreams};
+use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
 use clocks::Clocks;
@@ -106,11 +106,9 @@ pub(crate) struct FailureDetector<D: Detector> {
     pause_guards: PauseGuards,
     closed_connections: ClosedConnections,
     returns: Returns,
-    /// The active network partitions.
-    pub(super) partitions: Partitions,
+    /// Shared with the event loop and the other detectors.
+    pub(super) facts: RunFacts,
     random_streams: RandomStreams,
-    /// Records events for traces and explanations, if requested.
-    pub(super) event_log: Option<Box<EventLog>>,
     /// Deaths that wait because of the rate limit, if there is one.
     verdict_queues: Option<Box<VerdictQueues>>,
     /// What the simulation must do next.
@@ -205,7 +203,7 @@ impl<D: Detector> FailureDetector<D> {
                 cluster.nodes() as usize,
                 pair_count,
             ),
-            partitions: Partitions::default(),
+            facts: RunFacts::default(),
             channels: Channels::new(&policy.detector, channels, pair_count),
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::default(),
@@ -213,7 +211,6 @@ impl<D: Detector> FailureDetector<D> {
             returns: Returns::default(),
             watched_pairs,
             random_streams,
-            event_log: None,
             verdict_queues: policy
                 .verdict
                 .limit
@@ -226,11 +223,18 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Records an event, if this run records events.
+    /// Records a new opinion of an observer, if this run records events.
     #[inline]
-    pub(super) fn log(&mut self, now: Time, event: Event) {
-        if let Some(event_log) = &mut self.event_log {
-            event_log.log(now, event);
+    pub(super) fn log_opinion(
+        &self,
+        pair: Pair,
+        opinion: Opinion,
+        reported_by: Option<NodeId>,
+        now: Time,
+    ) {
+        if self.facts.records_events() {
+            let change = OpinionChange { reported_by, ..self.opinion_change(pair, opinion) };
+            self.facts.log(now, Event::OpinionChanged(change));
         }
     }
 
@@ -336,7 +340,7 @@ impl<D: Detector> FailureDetector<D> {
         let slot = self.watched_pairs.slot_or_insert(node_order, pair.observer, pair.subject)?;
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
-        self.log(now, Event::WatchingStarted(ids));
+        self.facts.log(now, Event::WatchingStarted(ids));
         let was_watched = self.subjects[slot].is_watched;
         self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
         self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
@@ -357,7 +361,7 @@ impl<D: Detector> FailureDetector<D> {
         };
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
-        self.log(now, Event::WatchingEnded(ids));
+        self.facts.log(now, Event::WatchingEnded(ids));
         self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
         if std::mem::take(&mut self.subjects[slot].is_watched) {
             self.scorer.unwatched(ids.subject, now);

@@ -31,9 +31,8 @@ use crate::base::units::time::{Span, Time};
 use availability::SplitBrain;
 use crashes::OpenCrash;
 use history::{History, Status};
-pub(crate) use leadership::ElectionRole;
-use leadership::Leaders;
-use run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
+pub(crate) use leadership::{ElectionRole, Leaders};
+use run_outcome::{Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
 use wrong_opinions::LastOpinion;
 
 /// A node that is declared dead again within this time counts as flapping.
@@ -127,8 +126,7 @@ pub(crate) struct Scorer {
     unwatched: u64,
     /// How many of them are up.
     unwatched_up: u32,
-    /// The present leaders, if nodes elect one.
-    leaders: Option<Leaders>,
+    elects_leader: bool,
     /// Pairs of nodes that have marked each other down.
     split_brain: SplitBrain,
     /// Until when node time and pair time have been added up.
@@ -192,7 +190,7 @@ impl Scorer {
             observer_counts: if watched { vec![0; counted_nodes as usize] } else { Vec::new() },
             unwatched: if watched { u64::from(counted_nodes) } else { 0 },
             unwatched_up: if watched { counted_nodes } else { 0 },
-            leaders: properties.elects_leader.then(|| Leaders::new(count_from)),
+            elects_leader: properties.elects_leader,
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
             open_crashes: BTreeMap::new(),
@@ -234,9 +232,9 @@ impl Scorer {
         }
     }
 
-    /// The present leader. If there are several, the one that became leader last.
-    pub(crate) fn leader(&self) -> Option<NodeId> {
-        self.leaders.as_ref().and_then(Leaders::leader)
+    /// Adds the results of the elections, which are the same for all detectors.
+    pub(crate) fn set_leadership(&mut self, leadership: Option<Leadership>) {
+        self.outcome.leadership = leadership;
     }
 
     /// When a node last started.
@@ -322,9 +320,6 @@ impl Scorer {
             self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
             self.drop_verdicts_of_crashed(now);
         }
-        if let Some(leaders) = &mut self.leaders {
-            leaders.set_role(node, role, now);
-        }
         self.record(node, Status::Leading, role == ElectionRole::Leader, now);
     }
 
@@ -349,7 +344,6 @@ impl Scorer {
         }
         self.add_split_brain_time(end);
         self.outcome.sample = self.followed.is_sample().then(|| self.sample_of_members());
-        self.outcome.leadership = self.leaders.map(|leaders| leaders.finish(end));
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
         self.outcome.finish_digest();
@@ -391,7 +385,7 @@ impl Scorer {
         self.counted_until = now;
         self.outcome.node_nanos += nanos * u128::from(self.subjects_up);
         // Followers watch their leader without a detector.
-        if self.leaders.is_none() {
+        if !self.elects_leader {
             self.outcome.unwatched_node_nanos += nanos * u128::from(self.unwatched_up);
         }
         self.outcome.pair_nanos += nanos * u128::from(self.pairs_up);

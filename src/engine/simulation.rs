@@ -31,6 +31,8 @@ mod state;
 mod tcp_messages;
 mod waiting_probes;
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::control::RunControl;
@@ -50,6 +52,7 @@ use super::protocol::{
     Detector, FaultEvent, Load, MESSAGE_BYTES, PauseScope, Properties, Topology,
 };
 use super::rng::RandomStreams;
+use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::FaultEffect;
 use crate::engine::protocol::followed::FollowedMembers;
@@ -63,7 +66,7 @@ use paused_nodes::TimerPosition;
 use periodic_timers::PeriodicTimers;
 pub(crate) use restarts::RestartPolicy;
 use restarts::RestartStep;
-use state::{Counters, SimulationState};
+use state::SimulationState;
 use tcp_messages::TcpEvent;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal
@@ -83,7 +86,7 @@ pub(crate) struct RunSetup<'a> {
     pub end: Time,
     /// Whether to count the messages of each second.
     pub counts_by_second: bool,
-    /// The events to record, if any.
+    /// The events to record, if any. Then there is only one detector.
     pub event_filter: Option<EventFilter>,
     /// Whether to keep the history of the nodes.
     pub keeps_history: bool,
@@ -101,6 +104,10 @@ impl RunSetup<'_> {
     fn has_planned_absences(&self) -> bool {
         let is_absence = |event: &FaultEvent| matches!(event, FaultEvent::Begin { effect, .. } if effect.is_planned_absence());
         self.faults.iter().any(|(_, event)| is_absence(event))
+    }
+
+    fn needs_history(&self) -> bool {
+        self.keeps_history || self.load.is_some()
     }
 
     /// Whether nodes change at times that are not in the plan of the faults. The fast path must
@@ -155,8 +162,7 @@ impl Reported {
 /// was stopped.
 ///
 /// Several detectors see the same messages, and each comes to the same result as alone. That
-/// requires a topology that does not react to their opinions. Events are recorded for the first
-/// one.
+/// requires a topology that does not react to their opinions.
 pub(crate) fn simulate<T: Topology, D: Detector>(
     topology: &T,
     setup: &RunSetup<'_>,
@@ -164,37 +170,43 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let properties = topology.properties(setup.cluster);
-    let followed = Rc::new(match properties.follows_sample {
-        true => FollowedMembers::sample(
+    let mut facts = RunFacts::default();
+    if properties.follows_sample {
+        facts.followed = Rc::new(FollowedMembers::sample(
             setup.cluster.members,
             &setup.network.overrides,
             setup.faults,
             setup.end,
             setup.random_streams,
-        ),
-        false => FollowedMembers::ALL,
-    });
+        ));
+    }
+    if let Some(filter) = &setup.event_filter {
+        assert!(settings.len() == 1, "an event log cannot tell several detectors apart");
+        facts.event_log = Some(Rc::new(RefCell::new(EventLog::new(filter.clone()))));
+    }
+
     let detector =
-        |(id, settings)| failure_detector(setup, &properties, &followed, DetectorId(id), settings);
-    let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
-    detectors[0].event_log =
-        setup.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
-    let state = SimulationState::new(topology, properties, setup, detectors, !control.no_fast_path);
+        |(id, settings)| failure_detector(setup, &properties, &facts, DetectorId(id), settings);
+    let detectors = (0..).zip(settings).map(detector).collect();
+    let state =
+        SimulationState::new(topology, properties, setup, facts, detectors, !control.no_fast_path);
+
     let mut simulation = EventLoop::start(state);
-    simulation.run(control).map(|()| simulation.finish())
+    simulation.run(control)?;
+    Some(simulation.finish())
 }
 
 fn failure_detector<D: Detector>(
     setup: &RunSetup<'_>,
     properties: &Properties,
-    followed: &Rc<FollowedMembers>,
+    facts: &RunFacts,
     id: DetectorId,
     settings: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
     let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
     let mut scorer = Scorer::new(cluster, properties, count_from);
-    scorer.followed = Rc::clone(followed);
-    scorer.history = (setup.keeps_history || setup.load.is_some()).then(History::default);
+    scorer.followed = Rc::clone(&facts.followed);
+    scorer.history = setup.needs_history().then(History::default);
     if setup.restart.is_some() {
         scorer.count_restarts();
     }
@@ -205,6 +217,7 @@ fn failure_detector<D: Detector>(
     let mut detector =
         FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
+    detector.facts = facts.clone();
     detector.max_heartbeats = max_heartbeats(setup, properties);
     detector
 }
@@ -381,7 +394,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         {
             prefetch(&node_states[to.as_usize()]);
             prefetch(&self.nodes[to.as_usize()]);
-            detectors[0].prefetch_table(*to);
+            for detector in detectors {
+                detector.prefetch_table(*to);
+            }
         }
         if let Some(ScheduledEvent::Arrival { in_flight, .. }) = agenda.queue.upcoming(0)
             && let Some(payload_id) = T::payload_of(&in_flight.message)
@@ -671,23 +686,41 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
         let counted_messages = state.counted_messages();
         state.sum_wait_times();
-        let crashed_nodes = state.detectors[0].scorer.open_crashes();
-        let observers_by_node: Vec<Vec<NodeId>> =
-            crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
-        let SimulationState {
-            detectors, counters: Counters { traffic, events, .. }, setup, ..
-        } = state;
-        let result = |mut detector: FailureDetector<D>| {
-            let history = detector.scorer.history.take();
-            let event_log =
-                detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
-            let outcome = detector.scorer.finish(setup.end, &observers_by_node);
-            let mut digest = outcome.digest;
-            traffic.add_to(&mut digest);
-            let traffic = traffic.clone();
-            EngineOutput { outcome, traffic, events, counted_messages, history, event_log, digest }
+
+        // A failure that lasts beyond the run is judged by the observers that the node has now.
+        let mut observers = BTreeMap::new();
+        for node in state.detectors.iter().flat_map(|detector| detector.scorer.open_crashes()) {
+            observers.entry(node).or_insert_with(|| state.observers_of(node));
+        }
+        let observers_by_node = Vec::from_iter(observers.into_values());
+
+        // The detectors share the event log, so they must be gone before it can be finished.
+        let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
+        let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.scorer));
+        let mut event_log = match facts.event_log {
+            Some(log) => Rc::into_inner(log).expect("no detector is left").into_inner().finish(),
+            None => RecordedEvents::default(),
         };
-        detectors.into_iter().map(result).collect()
+        let leadership = leaders.map(|leaders| leaders.finish(setup.end));
+
+        let mut outputs = Vec::new();
+        for mut scorer in scorers {
+            scorer.set_leadership(leadership);
+            let history = scorer.history.take();
+            let outcome = scorer.finish(setup.end, &observers_by_node);
+            let mut digest = outcome.digest;
+            counters.traffic.add_to(&mut digest);
+            outputs.push(EngineOutput {
+                outcome,
+                traffic: counters.traffic.clone(),
+                events: counters.events,
+                counted_messages,
+                history,
+                event_log: std::mem::take(&mut event_log),
+                digest,
+            });
+        }
+        outputs
     }
 }
 

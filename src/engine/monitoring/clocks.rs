@@ -70,11 +70,6 @@ impl Clocks {
 }
 
 impl<D: Detector> FailureDetector<D> {
-    /// The speed of a node's clock; 1 is exact.
-    pub(crate) fn clock_rate(&self, node: NodeIndex) -> f64 {
-        self.clocks.rate(node)
-    }
-
     /// Changes the speed of an observer's clock. Returns new check times for its subjects.
     pub(crate) fn set_clock_rate(
         &mut self,

@@ -136,19 +136,19 @@ impl<D: Detector> FailureDetector<D> {
         slot: Option<usize>,
         now: Time,
     ) {
-        if self.event_log.is_none() {
+        if !self.facts.records_events() {
             return;
         }
         let ids = pair.ids(node_order);
         let newest_sent = self.subject(pair, slot).newest_sent;
         let silence = if self.closed_connections.is_closed(pair, newest_sent) {
-            self.log(now, Event::ConnectionClosed(ids));
+            self.facts.log(now, Event::ConnectionClosed(ids));
             None
         } else {
             Some(self.silence(pair, slot))
         };
         let change = self.opinion_change(ids, Opinion::Suspected);
-        self.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
+        self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
     }
 
     /// Records the deadline after a heartbeat, if this run records events.
@@ -160,9 +160,9 @@ impl<D: Detector> FailureDetector<D> {
         slot: Option<usize>,
         now: Time,
     ) {
-        if self.event_log.is_some() && slot.is_some() {
+        if self.facts.records_events() && slot.is_some() {
             let silence = self.silence(pair, slot);
-            self.log(now, Event::DeadlineSet { pair: pair.ids(node_order), silence });
+            self.facts.log(now, Event::DeadlineSet { pair: pair.ids(node_order), silence });
         }
     }
 
@@ -219,10 +219,7 @@ impl<D: Detector> FailureDetector<D> {
         self.reset_recovery(pair, slot);
         let evidence = self.evidence_of_silence(node_order, pair, slot);
         self.scorer.declare(pair.ids(node_order), now, evidence);
-        self.log(
-            now,
-            Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Dead)),
-        );
+        self.log_opinion(pair.ids(node_order), Opinion::Dead, None, now);
         self.notify(pair.ids(node_order), Opinion::Dead);
     }
 

@@ -105,7 +105,7 @@ impl<D: Detector> FailureDetector<D> {
         // Where other nodes relay heartbeats, most blocked messages have nothing to do with this
         // pair.
         if self.missing_messages.is_by_node()
-            && !self.partitions.blocked_since(observer, subject, silent_from)
+            && !self.facts.partitions.borrow().blocked_since(observer, subject, silent_from)
         {
             missing.blocked = 0;
         }

@@ -155,20 +155,20 @@ impl<D: Detector> FailureDetector<D> {
         queues.by_observer[pair.observer.as_usize()].enqueue(node_order.node_at(pair.subject), now);
         self.schedule_verdicts(pair.observer, now);
         if self.next_verdict(pair.observer) > Some(now) {
-            self.log(now, Event::VerdictDelayed(pair.ids(node_order)));
+            self.facts.log(now, Event::VerdictDelayed(pair.ids(node_order)));
         }
     }
 
     /// Records the deaths that were queued now and could not be declared.
     fn log_delayed_verdicts(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
-        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.event_log.is_some())
+        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.facts.records_events())
         else {
             return;
         };
         let queued_now = queues.by_observer[observer.as_usize()].waiting.range((now, NodeId(0))..);
         let subjects: Vec<NodeId> = queued_now.map(|(_, subject)| *subject).collect();
         for subject in subjects {
-            self.log(now, Event::VerdictDelayed(Pair { observer: node, subject }));
+            self.facts.log(now, Event::VerdictDelayed(Pair { observer: node, subject }));
         }
     }
 

@@ -35,7 +35,7 @@ impl<D: Detector> FailureDetector<D> {
         if now > self.deadline(pair, slot, &self.subject(pair, slot).history) {
             return None; // The heartbeat is so old that its deadline has passed.
         }
-        self.log(now, Event::HeartbeatReceived { pair: pair.ids(node_order), sent });
+        self.facts.log(now, Event::HeartbeatReceived { pair: pair.ids(node_order), sent });
         if opinion == Opinion::Dead && !self.has_recovered(pair, slot, now) {
             return self.schedule_check(pair, slot, now);
         }
@@ -52,10 +52,7 @@ impl<D: Detector> FailureDetector<D> {
             self.schedule_verdicts(pair.observer, now);
         }
         self.scorer.trust(pair.ids(node_order), now);
-        self.log(
-            now,
-            Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Trusted)),
-        );
+        self.log_opinion(pair.ids(node_order), Opinion::Trusted, None, now);
         if opinion == Opinion::Dead {
             self.notify(pair.ids(node_order), Opinion::Trusted);
         }

@@ -145,7 +145,7 @@ impl<D: Detector> FailureDetector<D> {
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let (members, followed) = (self.cluster.members, &self.scorer.followed);
+        let (members, followed) = (self.cluster.members, &self.facts.followed);
         let entries = (followed.count(members), followed.entry_of(node_order.node_at(observer)));
         let table = self.tables.tables.get_mut(observer.as_usize())?;
         table.untrusted.clear();
@@ -185,7 +185,7 @@ impl<D: Detector> FailureDetector<D> {
         let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
         let table = self.tables.tables.get_mut(observer.as_usize())?;
         if adjusted_detector.resets_after_restart() {
-            let followed = &self.scorer.followed;
+            let followed = &self.facts.followed;
             table.row.reset_restarted(
                 &adjusted_detector,
                 self.scorer
@@ -286,7 +286,7 @@ impl<D: Detector> FailureDetector<D> {
         for number in table.row.overdue(&adjusted_detector, now) {
             let pair = IndexPair {
                 observer,
-                subject: node_order.index_of(self.scorer.followed.member_at(number)),
+                subject: node_order.index_of(self.facts.followed.member_at(number)),
             };
             self.move_to_untrusted(pair, number);
             if let Some(time) = self.suspect(node_order, pair, None, now) {
@@ -298,7 +298,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Gives a subject a state of its own, unless it has one. Returns false if it is in no table.
     pub(super) fn take_from_table(&mut self, node_order: &NodeOrder, pair: IndexPair) -> bool {
-        let entry = self.scorer.followed.entry_of(node_order.node_at(pair.subject));
+        let entry = self.facts.followed.entry_of(node_order.node_at(pair.subject));
         let Some(entry) = entry.filter(|_| self.watched_pairs.has_tables()) else { return false };
         if !self.tables.is_untrusted(pair) {
             self.move_to_untrusted(pair, entry);

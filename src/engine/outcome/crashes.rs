@@ -77,9 +77,6 @@ impl Scorer {
         self.down[node.index()] = true;
         self.subjects_up -= u32::from(self.counts(node));
         self.pairs_up -= pairs + self.watched_pairs_of(node);
-        if let Some(leaders) = &mut self.leaders {
-            leaders.node_crashed(node, now);
-        }
         for subject in self.subjects_of(node) {
             let pair = Pair { observer: node, subject };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);

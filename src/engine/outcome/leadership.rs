@@ -19,7 +19,7 @@ pub enum ElectionRole {
 }
 
 /// The nodes that consider themselves the leader.
-pub(super) struct Leaders {
+pub(crate) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
@@ -29,17 +29,17 @@ pub(super) struct Leaders {
 }
 
 impl Leaders {
-    pub(super) fn new(count_from: Time) -> Leaders {
+    pub(crate) fn new(count_from: Time) -> Leaders {
         let (leaders, outcome) = (BTreeMap::new(), Leadership::default());
         Leaders { count_from, leaders, had_leader: false, counted_until: Time::ZERO, outcome }
     }
 
     /// The node that became leader last.
-    pub(super) fn leader(&self) -> Option<NodeId> {
+    pub(crate) fn leader(&self) -> Option<NodeId> {
         self.leaders.iter().max_by_key(|(_, since)| **since).map(|(node, _)| *node)
     }
 
-    pub(super) fn set_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
+    pub(crate) fn set_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Candidate && now >= self.count_from {
             self.outcome.elections += 1;
             self.outcome.unnecessary_elections += u64::from(!self.leaders.is_empty());
@@ -58,12 +58,12 @@ impl Leaders {
         }
     }
 
-    pub(super) fn node_crashed(&mut self, node: NodeId, now: Time) {
+    pub(crate) fn node_crashed(&mut self, node: NodeId, now: Time) {
         self.count_time(now);
         self.leaders.remove(&node);
     }
 
-    pub(super) fn finish(mut self, end: Time) -> Leadership {
+    pub(crate) fn finish(mut self, end: Time) -> Leadership {
         self.count_time(end);
         self.outcome
     }

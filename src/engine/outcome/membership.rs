@@ -39,9 +39,7 @@ impl Scorer {
     pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         self.joining.remove(&node);
         if self.open_crashes.get(&node).is_some_and(|open| open.kind != FailureKind::Crash) {
-            self.startup_ended(node, now);
-            self.node_recovered(node, observers, now);
-            self.node_failed(node, now);
+            self.start_failed(node, observers, now);
         } else if self.is_marked_down(node) {
             self.add_verdict(node);
         }
@@ -65,6 +63,13 @@ impl Scorer {
         self.starting.contains(&node)
             && !self.absent.contains(&node)
             && !self.killed.contains_key(&node)
+    }
+
+    /// A node has crashed or begun to hang during its start. That is a failure of its own.
+    pub(crate) fn start_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        self.startup_ended(node, now);
+        self.node_recovered(node, observers, now);
+        self.node_failed(node, now);
     }
 
     /// An observer has waited in vain for a node that has started. That is no new verdict, but

@@ -38,7 +38,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 .filter(|member| *member != self.node_order.node_at(subject))
                 .collect()
         } else {
-            self.detectors[0].current_observers_of(&self.node_order, subject)
+            self.current_observers_of(subject)
         };
         for observer in observers {
             let observer = self.node_order.index_of(observer);
@@ -61,12 +61,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let Transport::Tcp { rto } = self.transit.network.transport(nodes, 0) else { return };
         let message_key = MessageKey { time: self.now, kind: CLOSE_KIND, position: 0 };
         let link = self.link(subject, observer);
-        let delivery = match self.partitions().blocks(nodes[0], nodes[1]) {
-            true => Delivery::Lost,
-            false => self.transit.network.attempt(
-                SendAttempt { ends: nodes, link, channel: 0, previous_attempts },
-                message_key,
-            ),
+        let delivery = if self.partitions().blocks(nodes[0], nodes[1]) {
+            Delivery::Lost
+        } else {
+            let attempt = SendAttempt { ends: nodes, link, channel: 0, previous_attempts };
+            self.transit.network.attempt(attempt, message_key)
         };
         match delivery {
             Delivery::Arrives(latency) => {

@@ -13,6 +13,7 @@ use crate::engine::monitoring::IndexPair;
 use crate::engine::network::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
+use crate::engine::outcome::Leaders;
 use crate::engine::outcome::history::{Status, StopReason};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
@@ -39,7 +40,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         effect: &'a FaultEffect,
     ) {
         let state = &mut self.state;
-        let node = match (target, state.detectors[0].scorer.leader()) {
+        let leader = state.leaders.as_ref().and_then(Leaders::leader);
+        let node = match (target, leader) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
             (FaultTarget::Follower(others), Some(leader)) => {
                 Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
@@ -50,9 +52,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let node_index = node.map(|node| state.node_order.index_of(node));
         state.faults.by_id.insert(fault_id, (node, effect));
         if let FaultEffect::Partition(partition) = effect {
-            for detector in &mut state.detectors {
-                detector.partitions.start(fault_id, partition, state.setup.cluster, node);
-            }
+            state.facts.partitions.borrow_mut().start(
+                fault_id,
+                partition,
+                state.setup.cluster,
+                node,
+            );
             state.update_shortcuts();
         }
         // Another crash or pause of the same node changes nothing.
@@ -173,9 +178,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.update_clock_rate(node_index);
             }
             (FaultEffect::Partition(_), _) => {
-                for detector in &mut state.detectors {
-                    detector.partitions.end(fault_id, state.now);
-                }
+                state.facts.partitions.borrow_mut().end(fault_id, state.now);
                 state.update_shortcuts();
             }
             (FaultEffect::Degradation(_), _) => {
@@ -425,10 +428,17 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn node_crashed(&mut self, node: NodeId, node_index: NodeIndex, refuses_connections: bool) {
-        if self.detectors[0].scorer.crashes_while_starting(node) {
-            self.fail_after_start(node);
+        if let Some(leaders) = &mut self.leaders {
+            leaders.node_crashed(node, self.now);
         }
+
         let pairs = self.counted_pairs_of(node);
+        for number in 0..self.detectors.len() {
+            if self.detectors[number].scorer.crashes_while_starting(node) {
+                let observers = self.observers_of(node);
+                self.detectors[number].scorer.start_failed(node, &observers, self.now);
+            }
+        }
         for detector in &mut self.detectors {
             detector.scorer.node_crashed(node, pairs, self.now);
             detector.observer_crashed(&self.node_order, node_index, self.now);
@@ -446,7 +456,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// A fault begins or ends. Clients do not notice slow nodes, slow clocks and degraded links.
     fn add_to_history(&mut self, node: Option<NodeId>, effect: &FaultEffect, begins: bool) {
-        if self.detectors[0].scorer.history.is_none() {
+        if !self.setup.needs_history() {
             return;
         }
         for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
@@ -609,6 +619,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             .set(NodeFlag::ClockDrifts, self.faults.clock_drifts.contains_key(&node_index));
         let drifts = self.faults.clock_drifts.get(&node_index).into_iter().flatten();
         let rate = 1.0 + drifts.map(|(_, ppm)| ppm).sum::<f64>().max(SLOWEST_CLOCK) / 1e6;
+        self.faults.clock_rates.resize(self.node_states.len(), 1.0);
+        self.faults.clock_rates[node_index.as_usize()] = rate;
         let (now, is_up) = (self.now, self.node_states[node_index.as_usize()].is_up());
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {

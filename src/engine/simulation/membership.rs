@@ -53,16 +53,6 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         absence.faults == 1
     }
 
-    /// A node has crashed or begun to hang during its start. That is a failure of its own.
-    pub(super) fn fail_after_start(&mut self, node: NodeId) {
-        let observers = self.observers_of(node);
-        for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
-            scorer.startup_ended(node, self.now);
-            scorer.node_recovered(node, &observers, self.now);
-            scorer.node_failed(node, self.now);
-        }
-    }
-
     /// Such a fault ends. Returns whether it was the last.
     pub(super) fn remove_absence(&mut self, node: NodeId) -> bool {
         let absence = self.faults.absences.get_mut(&node).expect("the fault has begun");
@@ -149,6 +139,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             for detector in &mut state.detectors {
                 detector.scorer.record(node, Status::Starting, true, state.now);
             }
+            state.faults.ready_times.insert(node, state.now + startup);
             state.schedule(
                 state.now + startup,
                 ScheduledEvent::Membership(node, MembershipStep::Ready),
@@ -164,7 +155,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         // The steps of an earlier leave or start have other times.
         let is_stop_due =
             state.faults.absences.get(&node).is_some_and(|absence| absence.stops_at == now);
-        let has_started = now == state.detectors[0].scorer.last_started(node) + state.setup.startup;
+        let has_started = state.faults.ready_times.get(&node) == Some(&now);
         match step {
             MembershipStep::Announce => self.announce_leave(node, node_index),
             MembershipStep::Stop if is_stop_due => self.stop(node),
@@ -177,7 +168,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                     .for_each(|detector| detector.scorer.startup_ended(node, now));
                 self.end_fault(FaultId::Startup(node));
                 if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
-                    self.state.fail_after_start(node);
+                    let observers = self.state.observers_of(node);
+                    for detector in &mut self.state.detectors {
+                        detector.scorer.start_failed(node, &observers, now);
+                    }
                     self.notify_observers();
                 }
             }

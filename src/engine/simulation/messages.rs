@@ -134,7 +134,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         in_flight: &InFlight<T::Message>,
         step: MessageStep,
     ) {
-        if self.detectors[0].event_log.is_some() {
+        if self.facts.records_events() {
             let [from, to] = self.sender_and_receiver(in_flight);
             let kind = self
                 .counters

@@ -3,7 +3,7 @@
 use super::state::SimulationState;
 use super::{InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
-use crate::engine::event_log::{Event, OpinionChange};
+use crate::engine::event_log::Event;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
@@ -73,9 +73,9 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
     fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: Option<SuspicionReason>) {
         let is_report = reason == Some(SuspicionReason::ReportedByOther);
         let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
-        let is_down = self.state.detectors[0].scorer.has_failed(subject);
-        let change = OpinionChange::new(self.pair(subject), opinion, is_down);
-        self.state.log(Event::OpinionChanged(OpinionChange { reported_by, ..change }));
+        for detector in &self.state.detectors {
+            detector.log_opinion(self.pair(subject), opinion, reported_by, self.state.now);
+        }
     }
 }
 
@@ -180,7 +180,7 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn followed(&self) -> &FollowedMembers {
-        &self.state.detectors[0].scorer.followed
+        &self.state.facts.followed
     }
 
     fn watch_all(&mut self) {
@@ -310,6 +310,9 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     fn set_election_role(&mut self, role: ElectionRole) {
         self.state.log(Event::ElectionRoleChanged { node: self.me, role });
+        if let Some(leaders) = &mut self.state.leaders {
+            leaders.set_role(self.me, role, self.state.now);
+        }
         for detector in &mut self.state.detectors {
             detector.scorer.set_election_role(self.me, role, self.state.now);
         }

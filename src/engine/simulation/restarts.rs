@@ -1,6 +1,7 @@
 //! Restarts nodes that are declared dead. No other action changes a node, so no other is part of
 //! the simulation.
 
+use super::state::only;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
@@ -32,14 +33,14 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     #[cold]
     pub(super) fn schedule_restarts(&mut self, policy: &RestartPolicy) {
         let state = &mut self.state;
-        for node in state.detectors[0].scorer.take_verdicts() {
+        for node in only(&mut state.detectors).scorer.take_verdicts() {
             let is_restarting = state
                 .faults
                 .kill_times
                 .get(&node)
                 .is_some_and(|time| state.now < *time + policy.takes);
             let is_spared =
-                state.detectors[0].is_awaited(state.node_order.index_of(node), state.now);
+                only(&mut state.detectors).is_awaited(state.node_order.index_of(node), state.now);
             if state.setup.cluster.is_member(node) && !is_restarting && !is_spared {
                 state.faults.kill_times.insert(node, state.now + policy.after);
                 state.schedule(
@@ -59,14 +60,13 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         // The steps of an earlier restart have other times.
         let is_due = |delay: Span| now == killed_at + delay;
         let is_spared =
-            self.state.detectors[0].is_awaited(self.state.node_order.index_of(node), now);
+            only(&mut self.state.detectors).is_awaited(self.state.node_order.index_of(node), now);
+        let is_marked_down = only(&mut self.state.detectors).scorer.is_marked_down(node);
         match step {
             RestartStep::Kill if is_due(Span::ZERO) => self.kill(node, false),
             RestartStep::Start if is_due(policy.takes) => self.end_crashes(node),
             RestartStep::KillAgain
-                if policy.again_after.is_some_and(is_due)
-                    && !is_spared
-                    && self.state.detectors[0].scorer.is_marked_down(node) =>
+                if policy.again_after.is_some_and(is_due) && !is_spared && is_marked_down =>
             {
                 self.kill(node, true)
             }
@@ -79,7 +79,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let Some(policy) = &setup.restart else { return };
         let state = &mut self.state;
         state.faults.kill_times.insert(node, now);
-        state.detectors[0].scorer.node_killed(node, is_repeated, now);
+        only(&mut state.detectors).scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));

@@ -3,6 +3,7 @@
 //! That memory is kept apart in the event loop. A topology borrows its node and its context at the
 //! same time, and the context needs all of this state.
 
+use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -22,6 +23,7 @@ use crate::engine::network::partitions::Partitions;
 use crate::engine::network::receive_queue::{ReceiveQueue, WaitTimes};
 use crate::engine::network::tcp::TcpConnections;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::outcome::Leaders;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
@@ -30,6 +32,7 @@ use crate::engine::protocol::{
     Detector, FaultEffect, FaultId, Latency, PauseScope, Properties, Topology,
 };
 use crate::engine::rng::{RandomPurpose, RandomStreams};
+use crate::engine::run_facts::RunFacts;
 use crate::engine::simulation::event_queue::Queue;
 use crate::engine::simulation::node_state::{NodeFlag, NodeState};
 use crate::engine::simulation::periodic_timers::PeriodicTimers;
@@ -48,6 +51,9 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) node_states: Vec<NodeState>,
     pub(super) transit: Transit<'a, T>,
     pub(super) faults: ActiveFaults<'a, T>,
+    pub(super) facts: RunFacts,
+    /// The present leaders, if nodes elect one.
+    pub(super) leaders: Option<Leaders>,
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     pub(super) counters: Counters,
@@ -82,6 +88,8 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) slow_nodes: BTreeMap<NodeIndex, ByFault<Arc<dyn Latency>>>,
     /// How fast the clocks of nodes drift, in parts per million, by fault.
     pub(super) clock_drifts: BTreeMap<NodeIndex, ByFault<f64>>,
+    /// The resulting speed of each clock; 1 is exact. Empty until a clock drifts.
+    pub(super) clock_rates: Vec<f64>,
     pub(super) paused_processes: PausedNodes<EventOf<T>>,
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
     pub(super) blocked_processes: PausedNodes<EventOf<T>>,
@@ -89,6 +97,8 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
     /// When an action last killed a node, or will kill it.
     pub(super) kill_times: BTreeMap<NodeId, Time>,
+    /// When the last start of an application ends.
+    pub(super) ready_times: BTreeMap<NodeId, Time>,
     pub(super) absences: BTreeMap<NodeId, Absence>,
 }
 
@@ -98,11 +108,13 @@ impl<T: Topology> ActiveFaults<'_, T> {
             by_id: BTreeMap::new(),
             slow_nodes: BTreeMap::new(),
             clock_drifts: BTreeMap::new(),
+            clock_rates: Vec::new(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             blocked_processes: PausedNodes::new(),
             hangs: BTreeMap::new(),
             kill_times: BTreeMap::new(),
+            ready_times: BTreeMap::new(),
             absences: BTreeMap::new(),
         }
     }
@@ -124,6 +136,8 @@ pub(super) struct Counters {
     /// The waiting times in receive queues that were removed.
     pub(super) past_wait_times: Option<WaitTimes>,
     pub(super) events: u64,
+    /// How many pairs can be watched individually.
+    pairs: usize,
 }
 
 /// What only saves time. The results would be the same without it.
@@ -139,6 +153,12 @@ pub(super) struct Shortcuts<'a> {
     prefetches_pairs: bool,
     /// The same for nodes that receive messages in random order.
     pub(super) prefetches_nodes: bool,
+}
+
+/// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
+pub(super) fn only<D: Detector>(detectors: &mut [FailureDetector<D>]) -> &mut FailureDetector<D> {
+    let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
+    detector
 }
 
 /// When a member sends its heartbeats in each interval.
@@ -191,6 +211,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         topology: &'a T,
         properties: Properties,
         setup: &'a RunSetup<'a>,
+        facts: RunFacts,
         detectors: Vec<FailureDetector<D>>,
         uses_fast_path: bool,
     ) -> Self {
@@ -225,6 +246,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 waiting_probes: setup.load.map(WaitingProbes::new),
             },
             faults: ActiveFaults::none(),
+            facts,
+            leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
             counters: Counters {
                 traffic: MessageCounts::new(topology.message_kinds(), seconds),
                 peak_load: PeakLoad::new(
@@ -233,6 +256,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 ),
                 past_wait_times: None,
                 events: 0,
+                pairs: pairs / detectors.len(),
             },
             shortcuts: Shortcuts {
                 fast_path: None,
@@ -277,11 +301,17 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         topology.start(&mut self.node_context(node_index))
     }
 
+    /// The nodes that watch a subject now.
+    pub(super) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
+        // The topology tells all detectors the same, and each keeps it with the state of the pair.
+        // A further copy for the run would need memory for every pair.
+        self.detectors[0].current_observers_of(&self.node_order, subject)
+    }
+
     /// The observers that count in the results for a subject.
     pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
         match self.properties.counted_observers(self.setup.cluster, subject) {
-            None => self.detectors[0]
-                .current_observers_of(&self.node_order, self.node_order.index_of(subject)),
+            None => self.current_observers_of(self.node_order.index_of(subject)),
             Some(ranges) => {
                 ranges.into_iter().flatten().map(NodeId).filter(|node| *node != subject).collect()
             }
@@ -350,13 +380,13 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// How long a span on the clock of a node takes in true time.
     pub(super) fn real_duration(&self, node_index: NodeIndex, span: Span) -> Span {
-        span.at_rate(self.detectors[0].clock_rate(node_index))
+        span.at_rate(self.faults.clock_rates.get(node_index.as_usize()).copied().unwrap_or(1.0))
     }
 
     /// The active network partitions.
     #[inline]
-    pub(super) fn partitions(&self) -> &Partitions {
-        &self.detectors[0].partitions
+    pub(super) fn partitions(&self) -> Ref<'_, Partitions> {
+        self.facts.partitions.borrow()
     }
 
     /// The detectors, with what they need to handle an event.
@@ -421,11 +451,10 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         })
     }
 
-    /// Records an event, if this run records events. Of several detectors, only the opinions of the
-    /// first are recorded.
+    /// Records an event, if this run records events.
     #[inline]
     pub(super) fn log(&mut self, event: Event) {
-        self.detectors[0].log(self.now, event);
+        self.facts.log(self.now, event);
     }
 
     /// How many messages the fast path has counted.
@@ -437,7 +466,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn share_done(&self) -> f64 {
         let link_seconds =
             self.shortcuts.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
-        let counted = link_seconds / self.detectors[0].pair_count().max(1) as f64;
+        let counted = link_seconds / self.counters.pairs.max(1) as f64;
         (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
     }
 

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::node_state::NodeFlag;
-use super::state::SimulationState;
+use super::state::{SimulationState, only};
 use super::{EventLoop, InFlight, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
@@ -48,7 +48,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let node = self.node_order.node_at(node_index);
         let WaitingProbes { backlogs, by_node } =
             self.transit.waiting_probes.as_mut().filter(|_| self.setup.cluster.is_member(node))?;
-        let history = self.detectors[0].scorer.history.as_ref()?;
+        let history = only(&mut self.detectors).scorer.history.as_ref()?;
         Some((backlogs.work(history, node, self.now), by_node.entry(node_index).or_default()))
     }
 

@@ -140,13 +140,9 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     sides: Vec::new(),
                     direction: BlockedDirection::Both,
                 });
-                detector.partitions.start(
-                    FaultId::Planned(1),
-                    &partition,
-                    cluster,
-                    Some(NodeId(node)),
-                );
-                detector.partitions.end(FaultId::Planned(1), at(until));
+                let mut partitions = detector.facts.partitions.borrow_mut();
+                partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
+                partitions.end(FaultId::Planned(1), at(until));
             }
             NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
             SubjectRestarted(now) => {

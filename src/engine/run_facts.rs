@@ -1,0 +1,39 @@
+//! What is true of a run, whichever detector looks at it.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use super::event_log::{Event, EventLog};
+use super::network::partitions::Partitions;
+use super::protocol::followed::FollowedMembers;
+use crate::base::units::time::Time;
+
+/// What both the event loop and the detectors need. It exists once in a run: all clones share it.
+///
+/// Detectors need it rarely, but deep in their calls. As an argument, it would have to pass through
+/// nearly all of their methods.
+#[derive(Clone, Default)]
+pub(super) struct RunFacts {
+    /// The members that have an entry in tables of heartbeats.
+    pub followed: Rc<FollowedMembers>,
+    /// Only the event loop changes them.
+    pub partitions: Rc<RefCell<Partitions>>,
+    /// Records events for traces and explanations, if requested.
+    pub event_log: Option<Rc<RefCell<EventLog>>>,
+}
+
+impl RunFacts {
+    /// Whether this run records events.
+    #[inline]
+    pub(super) fn records_events(&self) -> bool {
+        self.event_log.is_some()
+    }
+
+    /// Records an event, if this run records events.
+    #[inline]
+    pub(super) fn log(&self, now: Time, event: Event) {
+        if let Some(event_log) = &self.event_log {
+            event_log.borrow_mut().log(now, event);
+        }
+    }
+}
