@@ -102,8 +102,15 @@ pub(crate) struct RunSetup<'a> {
 
 impl RunSetup<'_> {
     fn has_planned_absences(&self) -> bool {
-        let is_absence = |event: &FaultEvent| matches!(event, FaultEvent::Begin { effect, .. } if effect.is_planned_absence());
-        self.faults.iter().any(|(_, event)| is_absence(event))
+        self.plans_any(FaultEffect::is_planned_absence)
+    }
+
+    /// Whether a fault of the plan has such an effect.
+    fn plans_any(&self, is_such: fn(&FaultEffect) -> bool) -> bool {
+        self.faults.iter().any(|(_, event)| match event {
+            FaultEvent::Begin { effect, .. } => is_such(effect),
+            FaultEvent::End { .. } => false,
+        })
     }
 
     fn needs_history(&self) -> bool {
@@ -213,6 +220,7 @@ fn failure_detector<D: Detector>(
     if setup.has_planned_absences() {
         scorer.count_leaves_and_joins();
     }
+
     let channels = (network.channel_count(), network.required_channels);
     let mut detector =
         FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
@@ -224,12 +232,10 @@ fn failure_detector<D: Detector>(
 
 /// The most heartbeats of one member in a run, if that is known.
 fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
-    let is_drift = |event: &FaultEvent| {
-        matches!(event, FaultEvent::Begin { effect: FaultEffect::ClockDrift { .. }, .. })
-    };
-    let interval = properties
-        .shortest_interval
-        .filter(|_| !setup.faults.iter().any(|(_, event)| is_drift(event)))?;
+    let interval = properties.shortest_interval?;
+    if setup.plans_any(|effect| matches!(effect, FaultEffect::ClockDrift { .. })) {
+        return None; // A fast clock shortens the interval.
+    }
     Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + 3)
 }
 
@@ -349,9 +355,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let mut fault_events = self.state.setup.faults.iter();
         let mut next_fault = fault_events.next();
         loop {
+            // Events have three sources: the plan of the faults, the ring of periodic timers, and
+            // the queue. The first two are in order already, so they bypass the queue.
             let fault_time = next_fault.map_or(Time::NEVER, |(time, _)| *time);
             let timer_time = self.state.agenda.periodic_timers.next_time();
             let next_time = fault_time.min(timer_time);
+
             // An event in the queue must wait if a fault or a periodic timer is due at the same
             // time. Events from the queue never change `next_time`.
             while let Some((now, event)) = self.state.next_before(next_time) {
@@ -359,6 +368,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                     self.prefetch_receivers();
                 }
                 if self.state.agenda.queue.has_more_at(now) {
+                    // The fast path changes the order in which timers and checks are scheduled.
+                    // So they are sorted first.
                     self.handle_simultaneous(now, event, &mut reported, control)?;
                 } else {
                     self.state.advance(now);
@@ -368,10 +379,16 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 }
                 self.report_progress(&mut reported, control)?;
             }
+
             if next_time > self.state.setup.end {
                 reported.update(self.state.counters.events, 1.0, control);
                 return Some(());
-            } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
+            }
+
+            // A fault wins a tie, so a node that crashes now sends no further heartbeat.
+            if fault_time <= timer_time
+                && let Some((_, fault_event)) = next_fault
+            {
                 self.state.advance(next_time);
                 self.apply_fault_event(fault_event);
                 next_fault = fault_events.next();
@@ -434,7 +451,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             return Some(());
         }
         reported.update(self.state.counters.events, self.state.share_done(), control);
-        (!control.must_stop()).then_some(())
+        if control.must_stop() { None } else { Some(()) }
     }
 
     /// Handles an event outside the main loop. All callers share one copy of the code.
@@ -457,6 +474,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::CloseConnection(close) => self.state.close_connection(close),
             ScheduledEvent::ConnectionClosed(close) => self.connection_closed(close),
             ScheduledEvent::MessageHandled { node_index, generation } => {
+                // If the node has crashed since, its receive queue is gone.
                 if self.state.node_states[node_index.as_usize()].generation() == generation
                     && !self.state.delay_io(node_index, event)
                 {
@@ -524,29 +542,27 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     #[cold]
     fn handle_notifications_of(&mut self, detector: usize) {
+        // A node that reacts can cause further notifications, so the list may grow in this loop.
         let mut handled = 0;
         while let Some(notification) =
             self.state.detectors[detector].notifications.get(handled).copied()
         {
             handled += 1;
-            let (Pair { observer, subject }, opinion) = match notification {
-                Notification::OpinionChanged(pair, opinion) => (pair, opinion),
+            match notification {
+                Notification::OpinionChanged(Pair { observer, subject }, opinion) => {
+                    let node_index = self.state.node_order.index_of(observer);
+                    let node = &mut self.nodes[node_index.as_usize()];
+                    let mut context = self.state.node_context(node_index);
+                    self.topology.on_verdict(node, &mut context, subject, opinion);
+                }
                 Notification::DeclareDeaths { observer, time } => {
                     let detector_id = self.state.detectors[detector].id;
                     self.state.schedule(time, ScheduledEvent::DeclareDeaths(detector_id, observer));
-                    continue;
                 }
-            };
-            let node_index = self.state.node_order.index_of(observer);
-            let mut context = self.state.node_context(node_index);
-            self.topology.on_verdict(
-                &mut self.nodes[node_index.as_usize()],
-                &mut context,
-                subject,
-                opinion,
-            );
+            }
         }
         self.state.detectors[detector].notifications.clear();
+
         if let Some(policy) = &self.state.setup.restart {
             self.schedule_restarts(policy);
         }
@@ -568,6 +584,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
         let node_state = &state.node_states[periodic_timer.node_index.as_usize()];
+
         if node_state.is_unimpaired_in(periodic_timer.generation) {
             state.schedule(
                 state.now + periodic_timer.interval,
@@ -575,10 +592,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             );
             self.timer_expired(periodic_timer.node_index, periodic_timer.timer);
         } else if node_state.generation() == periodic_timer.generation {
+            // It is the same process, but it may be paused, or its clock may drift.
             let interval = state.real_duration(periodic_timer.node_index, periodic_timer.interval);
             state.schedule(state.now + interval, ScheduledEvent::PeriodicTimer(number));
             self.expire_or_delay_periodic_timer(periodic_timer, TimerPosition::Separate(number));
         } else {
+            // The node has crashed. Its next process sets its own timers.
             state.agenda.periodic_timers.remove_separate(number);
         }
     }
@@ -610,6 +629,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             state.count_load(to, &[state.now], 1, self.topology.extra_bytes(&message));
             state.counters.traffic.delivered[T::message_kind(&message)] += 1;
         }
+
         let payload_id = T::payload_of(&message);
         let sender = (state.node_order.node_at(from), from);
         let mut context = NodeContext { sender, channel, ..state.node_context(to) };
@@ -620,6 +640,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             sent,
             message,
         );
+
+        // The topology has read the payload, so this message no longer needs it.
         if let Some(payload_id) = payload_id {
             self.state.transit.payloads.release(payload_id);
         }
@@ -628,16 +650,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     /// A node has handled a message from its receive queue; now the message takes effect.
     fn finish_handling(&mut self, node_index: NodeIndex) {
-        if let Some((channel, in_flight)) = self.state.next_handled(node_index) {
-            if self.state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused)
-                && self.state.needs_application(&in_flight.message)
-            {
-                return self.state.wait_for_paused_receiver(
-                    channel,
-                    in_flight,
-                    PauseScope::Application,
-                );
-            }
+        let Some((channel, in_flight)) = self.state.next_handled(node_index) else { return };
+
+        // The application may have stalled while the message was in the queue.
+        if self.state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused)
+            && self.state.needs_application(&in_flight.message)
+        {
+            self.state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
+        } else {
             self.state.log_message(channel, &in_flight, MessageStep::Received);
             self.process_message(channel, in_flight);
         }
@@ -673,6 +693,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// The result for each detector.
     fn finish(self) -> Vec<EngineOutput> {
         let mut state = self.state;
+
+        // The busiest node is only known at the end.
         for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
             let traffic = &mut state.counters.traffic;
             traffic.handled_messages += node_state.message_count;

@@ -40,6 +40,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         effect: &'a FaultEffect,
     ) {
         let state = &mut self.state;
+
+        // The plan cannot know who leads, so such a target is looked up now.
         let leader = state.leaders.as_ref().and_then(Leaders::leader);
         let node = match (target, leader) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
@@ -50,6 +52,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (_, None) => return, // There is no leader.
         };
         let node_index = node.map(|node| state.node_order.index_of(node));
+
+        // Even a fault that changes nothing now is kept, because it may outlast the others.
         state.faults.by_id.insert(fault_id, (node, effect));
         if let FaultEffect::Partition(partition) = effect {
             state.facts.partitions.borrow_mut().start(
@@ -60,6 +64,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             );
             state.update_shortcuts();
         }
+
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
             (FaultEffect::Crash { refuses_connections }, Some(node_index)) => {
@@ -69,23 +74,26 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.pause(node_index, fault_id, *pause)
             }
             (FaultEffect::Hang, Some(node_index)) => state.hang(node_index, fault_id),
-            _ => node
-                .filter(|_| effect.is_planned_absence())
-                .is_none_or(|node| state.add_absence(node, effect)),
+            (_, Some(node_index)) if effect.is_planned_absence() => {
+                state.add_absence(state.node_order.node_at(node_index), effect)
+            }
+            _ => true,
         };
         if !has_effect {
             return;
         }
+
         state.log(Event::FaultStarted(active_fault(fault_id, node, effect)));
         state.add_to_history(node, effect, true);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 state.node_crashed(node, node_index, *refuses_connections)
             }
-            (FaultEffect::Hang, Some((node, _))) => state
-                .detectors
-                .iter_mut()
-                .for_each(|detector| detector.scorer.node_failed(node, state.now)),
+            (FaultEffect::Hang, Some((node, _))) => {
+                for detector in &mut state.detectors {
+                    detector.scorer.node_failed(node, state.now);
+                }
+            }
             (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, node_index))) => {
                 self.absence_started(node, node_index)
             }
@@ -99,13 +107,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (FaultEffect::Degradation(degradation), _) => {
                 state.transit.network.start_degradation(fault_id, degradation, node)
             }
+            // Pauses and partitions have taken effect above.
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
-        if let Some((node, node_index)) =
-            node.zip(node_index).filter(|_| effect.stalls_application())
+        if effect.stalls_application()
+            && let Some((node, node_index)) = node.zip(node_index)
         {
             self.stall_started(node, node_index);
         }
+
         // A node that fails while it is marked down gets no new verdict.
         if let Some(policy) = &self.state.setup.restart {
             self.schedule_restarts(policy);
@@ -114,8 +124,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     pub(super) fn end_fault(&mut self, fault_id: FaultId) {
         let state = &mut self.state;
+        // A restart may have ended the fault already, or it may never have started.
         let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
         let node_index = node.map(|node| state.node_order.index_of(node));
+
         // A node stays down or paused while another crash or pause is active.
         let mut paused_node = None;
         let has_ended = match (effect, node_index) {
@@ -132,13 +144,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                     state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
                 hangs.remove(&fault_id) && hangs.is_empty()
             }
-            _ => node
-                .filter(|_| effect.is_planned_absence())
-                .is_none_or(|node| state.remove_absence(node)),
+            (_, Some(node_index)) if effect.is_planned_absence() => {
+                state.remove_absence(state.node_order.node_at(node_index))
+            }
+            _ => true,
         };
         if !has_ended {
             return;
         }
+
         state.log(Event::FaultEnded(active_fault(fault_id, node, effect)));
         state.add_to_history(node, effect, false);
         match (effect, node.zip(node_index)) {
@@ -165,9 +179,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                     self.resume(node_index, PauseScope::Application, paused_node);
                 }
             }
-            (FaultEffect::Pause(pause), Some((_, node_index))) => paused_node
-                .into_iter()
-                .for_each(|paused_node| self.resume(node_index, pause.scope, paused_node)),
+            (FaultEffect::Pause(pause), Some((_, node_index))) => {
+                if let Some(paused_node) = paused_node {
+                    self.resume(node_index, pause.scope, paused_node);
+                }
+            }
             (FaultEffect::SlowProcessing(_), Some((_, node_index))) => {
                 state.end_slow_down(node_index, fault_id)
             }
@@ -199,6 +215,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             detector.scorer.node_restarted(node, pairs, &observers, state.now);
         }
+
+        // The new process remembers nothing of the old one.
         self.nodes[node_index.as_usize()] = state.start_node(self.topology, node_index);
         self.tell_of_absences(node_index);
         if is_member {
@@ -220,9 +238,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             PauseScope::Io => ResumeOrder::TimersFirst,
             _ => resume_order.unwrap_or(self.state.properties.on_resume),
         };
+
         if scope == PauseScope::Process {
-            let (pause, mut context) =
-                (self.state.now - since, self.state.node_context(node_index));
+            let pause = self.state.now - since;
+            let mut context = self.state.node_context(node_index);
             self.topology.on_resumed(
                 &mut self.nodes[node_index.as_usize()],
                 &mut context,
@@ -233,17 +252,15 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         } else if scope == PauseScope::Application {
             self.stall_ended(node_index);
         }
-        let run = |simulation: &mut Self, step: ResumeStep| {
-            simulation.handle_delayed_events(&delayed_events, &|event| {
-                resume_step(event, resume_order) == step
-            })
-        };
-        run(self, ResumeStep::BeforeChecks);
+
+        // The order matters. An observer that checks its deadlines before it reads the waiting
+        // heartbeats can suspect healthy nodes.
+        self.handle_delayed_events(&delayed_events, resume_order, ResumeStep::BeforeChecks);
         if scope == PauseScope::Process {
             self.run_missed_checks(node_index, since);
         }
         for step in [ResumeStep::Verdicts, ResumeStep::Timers, ResumeStep::Rest] {
-            run(self, step);
+            self.handle_delayed_events(&delayed_events, resume_order, step);
         }
     }
 
@@ -262,12 +279,17 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
+    /// Handles those of the events that belong to this step.
     fn handle_delayed_events(
         &mut self,
         events: &[(Time, EventOf<T>)],
-        should_handle: &dyn Fn(&EventOf<T>) -> bool,
+        order: ResumeOrder,
+        step: ResumeStep,
     ) {
-        for &(due_at, event) in events.iter().filter(|(_, event)| should_handle(event)) {
+        for &(due_at, event) in events {
+            if resume_step(&event, order) != step {
+                continue;
+            }
             match event {
                 // It arrived at the host during the pause, so partitions no longer matter.
                 ScheduledEvent::Arrival { channel, in_flight } => {
@@ -312,6 +334,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         {
             return;
         }
+
         let node_state = &state.node_states[in_flight.to.as_usize()];
         if node_state.has(NodeFlag::Down) {
             let refuses_connections = node_state.has(NodeFlag::RefusesConnections);
@@ -345,11 +368,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         timer: T::Timer,
     ) {
         if self.state.node_states[node_index.as_usize()].generation() != generation {
+            // The timer belongs to a process that has crashed.
             return;
         }
         let Some(scope) = self.pause_that_delays(node_index, &timer) else {
             return self.timer_expired(node_index, timer);
         };
+
         let state = &mut self.state;
         state.faults.paused(scope).delay(
             node_index,
@@ -357,6 +382,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             state.now,
         );
         if self.topology.sends_on_timer(&timer) {
+            // The pause explains the silence that others will notice.
             state.action_delayed(node_index);
         }
     }
@@ -364,10 +390,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// The pause for which a timer must wait, if there is one.
     fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
         let node = &self.nodes[node_index.as_usize()];
-        let scope = self.state.node_states[node_index.as_usize()].stops_io();
-        scope.filter(|scope| {
-            *scope == PauseScope::Process || self.topology.waits_for_io(node, timer)
-        })
+        let scope = self.state.node_states[node_index.as_usize()].stops_io()?;
+        let must_wait = scope == PauseScope::Process || self.topology.waits_for_io(node, timer);
+        must_wait.then_some(scope)
     }
 
     /// A timer in the ring expires at a node that does not act as usual or has crashed since the
@@ -376,10 +401,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index.as_usize()];
-        let last_timer = state.agenda.periodic_timers.last_timer();
-        let Some(periodic_timer) = last_timer.filter(|_| node_state.generation() == 0) else {
-            return state.agenda.periodic_timers.remove_last(node_index);
+        let periodic_timer = match state.agenda.periodic_timers.last_timer() {
+            Some(timer) if node_state.generation() == 0 => timer,
+            // The ring only has timers of the first process, which has crashed.
+            _ => return state.agenda.periodic_timers.remove_last(node_index),
         };
+
         let mut position = TimerPosition::Ring(state.agenda.periodic_timers.last_position());
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
@@ -390,6 +417,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.schedule(next, ScheduledEvent::PeriodicTimer(number));
             }
         }
+
         self.expire_or_delay_periodic_timer(periodic_timer, position);
     }
 
@@ -403,6 +431,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let Some(scope) = self.pause_that_delays(node_index, &timer) else {
             return self.timer_expired(node_index, timer);
         };
+
         let state = &mut self.state;
         state.action_delayed(node_index);
         let expires_later = match missed {
@@ -443,10 +472,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             detector.scorer.node_crashed(node, pairs, self.now);
             detector.observer_crashed(&self.node_order, node_index, self.now);
         }
+
+        // Whatever waited in the process is lost with it, and its pauses and hangs are over.
         self.clear_receive_queue(node_index);
         self.discard_waiting_probes(node_index);
         self.clear_pauses(node_index);
         self.faults.hangs.remove(&node);
+
+        // Only a host that is still up can close the connections of the process.
         if refuses_connections
             && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore
         {
@@ -459,6 +492,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if !self.setup.needs_history() {
             return;
         }
+
         for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
             match (effect, node) {
                 (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
@@ -496,6 +530,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if !self.node_states[node_index.as_usize()].is_up() {
             return false;
         }
+
+        // A hang works like a pause of the application. But it counts as a failure.
         let pause = PauseEffect { scope: PauseScope::Application, on_resume: None };
         self.pause(node_index, fault_id, pause);
         let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
@@ -518,6 +554,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             self.node_states[node_index.as_usize()].set(scope.into(), false);
             waiting.extend(self.faults.paused(scope).clear(node_index));
         }
+
         for event in waiting {
             match event {
                 ScheduledEvent::Arrival { channel, in_flight } => {
@@ -540,6 +577,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if node_state.has(NodeFlag::Down) {
             return false;
         }
+
         let was_running = !node_state.has(pause.scope.into());
         node_state.set(pause.scope.into(), true);
         self.faults.paused(pause.scope).pause(node_index, fault_id, pause, self.now);
@@ -559,6 +597,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if scope == PauseScope::Io {
             self.faults.paused_processes.take_over(node_index, &mut paused_node);
         }
+
         self.node_states[node_index.as_usize()].set(scope.into(), false);
         self.update_shortcuts();
         if scope == PauseScope::Process {
@@ -617,10 +656,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         self.node_states[node_index.as_usize()]
             .set(NodeFlag::ClockDrifts, self.faults.clock_drifts.contains_key(&node_index));
+
         let drifts = self.faults.clock_drifts.get(&node_index).into_iter().flatten();
         let rate = 1.0 + drifts.map(|(_, ppm)| ppm).sum::<f64>().max(SLOWEST_CLOCK) / 1e6;
         self.faults.clock_rates.resize(self.node_states.len(), 1.0);
         self.faults.clock_rates[node_index.as_usize()] = rate;
+
+        // Deadlines follow the clock of their observer, so a check can be due earlier now.
         let (now, is_up) = (self.now, self.node_states[node_index.as_usize()].is_up());
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {

@@ -88,10 +88,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         self.stop(node);
         let state = &mut self.state;
         state.faults.absences.remove(&node);
-        state
-            .detectors
-            .iter_mut()
-            .for_each(|detector| detector.scorer.absence_ended(node, state.now));
+        for detector in &mut state.detectors {
+            detector.scorer.absence_ended(node, state.now);
+        }
         self.end_fault(FaultId::Action(node));
         self.end_fault(FaultId::Stop(node));
         let state = &mut self.state;
@@ -162,10 +161,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             MembershipStep::Ready
                 if has_started && state.node_states[node_index.as_usize()].is_up() =>
             {
-                state
-                    .detectors
-                    .iter_mut()
-                    .for_each(|detector| detector.scorer.startup_ended(node, now));
+                for detector in &mut state.detectors {
+                    detector.scorer.startup_ended(node, now);
+                }
                 self.end_fault(FaultId::Startup(node));
                 if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
                     let observers = self.state.observers_of(node);

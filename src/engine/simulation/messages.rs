@@ -5,7 +5,7 @@ use super::{DeliveredOf, InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::monitoring::DropReason;
-use crate::engine::network::receive_queue::{Admission, WaitTimes};
+use crate::engine::network::receive_queue::Admission;
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
@@ -55,12 +55,15 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     /// Sends a message in the usual case: one UDP channel, no partition, no event log.
+    ///
+    /// `position` counts the messages of one event, so that each has its own random numbers.
     #[inline(always)]
     pub(super) fn send_plain(&mut self, in_flight: InFlight<T::Message>, position: u32) {
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
+
         match self.transit.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
             Delivery::Arrives(delay) => self.schedule_arrival(0, in_flight, delay),
             Delivery::Lost => self.lose_in_network(in_flight),
@@ -70,13 +73,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message in all other cases, on each channel.
     #[cold]
     pub(super) fn send_with_extras(&mut self, in_flight: InFlight<T::Message>, position: u32) {
-        let (link, kind) =
-            (self.link(in_flight.from, in_flight.to), T::message_kind(&in_flight.message));
+        let link = self.link(in_flight.from, in_flight.to);
+        let kind = T::message_kind(&in_flight.message);
         let message_key = MessageKey { time: self.now, kind, position };
+
         for channel in 0..self.transit.network.channels() {
             self.count_sent(&in_flight);
             self.log_message(channel, &in_flight, MessageStep::Sent);
             self.add_payload_reference(&in_flight);
+
+            // TCP sends again what is lost or blocked, so it handles partitions itself.
             let [from, to] = self.sender_and_receiver(&in_flight);
             if self.transit.network.transport([from, to], channel) != Transport::Udp {
                 if self.transit.network.omits(link, message_key) {
@@ -86,11 +92,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 }
                 continue;
             }
+
             if self.partitions().blocks(from, to) {
                 self.log_message(channel, &in_flight, MessageStep::Blocked);
                 self.drop_at_partition(&in_flight);
                 continue;
             }
+
             match self.transit.network.deliver_with_extras([from, to], link, channel, message_key) {
                 Delivery::Arrives(delay) => {
                     self.schedule_arrival(channel, in_flight, delay);
@@ -122,6 +130,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             // Messages that leave together need different random numbers.
             let position = in_flight.sent.0.nanos() as u32;
             self.send_with_extras(InFlight { sent: PackedTime(self.now), ..in_flight }, position);
+            // Sending has added its own references. This ends the one of `hold_back`.
             self.release_payload(&in_flight);
         }
     }
@@ -158,6 +167,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     #[inline(always)]
     fn schedule_arrival(&mut self, channel: u8, in_flight: InFlight<T::Message>, delay: Span) {
         let arrival = self.now + delay;
+        // The fast path must know which messages are still on their way.
         self.note_in_flight(in_flight.from, in_flight.to, arrival);
         if arrival <= self.setup.end {
             self.agenda.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
@@ -203,6 +213,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.release_payload(in_flight);
     }
 
+    /// Tells the detectors why a message is lost or late. That can explain a wrong opinion.
     pub(super) fn report_missing(&mut self, in_flight: &InFlight<T::Message>, reason: DropReason) {
         let InFlight { from, to, sent, .. } = *in_flight;
         for detector in &mut self.detectors {
@@ -216,12 +227,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let generation = self.node_states[node_index.as_usize()].generation();
         let extra_delay = self.processing_delay(node_index);
         let Some(receive_queue) = self.transit.receive_queues.get_mut(&node_index) else { return };
+
         match receive_queue.admit((arrived, now), count_from, extra_delay, (channel, in_flight)) {
             Admission::Queued => {
                 self.log_message(channel, &in_flight, MessageStep::Queued);
                 self.report_missing(&in_flight, DropReason::Queued);
             }
             Admission::Handling(done) => {
+                // Even without a queue, a slow node can handle a heartbeat too late.
                 if extra_delay > Span::ZERO {
                     self.report_missing(&in_flight, DropReason::Queued);
                 }
@@ -241,6 +254,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let extra_delay = self.processing_delay(node_index);
         let receive_queue = self.transit.receive_queues.get_mut(&node_index)?;
         let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
+
         if let Some(done) = next {
             let generation = self.node_states[node_index.as_usize()].generation();
             self.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
@@ -276,7 +290,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn clear_receive_queue(&mut self, node_index: NodeIndex) {
         let Some(receive_queue) = self.transit.receive_queues.get_mut(&node_index) else { return };
         let waiting: Vec<DeliveredOf<T>> = receive_queue.clear().collect();
-        waiting.iter().for_each(|(channel, in_flight)| self.discard_unread(*channel, in_flight));
+        for (channel, in_flight) in &waiting {
+            self.discard_unread(*channel, in_flight);
+        }
         self.remove_queue_if_unused(node_index);
     }
 
@@ -287,12 +303,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             .values()
             .map(|receive_queue| receive_queue.wait_times)
             .chain(self.counters.past_wait_times);
-        let add = |sum: Option<WaitTimes>, queue| {
-            let mut sum = sum.unwrap_or_default();
-            sum.add(queue);
-            Some(sum)
-        };
-        self.counters.traffic.wait_times = wait_times.fold(None, add);
+        for of_queue in wait_times {
+            self.counters.traffic.wait_times.get_or_insert_default().add(of_queue);
+        }
     }
 
     /// A message is lost, or no process receives it.
@@ -321,14 +334,20 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if self.setup.network.connections.on_disconnect == DisconnectPolicy::Probe {
             return; // The sender keeps trying to connect.
         }
+
+        // The answer travels in the opposite direction.
         let [to, from] = self.sender_and_receiver(&in_flight);
+        if self.partitions().blocks(from, to) {
+            return;
+        }
+
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
-        let delivery = match self.transit.network.is_plain() {
-            _ if self.partitions().blocks(from, to) => return,
-            true => self.transit.network.deliver(link, message_key),
-            false => self.transit.network.deliver_with_extras([from, to], link, 0, message_key),
+        let delivery = if self.transit.network.is_plain() {
+            self.transit.network.deliver(link, message_key)
+        } else {
+            self.transit.network.deliver_with_extras([from, to], link, 0, message_key)
         };
         if let Delivery::Arrives(delay) = delivery {
             self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);

@@ -258,9 +258,9 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         if self.state.faults.absences.contains_key(&subject) {
             let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-            detectors
-                .iter_mut()
-                .for_each(|detector| detector.subject_left(node_order, indices, now));
+            for detector in detectors {
+                detector.subject_left(node_order, indices, now);
+            }
         } else {
             self.state.suspect_at_once(indices, sent);
         }

@@ -96,6 +96,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
         });
         let fault_ids: Vec<FaultId> = crashes.map(|(fault_id, _)| *fault_id).collect();
-        fault_ids.into_iter().for_each(|fault_id| self.end_fault(fault_id));
+        for fault_id in fault_ids {
+            self.end_fault(fault_id);
+        }
     }
 }

@@ -67,10 +67,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     fn leave(&mut self, node_index: NodeIndex) {
         // The silence begins after this message, and the stall is its cause.
         let silent_from = self.state.now.just_after();
-        self.state
-            .detectors
-            .iter_mut()
-            .for_each(|detector| detector.action_delayed(node_index, silent_from));
+        for detector in &mut self.state.detectors {
+            detector.action_delayed(node_index, silent_from);
+        }
         self.topology.leave(
             &mut self.nodes[node_index.as_usize()],
             &mut self.state.node_context(node_index),
