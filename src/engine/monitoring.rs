@@ -175,6 +175,8 @@ impl<D: Detector> FailureDetector<D> {
         let pair_count = watched_pairs.pair_count();
         let requires_recovery = policy.verdict.requires_recovery();
         let uses_scans = matches!(policy.check, CheckSchedule::Scan { .. });
+
+        // A feature that is off gets empty vectors, because there can be millions of pairs.
         FailureDetector {
             id: DetectorId(0),
             policy: policy.clone(),
@@ -271,17 +273,17 @@ impl<D: Detector> FailureDetector<D> {
     ) {
         self.pause_guards.clear(observer);
         let CheckSchedule::Scan { interval, phase } = self.policy.check else { return };
-        let offset = phase.unwrap_or_else(|| {
-            let stream_id = node_order.random_stream_id(observer);
-            interval.fraction(
-                self.random_streams
-                    .of(RandomPurpose::Scan)
-                    .at(stream_id, u64::from(generation))
-                    .fraction(),
-            )
-        });
-        let start = if phase.is_some() { Time::ZERO } else { now };
-        self.scan_phases[observer.as_usize()] = (start + offset).since_start();
+
+        // Without a fixed phase, each new process draws its own.
+        self.scan_phases[observer.as_usize()] = match phase {
+            Some(phase) => phase,
+            None => {
+                let streams = self.random_streams.of(RandomPurpose::Scan);
+                let mut random =
+                    streams.at(node_order.random_stream_id(observer), u64::from(generation));
+                (now + interval.fraction(random.fraction())).since_start()
+            }
+        };
     }
 
     /// An observer has crashed. It checks nothing any more; its last opinions remain.
@@ -298,6 +300,7 @@ impl<D: Detector> FailureDetector<D> {
                 scorer.unwatched(IndexPair { observer, subject }.ids(node_order).subject, now);
             }
         }
+
         self.tables.observer_crashed(observer);
         if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, 0);
@@ -341,12 +344,15 @@ impl<D: Detector> FailureDetector<D> {
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
         self.facts.log(now, Event::WatchingStarted(ids));
+
+        // The rate limit needs the old state of the pair, so it is updated first.
         let was_watched = self.subjects[slot].is_watched;
         self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
         self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
         if let Some(channels) = &mut self.channels {
             channels.start(&self.policy.detector, slot, now);
         }
+
         if !was_watched {
             self.scorer.watched(ids.subject, now);
         }
@@ -356,14 +362,15 @@ impl<D: Detector> FailureDetector<D> {
 
     /// An observer stops watching a subject and forgets its opinion.
     pub(crate) fn unwatch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        let Some(slot) = self.watched_pairs.slot(node_order, pair.observer, pair.subject) else {
+        let Some(slot) = self.slot(node_order, pair) else {
             return;
         };
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
         self.facts.log(now, Event::WatchingEnded(ids));
+
         self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
-        if std::mem::take(&mut self.subjects[slot].is_watched) {
+        if self.subjects[slot].is_watched {
             self.scorer.unwatched(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.policy.detector);
@@ -403,8 +410,10 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         if self.expiry_is_final && self.awaits_verdict(pair, slot, now) {
+            // The heartbeat is too late, although no check has noticed that yet.
             return None;
         }
+
         if self.channels.is_some() {
             return self.heartbeat_received_on_channel(
                 node_order,
@@ -446,10 +455,13 @@ impl<D: Detector> FailureDetector<D> {
         ) {
             return None;
         }
+
+        // Another channel may have delivered a newer heartbeat already.
         let subject = &mut self.subjects[slot];
         subject.newest_sent =
             if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
         subject.has_heartbeat = true;
+
         let opinion = subject.opinion;
         self.log_deadline(node_order, pair, Some(slot), now);
         match opinion {
@@ -458,6 +470,7 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
+    /// Passes a heartbeat to the detector, unless it is outdated.
     #[inline(always)]
     fn record_heartbeat(
         &mut self,
@@ -469,26 +482,30 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let counts_from = self.counts_from(pair.observer, sent, now);
         let detector = &self.policy.detector;
+        // The lookup takes time, so it is only made for detectors that need it.
         let last_started = if detector.resets_after_restart() {
             self.scorer.last_started(node_order.node_at(pair.subject))
         } else {
             Time::ZERO
         };
+
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         if subject.has_heartbeat && sent <= subject.newest_sent {
             // A newer heartbeat has overtaken this one.
             return None;
         }
         if subject.newest_sent < last_started && sent >= last_started {
-            // The first heartbeat after a restart.
+            // The first heartbeat after a restart. The downtime must not count as an interval.
             subject.history = detector.start(counts_from);
         }
+
         subject.newest_sent = sent;
         subject.has_heartbeat = true;
         detector.heartbeat_received(
             &mut subject.history,
             HeartbeatArrival { sent, arrived: now, counts_from, exchange_started },
         );
+
         let opinion = subject.opinion;
         self.log_deadline(node_order, pair, slot, now);
         match opinion {
@@ -521,20 +538,25 @@ impl<D: Detector> FailureDetector<D> {
         missed: MissedReply,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject)?;
+        let slot = self.slot(node_order, pair)?;
         if !self.subjects[slot].is_watched {
             return None;
         }
+
         self.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
+            // The check that confirms the suspicion is pending already.
             Opinion::Suspected => None,
             Opinion::Dead => {
+                // A recovery needs replies without a gap.
                 self.reset_recovery(pair, Some(slot));
-                self.returns
-                    .is_timed(pair)
-                    .then(|| self.schedule_check(pair, Some(slot), now))
-                    .flatten()
+                // A dead subject only needs a check while the observer waits for its start.
+                if self.returns.is_timed(pair) {
+                    self.schedule_check(pair, Some(slot), now)
+                } else {
+                    None
+                }
             }
         }
     }
@@ -549,7 +571,7 @@ impl<D: Detector> FailureDetector<D> {
         (sent, period): (Time, Span),
         now: Time,
     ) -> Option<Time> {
-        let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject)?;
+        let slot = self.slot(node_order, pair)?;
         let counts_from = self.counts_from(pair.observer, sent, now);
         let WatchedSubject { history, newest_sent, opinion, is_watched, .. } =
             &mut self.subjects[slot];
@@ -557,6 +579,7 @@ impl<D: Detector> FailureDetector<D> {
         if !*is_watched || *newest_sent != sent || detector.silent_since(history) != counts_from {
             return None;
         }
+
         detector.next_heartbeat_announced(history, period);
         match opinion {
             Opinion::Suspected => None,

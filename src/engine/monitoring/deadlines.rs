@@ -17,15 +17,18 @@ impl<D: Detector> FailureDetector<D> {
         pair: IndexPair,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject);
+        let slot = self.slot(node_order, pair);
         if slot.is_none() && !self.tables.is_untrusted(pair) {
+            // The subject is trusted again, so the check of the whole table covers it.
             return None;
         }
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         if subject.next_check > now {
+            // Checks are never removed from the queue. This one is outdated.
             return None;
         }
         subject.next_check = Time::NEVER;
+
         let subject = self.subject(pair, slot);
         let opinion = subject.opinion;
         let deadline = self.deadline(pair, slot, &subject.history);
@@ -35,7 +38,10 @@ impl<D: Detector> FailureDetector<D> {
             CheckSchedule::Grid(_) => now >= self.first_check_after(pair.observer, deadline),
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
         };
+        // The only check of a suspected subject is the one that confirms the suspicion.
         let is_due = opinion == Opinion::Suspected || is_overdue || is_closed;
+
+        // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
         if is_due
             && opinion != Opinion::Dead
             && let Some(until) = self.pause_guards.active_until(pair.observer, now)
@@ -43,14 +49,17 @@ impl<D: Detector> FailureDetector<D> {
             Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).next_check = until;
             return Some(until);
         }
+
         match opinion {
             Opinion::Suspected => {
                 self.declare_or_enqueue(node_order, pair, slot, now);
                 None
             }
+            // A heartbeat has moved the deadline since this check was scheduled.
             _ if !is_due => self.schedule_check(pair, slot, now),
             Opinion::Trusted => self.suspect(node_order, pair, slot, now),
             Opinion::Dead => {
+                // It has fallen silent during its recovery, or has not started in time.
                 self.reset_recovery(pair, slot);
                 if self.returns.stop_timeout(pair) {
                     self.scorer.start_timed_out(node_order.node_at(pair.subject));
@@ -75,12 +84,14 @@ impl<D: Detector> FailureDetector<D> {
         if missed_scan {
             self.tables.check_now(observer, now);
         }
+
         let in_table =
             self.tables.untrusted_of(observer).to_vec().into_iter().map(|subject| (None, subject));
         let in_slots = self
             .watched_pairs
             .slots_of(node_order, observer)
             .map(|(slot, subject)| (Some(slot), subject));
+
         let mut due = Vec::new();
         for (slot, subject) in in_slots.chain(in_table) {
             let pair = IndexPair { observer, subject };
@@ -97,10 +108,12 @@ impl<D: Detector> FailureDetector<D> {
                 due.push(subject);
             }
         }
+
         due.sort_by_key(|subject| node_order.node_at(*subject));
         due
     }
 
+    /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
     pub(super) fn suspect(
         &mut self,
         node_order: &NodeOrder,
@@ -111,12 +124,14 @@ impl<D: Detector> FailureDetector<D> {
         let evidence = self.evidence_of_silence(node_order, pair, slot);
         self.scorer.suspect(pair.ids(node_order), now, evidence);
         self.log_suspicion(node_order, pair, slot, now);
-        let confirm_after = self.policy.verdict.confirm_after;
+
         Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).opinion =
             Opinion::Suspected;
         if let Some(queues) = &mut self.verdict_queues {
             queues.suspected(pair.observer);
         }
+
+        let confirm_after = self.policy.verdict.confirm_after;
         if confirm_after == Span::ZERO {
             self.declare_or_enqueue(node_order, pair, slot, now);
             return None;
@@ -139,6 +154,7 @@ impl<D: Detector> FailureDetector<D> {
         if !self.facts.records_events() {
             return;
         }
+
         let ids = pair.ids(node_order);
         let newest_sent = self.subject(pair, slot).newest_sent;
         let silence = if self.closed_connections.is_closed(pair, newest_sent) {
@@ -199,14 +215,21 @@ impl<D: Detector> FailureDetector<D> {
         {
             return None;
         }
+
         // Heartbeats from before the crash may still arrive. They do not count any more.
         let guarded_until = self.pause_guards.active_until(pair.observer, now);
         (subject.newest_sent, subject.has_heartbeat) = (crashed, true);
         subject.next_check = guarded_until.unwrap_or(Time::NEVER);
         self.closed_connections.insert(pair, crashed);
-        guarded_until.or_else(|| self.suspect(node_order, pair, Some(slot), now))
+
+        if guarded_until.is_some() {
+            // The check at the end of the guard will find the closed connection.
+            return guarded_until;
+        }
+        self.suspect(node_order, pair, Some(slot), now)
     }
 
+    /// An observer declares a subject dead.
     pub(super) fn declare(
         &mut self,
         node_order: &NodeOrder,
@@ -217,6 +240,7 @@ impl<D: Detector> FailureDetector<D> {
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         subject.opinion = Opinion::Dead;
         self.reset_recovery(pair, slot);
+
         let evidence = self.evidence_of_silence(node_order, pair, slot);
         self.scorer.declare(pair.ids(node_order), now, evidence);
         self.log_opinion(pair.ids(node_order), Opinion::Dead, None, now);
@@ -258,6 +282,7 @@ impl<D: Detector> FailureDetector<D> {
         let check = self.first_check_after(pair.observer, deadline).max(now);
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         if check >= subject.next_check {
+            // With scans, an earlier deadline can still fall on the pending check.
             return None;
         }
         subject.next_check = check;
