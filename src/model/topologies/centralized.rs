@@ -27,7 +27,7 @@ use crate::engine::protocol::exchange::{
     ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes,
 };
 use crate::engine::protocol::{Context, Opinion, Properties, ResumeOrder, Topology};
-use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
+use messages::{MESSAGE_KINDS, Message, PackedMessage, number_after};
 
 crate::table! {
     /// Every node sends heartbeats to one or more monitors.
@@ -137,6 +137,7 @@ impl Centralized {
                 "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
             table.report("ack_timeout", reason, help);
         }
+
         if self.expiry_is_final && !self.acknowledge {
             let reason = "without replies, a monitor cannot refuse a heartbeat";
             table.report(
@@ -145,17 +146,20 @@ impl Centralized {
                 "write acknowledge = true, or remove expiry_is_final",
             );
         }
+
         if self.sent_by == Some(Sender::Application) && self.stall_limit.is_some() {
             let reason = "only a thread that goes on in a stall can notice its length";
             table.report("stall_limit", reason, "remove stall_limit or sent_by");
         }
-        if self.connection_check.is_some_and(|check| {
-            !self.acknowledge || check <= self.heartbeat_schedule.interval_range().max
-        }) {
+
+        if let Some(check) = self.connection_check
+            && (!self.acknowledge || check <= self.heartbeat_schedule.interval_range().max)
+        {
             let reason = "no acknowledgement would arrive between two checks";
             let help = "write acknowledge = true, and make connection_check longer than interval";
             table.report("connection_check", reason, help);
         }
+
         if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
             let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
             let help = "write acknowledge = true, schedule = \"fixed-delay\" and jitter = [-0.1, \
@@ -170,8 +174,11 @@ impl Centralized {
     fn start_member(&self, context: &mut impl Context<Self>) -> State {
         let me = context.me();
         if self.monitors.are_watched() {
-            context.cluster().all_monitors().for_each(|monitor| context.watch(monitor));
+            for monitor in context.cluster().all_monitors() {
+                context.watch(monitor);
+            }
         }
+
         let mut next = DueTime(Time::ZERO);
         self.heartbeat_schedule.start(context, me, |due_time| {
             next = due_time;
@@ -180,12 +187,13 @@ impl Centralized {
         if !self.members_keep_state() {
             return None;
         }
-        let first = context.cluster().monitor(0);
+
+        // At the start of the run the first monitor is active. After a restart, a member must ask.
         if self.monitors.have_standbys() && context.now() > Time::ZERO {
             request_active_monitor(context);
         }
         let member_state = MemberState {
-            active_node: first,
+            active_node: context.cluster().monitor(0),
             last_heartbeat: 0,
             last_sent: context.now(),
             is_acknowledged: true,
@@ -210,10 +218,9 @@ impl Centralized {
     fn send_heartbeat_to_members(&self, context: &mut impl Context<Self>, due_time: DueTime) {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, HeartbeatTimer);
-        context
-            .cluster()
-            .all_members()
-            .for_each(|member| send(context, member, Message::Heartbeat(0)));
+        for member in context.cluster().all_members() {
+            send(context, member, Message::Heartbeat(0));
+        }
         self.heartbeat_schedule.on_completed(context, me, HeartbeatTimer);
     }
 
@@ -231,18 +238,25 @@ impl Centralized {
         if self.ack_timeout.is_some() && due_time != member_state.next_heartbeat {
             return; // This timer is outdated.
         }
+
+        // The last heartbeat got no reply, so a standby may have taken over.
         if self.monitors.have_standbys() && !member_state.is_acknowledged {
             request_active_monitor(context);
         }
-        member_state.last_heartbeat = (member_state.last_heartbeat + 1) & MAX_HEARTBEAT_NUMBER;
+
+        member_state.last_heartbeat = number_after(member_state.last_heartbeat, 1);
         member_state.last_sent = context.now();
+        // If monitors never reply, there is nothing to wait for.
         member_state.is_acknowledged = !self.acknowledge;
         let heartbeat = Message::Heartbeat(member_state.last_heartbeat);
         if self.monitors.have_standbys() {
             send(context, member_state.active_node, heartbeat);
         } else {
-            context.cluster().all_monitors().for_each(|monitor| send(context, monitor, heartbeat));
+            for monitor in context.cluster().all_monitors() {
+                send(context, monitor, heartbeat);
+            }
         }
+
         match self.ack_timeout {
             None => self.heartbeat_schedule.on_completed(context, me, HeartbeatTimer),
             Some(timeout) => {
@@ -268,6 +282,7 @@ impl Centralized {
             Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => {
                 member_state.active_node = active_node
             }
+            // Only the first reply to the latest heartbeat counts, or each would set a timer.
             Message::Reply(number)
                 if number == member_state.last_heartbeat && !member_state.is_acknowledged =>
             {
@@ -300,6 +315,7 @@ impl Centralized {
         (from, sent): (NodeId, Time),
         number: u32,
     ) {
+        // A standby watches nobody. It names the active monitor, if it knows that.
         if let Some(active_node) = monitor_state.group.standby_for() {
             if let Some(active_node) = active_node {
                 send(context, from, Message::Monitor(MonitorMessage::ActiveMonitor(active_node)));
@@ -307,15 +323,15 @@ impl Centralized {
             return;
         }
         monitor_state.no_heartbeat_since_takeover.remove(&from);
-        // The monitor cannot learn of it sooner, so the member needs no timer for its checks.
+
+        // The member may have closed its connection by now. The monitor cannot learn of that
+        // sooner, so the member needs no timer for its checks.
         let interval = self.heartbeat_schedule.interval;
-        if self.has_closed_connection(
-            context,
-            from,
-            Time::ZERO + (sent.since_start().max(interval) - interval),
-        ) {
+        let previous_sent = Time::ZERO + (sent.since_start().max(interval) - interval);
+        if self.has_closed_connection(context, from, previous_sent) {
             return context.subject_left(from, context.now());
         }
+
         context.heartbeat_received(from, sent);
         if self.announce {
             let period = self.heartbeat_schedule.draw_interval(context, from, context.now());
@@ -334,6 +350,7 @@ impl Centralized {
         last_read: Time,
     ) -> bool {
         let Some(period) = self.connection_check else { return false };
+        // The checks of the members are spread evenly over the period.
         let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
         grid_at_or_after(phase, period, last_read) + period < context.now()
     }
@@ -459,7 +476,7 @@ impl Topology for Centralized {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         // The last kind is that of a leave.
-        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(!self.has_leaves)]
+        if self.has_leaves { MESSAGE_KINDS } else { &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1] }
     }
 
     #[inline]
@@ -471,6 +488,7 @@ impl Topology for Centralized {
         if context.cluster().is_member(context.me()) {
             return self.start_member(context);
         }
+
         let (group, change) = self.monitors.start(context);
         let mut no_heartbeat = BTreeSet::new();
         self.announce_role(&mut no_heartbeat, context, change);
@@ -514,6 +532,7 @@ impl Topology for Centralized {
         message: PackedMessage,
     ) {
         match message.unpack() {
+            // This is nearly every message of a large run, so all other code stays out of line.
             Message::Heartbeat(_) if !self.members_keep_state() => {
                 context.heartbeat_received(from, sent)
             }
@@ -530,7 +549,9 @@ impl Topology for Centralized {
     }
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
-        context.cluster().all_monitors().for_each(|monitor| send(context, monitor, Message::Leave));
+        for monitor in context.cluster().all_monitors() {
+            send(context, monitor, Message::Leave);
+        }
     }
 
     fn on_resumed(
@@ -540,6 +561,7 @@ impl Topology for Centralized {
         _: Span,
         order: ResumeOrder,
     ) {
+        // If timers come first, the member checks its connection before it reads what has arrived.
         if let Some(RoleState::Member(member)) = state.as_deref()
             && order == ResumeOrder::TimersFirst
             && self.has_closed_connection(context, context.me(), member.last_sent)
@@ -559,6 +581,7 @@ impl Topology for Centralized {
             return self.monitors.on_verdict(None, context, subject, opinion);
         };
         self.monitors.on_verdict(Some(&mut monitor_state.group), context, subject, opinion);
+
         if opinion == Opinion::Dead && monitor_state.no_heartbeat_since_takeover.remove(&subject) {
             // It may be alive and send heartbeats to another monitor, because it missed the
             // announcement.
@@ -575,12 +598,14 @@ impl Topology for Centralized {
     ) -> Option<Exchange> {
         let HeartbeatTimer(due_time) = timer;
         let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
+
         match view.state.as_deref() {
             Some(RoleState::Monitor(_)) if timer == MONITOR_TIMER => return None,
             Some(RoleState::Monitor(_)) => receivers.extend(view.cluster.all_members()),
             Some(RoleState::Member(member))
                 if self.ack_timeout.is_some() && due_time != member.next_heartbeat =>
             {
+                // This timer is outdated.
                 return None;
             }
             Some(RoleState::Member(_)) => {
@@ -615,8 +640,7 @@ impl Topology for Centralized {
     ) {
         // The numbers matter after a restart, when a late reply to the earlier process can arrive.
         if let Some(RoleState::Member(member)) = state.as_deref_mut() {
-            member.last_heartbeat =
-                (member.last_heartbeat + rounds.sent.len() as u32) & MAX_HEARTBEAT_NUMBER;
+            member.last_heartbeat = number_after(member.last_heartbeat, rounds.sent.len() as u32);
         }
     }
 
@@ -652,8 +676,9 @@ impl Predictable for Centralized {
 impl Centralized {
     fn cost(&self, cluster: Cluster) -> Cost {
         let members = f64::from(cluster.members);
-        let (active, standbys) =
-            (f64::from(self.monitors.active_count()), f64::from(self.monitors.standby_count()));
+        let active = f64::from(self.monitors.active_count());
+        let standbys = f64::from(self.monitors.standby_count());
+
         let handled = self.monitors.handled_share(members, self.heartbeat_schedule.interval);
         let replies = if self.acknowledge { active * handled.unwrap_or(1.0) } else { 0.0 };
         // From the active monitor to the standbys.
@@ -662,6 +687,7 @@ impl Centralized {
         let heartbeats_to_members = watches - active;
         // A heartbeat that waits for a reply needs a second timer for the timeout.
         let timers = if self.ack_timeout.is_some() { 2.0 } else { 1.0 };
+
         Cost {
             messages: watches + replies + announcements,
             events: timers

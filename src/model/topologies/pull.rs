@@ -200,6 +200,7 @@ impl Pull {
                 "write schedule = \"fixed-delay\", or remove retry_interval",
             );
         }
+
         if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.usual_leave() != LeaveBy::Reply
         {
             let help = "write leave_by = \"message\", or answered_by = \"process\"";
@@ -227,9 +228,11 @@ impl Pull {
     fn send_probe(&self, prober: &mut Prober, context: &mut impl Context<Self>, member: NodeId) {
         let (now, number) = (context.now(), prober.number_of(member));
         if self.probes_can_wait() && !prober.probes[number].are_closed() {
+            // `plan_next_probe` sends it when the open probe has ended.
             prober.waiting.insert(member);
             return;
         }
+
         prober.probes[number].open(now);
         prober.connected_at.remove(&member);
         context.send(member, Message::ProbeRequest);
@@ -278,11 +281,11 @@ impl Pull {
         member: NodeId,
         (end, interval): (Time, Span),
     ) {
-        let (schedule, owner) = (
-            HeartbeatSchedule { interval, ..self.heartbeat_schedule },
-            schedule_owner(context.me(), member),
-        );
+        let schedule = HeartbeatSchedule { interval, ..self.heartbeat_schedule };
+        let owner = schedule_owner(context.me(), member);
         schedule.on_completed_at(context, owner, end, |due_time| Timer::Probe(member, due_time));
+
+        // At a fixed rate, the next probe may be overdue already.
         if prober.waiting.remove(&member) && prober.is_active() {
             self.send_probe(prober, context, member);
         }
@@ -308,7 +311,8 @@ impl Pull {
         context: &mut impl Context<Self>,
         change: RoleChange,
     ) {
-        if change == RoleChange::Activated && !std::mem::replace(&mut prober.has_timers, true) {
+        if change == RoleChange::Activated && !prober.has_timers {
+            prober.has_timers = true;
             let others = context.cluster().number(context.me());
             for member in context.cluster().all_members() {
                 self.heartbeat_schedule
@@ -352,7 +356,11 @@ impl Topology for Pull {
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(self.leaves != Some(LeaveBy::Message))]
+        if self.leaves == Some(LeaveBy::Message) {
+            MESSAGE_KINDS
+        } else {
+            &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1]
+        }
     }
 
     #[inline]
@@ -379,6 +387,7 @@ impl Topology for Pull {
                 None
             };
         }
+
         let (group, change) = self.monitors.start(context);
         let mut prober =
             Prober::new(Some(group), context.cluster().range(NodeRole::Member), context.now());
@@ -392,37 +401,26 @@ impl Topology for Pull {
         let Some(prober) = state else { return };
         match timer {
             Timer::Probe(member, due_time) => {
-                let schedule_owner = schedule_owner(context.me(), member);
-                self.heartbeat_schedule.on_timer(context, schedule_owner, due_time, |due_time| {
-                    Timer::Probe(member, due_time)
-                });
+                let owner = schedule_owner(context.me(), member);
+                let next = |due_time| Timer::Probe(member, due_time);
+                self.heartbeat_schedule.on_timer(context, owner, due_time, next);
                 if prober.is_active() {
                     self.send_probe(prober, context, member);
                 } else {
-                    self.heartbeat_schedule.on_completed(context, schedule_owner, |due_time| {
-                        Timer::Probe(member, due_time)
-                    });
+                    // A standby keeps its timers running, because it may become active again.
+                    self.heartbeat_schedule.on_completed(context, owner, next);
                 }
             }
-            Timer::ProbeTimeout(member, requested_at)
-                if !prober.connected_at.contains_key(&member) =>
-            {
-                self.fail_probe(
-                    prober,
-                    context,
-                    member,
-                    (requested_at, requested_at + self.first_timeout()),
-                );
+            // Once the connection is open, `ReplyTimeout` decides.
+            Timer::ProbeTimeout(member, _) if prober.connected_at.contains_key(&member) => (),
+            Timer::ProbeTimeout(member, requested_at) => {
+                let end = requested_at + self.first_timeout();
+                self.fail_probe(prober, context, member, (requested_at, end));
             }
-            Timer::ProbeTimeout(..) => (),
             Timer::ReplyTimeout(member, requested_at) => {
                 if let Some(&connected_at) = prober.connected_at.get(&member) {
-                    self.fail_probe(
-                        prober,
-                        context,
-                        member,
-                        (requested_at, connected_at + self.probe_timeout),
-                    );
+                    let end = connected_at + self.probe_timeout;
+                    self.fail_probe(prober, context, member, (requested_at, end));
                 }
             }
             Timer::Monitor => {
@@ -461,6 +459,7 @@ impl Topology for Pull {
                 if self.complete_probe(prober, context, from, requested_at) {
                     context.reply_received(from, requested_at, sent);
                 } else if requested_at >= prober.started_at {
+                    // The probe has failed already, but a detector may still count its reply.
                     context.late_reply_received(from, requested_at, sent);
                 }
             }
@@ -483,10 +482,9 @@ impl Topology for Pull {
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         if self.leaves == Some(LeaveBy::Message) {
-            context
-                .cluster()
-                .all_monitors()
-                .for_each(|monitor| context.send(monitor, Message::Leave));
+            for monitor in context.cluster().all_monitors() {
+                context.send(monitor, Message::Leave);
+            }
         }
     }
 
@@ -520,12 +518,17 @@ impl Topology for Pull {
     }
 
     fn on_connected(&self, state: &mut State, context: &mut impl Context<Self>, to: NodeId) {
-        let Some(prober) = state.as_mut().filter(|_| self.connect_within.is_some()) else { return };
-        // Monitors also connect to each other.
+        let Some(prober) = state else { return };
+        if self.connect_within.is_none() {
+            return; // One timeout covers the connection and the reply.
+        }
+
+        // Monitors also connect to each other. Such a peer is outside the range of the subjects.
         let Some(probes) = prober.probes.get(to.0.wrapping_sub(prober.first_subject) as usize)
         else {
             return;
         };
+
         let (now, requested_at) = (context.now(), probes.last_sent());
         prober.connected_at.insert(to, now);
         context.wake_at(
@@ -555,13 +558,15 @@ impl Topology for Pull {
         let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else {
             return None;
         };
+
         // An open probe will time out. That changes nothing if the subject is down and considered
         // dead, unless the next probe must wait for it.
         let is_down = (view.state_of)(subject).is_none();
         let is_open = !prober.probes[prober.number_of(subject)].are_closed();
-        if is_open && !is_down || is_down && self.has_irregular_probes() {
+        if (is_open && !is_down) || (is_down && self.has_irregular_probes()) {
             return None;
         }
+
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
         let timeout = Some(self.probe_timeout.min(self.first_timeout()));
@@ -608,15 +613,17 @@ impl Pull {
     fn cost(&self, cluster: Cluster) -> Cost {
         let members = f64::from(cluster.members);
         // If members also probe the monitors, there is twice as much traffic.
-        let (watches, standbys) =
-            (self.monitors.watches_per_member(), f64::from(self.monitors.standby_count()));
+        let watches = self.monitors.watches_per_member();
+        let standbys = f64::from(self.monitors.standby_count());
         let received = members * watches / f64::from(self.monitors.active_count());
         let handled =
             self.monitors.handled_share(received, self.heartbeat_schedule.interval).unwrap_or(0.0);
         // From the active monitor to the standbys.
         let announcements = standbys / members;
+
         Cost {
             messages: 2.0 * watches + announcements,
+            // A probe has four: its timer, the request, the reply and the timeout.
             events: (4.0 + handled) * watches + 2.0 * announcements,
             timers: watches,
             bytes: size_of::<Probes>() as f64 * (watches + standbys),

@@ -30,8 +30,12 @@ pub(super) const MESSAGE_KINDS: &[&str] =
 /// bit.
 const CONTENT_BITS: u32 = 29;
 const CONTENT_MASK: u32 = (1 << CONTENT_BITS) - 1;
-/// After this number, heartbeats are numbered from the start again.
-pub(super) const MAX_HEARTBEAT_NUMBER: u32 = CONTENT_MASK;
+
+/// The number of the heartbeat that comes `count` later. It wraps around to fit into a message.
+#[inline]
+pub(super) fn number_after(number: u32, count: u32) -> u32 {
+    (number + count) & CONTENT_MASK
+}
 
 impl PackedMessage {
     pub(super) fn pack(message: Message) -> PackedMessage {
@@ -39,6 +43,7 @@ impl PackedMessage {
             Message::Heartbeat(number) => (0, number & CONTENT_MASK),
             Message::Reply(number) => (1, number & CONTENT_MASK),
             Message::Monitor(MonitorMessage::Vote(Vote { subject, dead })) => {
+                // The lowest bit is the vote, and the others are the node.
                 (2, subject.0 << 1 | u32::from(dead))
             }
             Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => (3, active_node.0),
