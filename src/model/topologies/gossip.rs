@@ -5,9 +5,6 @@
 //! counter that grows is a heartbeat (van Renesse, Minsky and Hayden, "A gossip-style failure
 //! detection service", 1998). There is no special node, and packet loss hardly matters. But each
 //! message contains the table of all members, or a digest of it.
-//!
-//! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has
-//! left. So this news spreads like any heartbeat, and the counters of the next process replace it.
 
 mod counters;
 mod digests;
@@ -137,9 +134,6 @@ const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer"
 /// How many of them occur without digests.
 const KINDS_WITHOUT_DIGESTS: usize = 3;
 
-/// The bit of a counter that says that its member has left.
-const LEFT: u32 = 1;
-
 /// The size of an entry: a member and its counter.
 const BYTES_PER_ENTRY: u64 = 8;
 
@@ -228,7 +222,7 @@ impl Gossip {
         }
     }
 
-    /// `marks` has room for one chunk.
+    /// `marks` has room for one chunk. A mark other than zero says that a counter has grown.
     fn merge_chunks(
         &self,
         state: &mut MemberState,
@@ -242,14 +236,18 @@ impl Gossip {
             let length = marks.len().min(state.counters.members() - first);
             let newer = &mut marks[..length];
             state.counters.merge(&context.payload(payload_id)[offset..], first, newer);
+
             // After a restart, the others know a higher counter of this member. It continues from
-            // there.
-            if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
-                *mine = 0;
+            // there, but that is no heartbeat.
+            if let Some(me) = me
+                && (first..first + length).contains(&me)
+            {
+                newer[me - first] = 0;
             }
             if self.has_leaves {
                 self.follow_leaves(state, context, (first, newer), sent);
             }
+
             context.heartbeats_received(first as u32, newer, sent);
             first += length;
         }
@@ -264,8 +262,8 @@ impl Gossip {
         sent: Time,
     ) {
         for (entry, mark) in (first..).zip(newer).filter(|(_, mark)| **mark != 0) {
-            let (member, has_left) =
-                (context.followed().member_at(entry), state.counters.get(entry) & LEFT != 0);
+            let member = context.followed().member_at(entry);
+            let has_left = state.counters.has_left(entry);
             self.set_away(state, member, has_left);
             if has_left {
                 *mark = 0;
@@ -350,11 +348,12 @@ impl Topology for Gossip {
         let (me, members) = (context.me(), context.cluster().members);
         context.watch_all();
         self.heartbeat_schedule.start(context, me, RoundTimer);
-        let mut counters = Counters::new(context.followed().count(members));
+
+        let mut counters = Counters::new(context.followed().count(members), self.has_leaves);
         // After a restart, the counter continues from the clock, so that it is higher than before.
         if let Some(entry) = my_entry(context) {
             let rounds = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
-            counters.set(entry, rounds << u32::from(self.has_leaves));
+            counters.start_at(entry, rounds);
         }
         MemberState { counters, partners: Partners::new(me) }
     }
@@ -367,13 +366,21 @@ impl Topology for Gossip {
     ) {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, RoundTimer);
+
         let MemberState { counters, partners } = state;
         if let Some(entry) = my_entry(context) {
-            let counter = counters.get(entry) | u32::from(self.has_leaves);
-            counters.set(entry, counter + u32::from(!(self.has_leaves && context.is_leaving())));
+            if self.has_leaves && context.is_leaving() {
+                // A further heartbeat would overrule the news that this member has left.
+                counters.mark_left(entry);
+            } else {
+                counters.count_heartbeat(entry);
+            }
         }
+
         let message = self.first_message(context, counters.words());
         self.send_to_partners(partners, context, message);
+
+        // Seeds and dead members get extra messages, so that the parts of a split cluster meet.
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
             for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten()
@@ -381,6 +388,7 @@ impl Topology for Gossip {
                 context.send(other, message);
             }
         }
+
         self.heartbeat_schedule.on_completed(context, me, RoundTimer);
     }
 
@@ -397,6 +405,7 @@ impl Topology for Gossip {
                 digests::reply_to_digest(&mut state.counters, context, from, theirs)
             }
             Message::DigestReply(_, payload_id) => {
+                // The table follows the marks that say which entries are wanted.
                 let offset = state.counters.members();
                 self.merge_table(state, context, (payload_id, offset), sent);
                 digests::send_wanted_entries(&state.counters, context, from, payload_id);
@@ -408,6 +417,7 @@ impl Topology for Gossip {
             }
             Message::TableRequest => {}
         }
+
         if let Message::TableExchange(_) | Message::TableRequest = message {
             let table = Message::Table(context.store_payload(state.counters.words()));
             context.send(from, table);
@@ -428,7 +438,7 @@ impl Topology for Gossip {
     fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         let MemberState { counters, partners } = state;
         if let Some(entry) = my_entry(context) {
-            counters.set(entry, counters.get(entry) | LEFT);
+            counters.mark_left(entry);
         }
         let table = Message::Table(context.store_payload(counters.words()));
         self.send_to_partners(partners, context, table);
@@ -490,6 +500,7 @@ impl Gossip {
             ExchangeMode::Push | ExchangeMode::Pull => 1.0,
             ExchangeMode::PushPull | ExchangeMode::Digests => 2.0,
         };
+
         // The half event is for timeouts of the table, which are checked every few intervals.
         Cost {
             messages,

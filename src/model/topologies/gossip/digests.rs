@@ -48,12 +48,14 @@ pub(super) fn reply_to_digest(
     if let Some(me) = me {
         counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
     }
+
     let mark = |member| match counters.get(member).cmp(&counter_in(theirs, members, member)) {
         Ordering::Less => WANTED,
         Ordering::Equal => SAME,
         Ordering::Greater => INCLUDED,
     };
     let marks: Vec<u16> = (0..members).map(mark).collect();
+
     let entries = count_marks(context.followed(), &marks, |mark| mark != SAME);
     let newer = marked_entries(counters, &marks, INCLUDED);
     let payload_id = context.store_payload(&[marks, newer].concat());
@@ -82,6 +84,8 @@ fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -
     if !followed.is_sample() {
         return marks.iter().filter(|mark| counts(**mark)).count();
     }
+
+    // An entry of a sample stands for several members.
     let weight = |(entry, mark): (usize, &u16)| {
         usize::from(counts(*mark)) * followed.weight_at(entry) as usize
     };
@@ -91,8 +95,11 @@ fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -
 /// A table with only the entries that have the mark `selected`.
 fn marked_entries(counters: &Counters, marks: &[u16], selected: u16) -> Vec<u16> {
     let mut table = counters.words().to_vec();
+    // The lower halves of the counters come first, and then the upper halves, if there are any.
     for words in table.chunks_mut(marks.len()) {
-        words.iter_mut().zip(marks).for_each(|(word, mark)| *word *= u16::from(*mark == selected));
+        for (word, mark) in words.iter_mut().zip(marks) {
+            *word = if *mark == selected { *word } else { 0 };
+        }
     }
     table
 }

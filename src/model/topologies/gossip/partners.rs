@@ -41,9 +41,11 @@ impl Partners {
     pub(super) fn select(&mut self, fanout: u32, members: u32, below: impl FnMut(u32) -> u32) {
         let others = members - self.excluded.len() as u32;
         draw_distinct(&mut self.selected, fanout.min(others), others, below);
+
+        // These are positions among the members that can be chosen. They become ids here.
         for partner in &mut self.selected {
             for excluded in &self.excluded {
-                *partner += u32::from(*excluded <= *partner);
+                *partner = skipping(*excluded, *partner);
             }
         }
     }
@@ -70,21 +72,22 @@ impl Partners {
         let trusted = members - 1 - excluded;
         let one_of =
             |count: u32, fraction: f64| ((f64::from(count) * fraction) as u32).min(count - 1);
-        let contacts_excluded = to_excluded * f64::from(trusted + 1) < f64::from(excluded);
-        let excluded_partner = contacts_excluded.then(|| {
+
+        let mut excluded_partner = None;
+        if to_excluded * f64::from(trusted + 1) < f64::from(excluded) {
             let position = one_of(excluded, which_excluded);
             let others = self.excluded.iter().filter(|member| **member != me.0);
-            others.copied().nth(position as usize).map(NodeId)
-        });
+            excluded_partner = others.copied().nth(position as usize).map(NodeId);
+        }
+
         let others = seeds - u32::from(me.0 < seeds);
         let has_seed = self.selected.iter().any(|partner| *partner < seeds) && trusted >= seeds;
-        let contacts_seed =
-            others > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability());
-        let seed_partner = contacts_seed.then(|| {
-            let seed = one_of(others, which_seed);
-            NodeId(seed + u32::from(me.0 <= seed))
-        });
-        [excluded_partner.flatten(), seed_partner]
+        let mut seed_partner = None;
+        if others > 0 && !has_seed && (trusted == 0 || to_seed < all.contact_probability()) {
+            seed_partner = Some(NodeId(skipping(me.0, one_of(others, which_seed))));
+        }
+
+        [excluded_partner, seed_partner]
     }
 }
 
@@ -114,6 +117,12 @@ impl Seeds {
         let share = f64::from(seeds) / f64::from(members);
         (share * for_seed + (1.0 - share) * none_of(seeds)) * self.contact_probability().min(1.0)
     }
+}
+
+/// The number at a position of 0, 1, 2 and so on, if `skipped` is left out.
+#[inline]
+fn skipping(skipped: u32, position: u32) -> u32 {
+    position + u32::from(skipped <= position)
 }
 
 /// Chooses `count` different numbers below `bound` (Floyd's algorithm: Bentley and Floyd,
