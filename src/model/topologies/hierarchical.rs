@@ -166,10 +166,9 @@ impl Hierarchical {
         match member.active_node {
             Some(active_node) => context.send(active_node, Message::Heartbeat),
             None => {
-                let coordinators = self.coordinators_of(context.cluster(), context.me());
-                coordinators.for_each(|coordinator| {
-                    context.send(NodeId(coordinator), Message::HeartbeatQuery)
-                });
+                for coordinator in self.coordinators_of(context.cluster(), context.me()) {
+                    context.send(NodeId(coordinator), Message::HeartbeatQuery);
+                }
             }
         }
     }
@@ -204,7 +203,7 @@ impl Topology for Hierarchical {
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(!self.has_leaves)]
+        if self.has_leaves { MESSAGE_KINDS } else { &MESSAGE_KINDS[..MESSAGE_KINDS.len() - 1] }
     }
 
     fn message_kind(message: &Message) -> usize {
@@ -255,6 +254,7 @@ impl Topology for Hierarchical {
                 Node::Coordinator(Box::new(coordinator))
             }
             NodeRole::Global => {
+                // Votes can be lost, so they are repeated as often as reports.
                 if self.quorum.needs_votes() {
                     self.report_schedule.start(context, me, Timer::Periodic);
                 }
@@ -300,11 +300,13 @@ impl Topology for Hierarchical {
         message: Message,
     ) {
         match (node, message) {
+            // Announcements can overtake each other. The one that was sent last counts.
             (Node::Member(member), Message::ActiveCoordinator(active_node))
                 if sent >= member.announced_at =>
             {
                 *member = Member { active_node: Some(active_node), announced_at: sent };
             }
+
             (Node::Coordinator(coordinator), Message::Heartbeat) => {
                 coordinator.on_heartbeat(self, context, from, sent, false)
             }
@@ -321,6 +323,7 @@ impl Topology for Hierarchical {
             (Node::Coordinator(coordinator), Message::Verdict(vote)) => {
                 coordinator.on_reported_verdict(context, sent, vote);
             }
+
             (Node::Global(global), Message::Report(list)) => {
                 global.on_coordinator_alive(self, context, from);
                 global.on_report(self, context, from, sent, list);
@@ -335,6 +338,7 @@ impl Topology for Hierarchical {
             (Node::Global(global), Message::VoteList(list)) => {
                 global.on_vote_list(self, context, from, sent, list)
             }
+
             (Node::Member(_) | Node::Coordinator(_) | Node::Global(_), _) => (),
         }
     }
@@ -389,6 +393,14 @@ impl Predictable for Hierarchical {
         let cost = self.cost(cluster);
         let largest = self.regions.iter().map(|members| members.len()).max().unwrap_or(0);
         let Uplink { interval, report, .. } = self.uplink;
+        let detection = if self.globals > 1 {
+            DetectionModel::Unknown("several global monitors learn of a crash at different times")
+        } else if self.capacity.is_some() {
+            DetectionModel::Unknown("heartbeats and reports wait in a queue")
+        } else {
+            DetectionModel::Reports { interval, waits_for_next: report == Reporting::Periodic }
+        };
+
         TopologyModel {
             traffic: Some(TrafficPattern {
                 initiator: Initiator::Subject,
@@ -397,16 +409,7 @@ impl Predictable for Hierarchical {
                 received_per_observer: Some(largest as f64),
                 ..TrafficPattern::HEARTBEATS_ONLY
             }),
-            detection: match self.capacity {
-                _ if self.globals > 1 => DetectionModel::Unknown(
-                    "several global monitors learn of a crash at different times",
-                ),
-                Some(_) => DetectionModel::Unknown("heartbeats and reports wait in a queue"),
-                None => DetectionModel::Reports {
-                    interval,
-                    waits_for_next: report == Reporting::Periodic,
-                },
-            },
+            detection,
             no_false_positive_formula: "coordinators and global monitors both detect failures",
             ..TopologyModel::new(self.heartbeat_schedule, cost)
         }
@@ -418,25 +421,28 @@ impl Hierarchical {
         let Cluster { members, coordinators, globals, .. } = cluster;
         let [members, coordinators, globals] = [members, coordinators, globals].map(f64::from);
         let (regions, per_region) = (self.regions.len() as f64, f64::from(self.coordinators));
+
+        // Costs are per member and heartbeat interval. Reports have an interval of their own.
         let share = |interval: Span| {
             self.heartbeat_schedule.interval.seconds() / interval.seconds() / members
         };
-        let (report_share, timeout_share) =
-            (share(self.uplink.interval), share(self.uplink.report_timeout()));
-        let (voters, votes) = match self.quorum.needs_votes() {
-            true => (globals, globals * (globals - 1.0)),
-            false => (0.0, 0.0),
-        };
+        let report_share = share(self.uplink.interval);
+        let timeout_share = share(self.uplink.report_timeout());
+
+        let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
+        let votes = voters * (globals - 1.0);
         let reports = (regions * (globals + per_region - 1.0) + votes) * report_share;
         let announcements = regions * (per_region - 1.0) / members;
         let failover_timers = if per_region > 1.0 { coordinators / members } else { 0.0 };
         let messages = 1.0 + reports + announcements;
+
         let handled = if self.capacity.is_some() { messages } else { 0.0 };
         let timers = (coordinators + voters) * report_share
             + failover_timers
             + regions * globals * timeout_share;
         let observer_bytes = coordinators * size_of::<Coordinator>() as f64
             + globals * (size_of::<Global>() as f64 + regions * Global::BYTES_PER_REGION);
+
         Cost {
             messages,
             events: 1.0 + messages + handled + timers,

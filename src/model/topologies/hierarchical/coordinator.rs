@@ -67,6 +67,7 @@ impl Coordinator {
                 (Some(failover_state), action)
             }
         };
+
         let mut coordinator = Coordinator {
             region,
             failover_state,
@@ -94,17 +95,21 @@ impl Coordinator {
         sent: Time,
         is_query: bool,
     ) {
-        if let Some(failover_state) =
-            self.failover_state.as_ref().filter(|failover_state| !failover_state.is_active())
+        if let Some(failover_state) = &self.failover_state
+            && !failover_state.is_active()
         {
-            // The active coordinator has received the same query, and answers it.
-            if let Some(active_node) = failover_state.active_node().filter(|_| !is_query) {
+            // A standby redirects the member. A query also goes to the active coordinator, which
+            // answers it itself.
+            if !is_query && let Some(active_node) = failover_state.active_node() {
                 context.send(member, Message::ActiveCoordinator(active_node));
             }
             return;
         }
+
         self.roster.record(&self.region, member, Contact::Alive);
         context.heartbeat_received(member, sent);
+
+        // The detector knows nothing of an inherited death, so it would not withdraw it.
         if !self.inherited.is_empty() && self.inherited.remove(&member) {
             context.trust(member);
             self.set_dead(config, context, member, false);
@@ -123,6 +128,7 @@ impl Coordinator {
         opinion: Opinion,
     ) {
         let dead = opinion == Opinion::Dead;
+        // From now on, the opinion is its own.
         self.inherited.remove(&member);
         if dead {
             self.roster.record(&self.region, member, Contact::Dead);
@@ -142,6 +148,7 @@ impl Coordinator {
             Ok(position) if !dead => drop(self.dead.remove(position)),
             _ => return,
         }
+
         if config.uplink.report == Reporting::Event {
             self.send_to_observers(context, Message::Verdict(Vote { subject, dead }));
         }
@@ -152,6 +159,7 @@ impl Coordinator {
         if self.is_standby() {
             return;
         }
+
         // Soon after a takeover, the state of some members is not known yet.
         let complete = self.roster.unknown == 0;
         let list = DeadList {
@@ -160,6 +168,8 @@ impl Coordinator {
             complete,
         };
         self.send_to_observers(context, Message::Report(list));
+
+        // The announcement of the takeover may have been lost.
         if self.took_over {
             self.announce_to_members(context);
         }
@@ -168,9 +178,7 @@ impl Coordinator {
     /// Sends a message to the global monitors and the standbys.
     fn send_to_observers(&self, context: &mut impl Context<Hierarchical>, message: Message) {
         let (me, globals) = (context.me(), context.cluster().nodes_with_role(NodeRole::Global));
-        for receiver in globals
-            .chain(self.failover_state.iter().flat_map(|failover_state| failover_state.others(me)))
-        {
+        for receiver in globals.chain(self.other_coordinators(me)) {
             context.send(receiver, message);
         }
     }
@@ -203,6 +211,10 @@ impl Coordinator {
         }
     }
 
+    fn other_coordinators(&self, me: NodeId) -> impl Iterator<Item = NodeId> {
+        self.failover_state.iter().flat_map(move |state| state.others(me))
+    }
+
     fn is_standby(&self) -> bool {
         self.failover_state.as_ref().is_some_and(|failover_state| !failover_state.is_active())
     }
@@ -214,11 +226,8 @@ impl Coordinator {
         context: &mut impl Context<Hierarchical>,
         active_node: NodeId,
     ) {
-        let Some((failover, failover_state)) =
-            config.failover.as_ref().zip(self.failover_state.as_mut())
-        else {
-            return;
-        };
+        let Some(failover) = &config.failover else { return };
+        let Some(failover_state) = &mut self.failover_state else { return };
         let action =
             failover.on_active_announced(failover_state, context, active_node, Timer::Failover);
         self.apply_failover(action, context);
@@ -230,11 +239,8 @@ impl Coordinator {
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
     ) {
-        let Some((failover, failover_state)) =
-            config.failover.as_ref().zip(self.failover_state.as_mut())
-        else {
-            return;
-        };
+        let Some(failover) = &config.failover else { return };
+        let Some(failover_state) = &mut self.failover_state else { return };
         let action = failover.on_timer(failover_state, context, Timer::Failover);
         self.apply_failover(action, context);
     }
@@ -252,7 +258,9 @@ impl Coordinator {
                 self.announce_to_members(context);
             }
             Some(FailoverAction::StepDown) => {
-                self.region.clone().for_each(|member| context.unwatch(NodeId(member)));
+                for member in self.region.clone() {
+                    context.unwatch(NodeId(member));
+                }
                 self.dead.clear();
                 self.inherited.clear();
                 self.roster = Roster::default();
@@ -263,14 +271,18 @@ impl Coordinator {
     }
 
     fn take_over(&mut self, context: &mut impl Context<Hierarchical>) {
-        self.region.clone().for_each(|member| context.watch(NodeId(member)));
+        for member in self.region.clone() {
+            context.watch(NodeId(member));
+        }
+
         // Members that the previous coordinator considered dead stay dead until they send a
         // heartbeat.
         self.inherited = self.reported_deaths.dead().collect();
         self.dead = self.reported_deaths.dead().collect();
-        self.dead
-            .iter()
-            .for_each(|member| context.consider_dead(*member, SuspicionReason::ReportedByOther));
+        for member in &self.dead {
+            context.consider_dead(*member, SuspicionReason::ReportedByOther);
+        }
+
         self.reported_deaths = ReportedDeaths::new();
         self.roster = Roster::new(&self.region);
     }
@@ -278,8 +290,7 @@ impl Coordinator {
     /// Tells the other coordinators of the region that it is active.
     fn announce_to_coordinators(&self, context: &mut impl Context<Hierarchical>) {
         let me = context.me();
-        for other in self.failover_state.iter().flat_map(|failover_state| failover_state.others(me))
-        {
+        for other in self.other_coordinators(me) {
             context.send(other, Message::ActiveCoordinator(me));
         }
     }
@@ -319,14 +330,19 @@ impl Roster {
 
     fn update(&mut self, region: &Range<u32>, member: NodeId, contact: Contact) {
         let position = member.0.wrapping_sub(region.start) as usize;
-        let Some(known) = self.contacts.get_mut(position).filter(|known| **known != Contact::Alive)
-        else {
-            return;
-        };
-        self.unknown -= u32::from(*known == Contact::Unknown);
-        self.silent -= u32::from(contact == Contact::Alive);
+        let Some(known) = self.contacts.get_mut(position) else { return };
+        match known {
+            Contact::Alive => return,
+            Contact::Unknown => self.unknown -= 1,
+            Contact::Dead => (),
+        }
         *known = contact;
+
+        if contact == Contact::Alive {
+            self.silent -= 1;
+        }
         if self.silent == 0 {
+            // Further heartbeats cannot change the roster, so they need not look at it.
             self.contacts = Vec::new();
         }
     }

@@ -5,7 +5,7 @@ use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{Context, SuspicionReason};
 use crate::model::topologies::shared::quorum::{QuorumState, Vote};
 
@@ -45,6 +45,7 @@ impl Global {
 
     pub(super) fn start(config: &Hierarchical, context: &mut impl Context<Hierarchical>) -> Global {
         let (now, cluster) = (context.now(), context.cluster());
+        // A report exactly at the timeout is still in time.
         let timeout = (now + config.uplink.report_timeout()).just_after();
         let mut regions = Vec::with_capacity(config.regions.len());
         for (number, members) in (0..).zip(&config.regions) {
@@ -58,6 +59,7 @@ impl Global {
                 reported_deaths: ReportedDeaths::new(),
             });
         }
+
         let voters = if config.quorum.needs_votes() { cluster.globals } else { 0 };
         Global {
             regions,
@@ -81,7 +83,7 @@ impl Global {
         let coordinator = NodeId(config.coordinators_of(cluster, member).start);
         self.on_reported_verdict(config, context, coordinator, Time::ZERO, vote);
         if config.quorum.needs_votes() {
-            for voter in cluster.nodes_with_role(NodeRole::Global).filter(|voter| *voter != me) {
+            for voter in other_globals(cluster, me) {
                 self.on_vote(config, context, voter, Time::ZERO, vote);
             }
         }
@@ -98,13 +100,19 @@ impl Global {
         let number = config.region_number(cluster, coordinator);
         let region = &mut self.regions[number];
         (region.last_coordinator, region.last_report_at) = (coordinator, now);
-        if !std::mem::replace(&mut region.expects_report, true) {
+
+        // A region has one timer. If that is set, it finds the new deadline when it expires.
+        if !region.expects_report {
+            region.expects_report = true;
             context.wake_at(
                 (now + config.uplink.report_timeout()).just_after(),
                 Timer::ReportTimeout(number as u32),
             );
         }
-        if std::mem::take(&mut self.dead_coordinators[cluster.number(coordinator) as usize]) {
+
+        let is_dead = &mut self.dead_coordinators[cluster.number(coordinator) as usize];
+        if *is_dead {
+            *is_dead = false;
             context.trust(coordinator);
         }
     }
@@ -120,9 +128,11 @@ impl Global {
         let region = &mut self.regions[number as usize];
         let deadline = region.last_report_at + config.uplink.report_timeout();
         if context.now() <= deadline {
+            // The deadline has not passed, usually because a report has moved it.
             context.wake_at(deadline.just_after(), Timer::ReportTimeout(number));
             return;
         }
+
         region.expects_report = false;
         self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
         context.consider_dead(
@@ -177,9 +187,7 @@ impl Global {
         adopt_opinion(context, vote.subject, vote.dead);
         config.quorum.count_vote(&mut self.quorum_state, context, me, vote);
         if config.quorum.needs_votes() {
-            for other in
-                context.cluster().nodes_with_role(NodeRole::Global).filter(|other| *other != me)
-            {
+            for other in other_globals(context.cluster(), me) {
                 context.send(other, Message::Vote(vote));
             }
         }
@@ -193,6 +201,7 @@ impl Global {
     ) {
         let (me, cluster) = (context.me(), context.cluster());
         self.remove_silent_voters(config, context);
+
         let dead: Vec<NodeId> =
             self.regions.iter().flat_map(|region| region.reported_deaths.dead()).collect();
         // Without an active coordinator, the list of a region cannot become more complete.
@@ -200,9 +209,10 @@ impl Global {
             .regions
             .iter()
             .all(|region| region.reported_deaths.has_full_list() || !region.expects_report);
+
         let list =
             DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
-        for other in cluster.nodes_with_role(NodeRole::Global).filter(|other| *other != me) {
+        for other in other_globals(cluster, me) {
             context.send(other, Message::VoteList(list));
         }
     }
@@ -214,12 +224,10 @@ impl Global {
         context: &mut impl Context<Hierarchical>,
     ) {
         let (now, timeout) = (context.now(), config.uplink.interval.times(VOTE_LIFETIME_INTERVALS));
-        for (voter, last_vote_at) in
-            context.cluster().nodes_with_role(NodeRole::Global).zip(self.last_vote_at.clone())
-        {
-            if voter != context.me() && now > last_vote_at + timeout {
-                self.votes_by_global[context.cluster().number(voter) as usize] =
-                    ReportedDeaths::new();
+        for voter in other_globals(context.cluster(), context.me()) {
+            let number = context.cluster().number(voter) as usize;
+            if now > self.last_vote_at[number] + timeout {
+                self.votes_by_global[number] = ReportedDeaths::new();
                 config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
             }
         }
@@ -266,4 +274,8 @@ impl Global {
             );
         }
     }
+}
+
+fn other_globals(cluster: Cluster, me: NodeId) -> impl Iterator<Item = NodeId> {
+    cluster.nodes_with_role(NodeRole::Global).filter(move |other| *other != me)
 }

@@ -47,6 +47,8 @@ impl ReportedDeaths {
         if self.last_full_list.is_some_and(|newest| sent < newest) {
             return StatusChanges::new(); // A newer list has arrived first.
         }
+
+        // What is known of a member only changes if it is older than the list.
         let is_outdated =
             |subject: &NodeId| self.changed_at.get(subject).is_none_or(|newest| *newest < sent);
         let is_alive = |subject: &NodeId| {
@@ -56,6 +58,7 @@ impl ReportedDeaths {
             self.dead.iter().copied().filter(is_alive).map(|subject| (subject, false)).collect();
         let is_new = |subject: &NodeId| !self.dead.contains(subject) && is_outdated(subject);
         changes.extend(list.iter().copied().filter(is_new).map(|subject| (subject, true)));
+
         for (subject, dead) in &changes {
             if *dead {
                 self.dead.insert(*subject)
@@ -64,6 +67,8 @@ impl ReportedDeaths {
             };
             self.changed_at.insert(*subject, sent);
         }
+
+        // The time of a complete list stands for all members, so older times are no longer needed.
         if complete {
             self.last_full_list = Some(sent);
             self.changed_at.retain(|_, newest| *newest > sent);
