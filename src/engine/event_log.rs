@@ -247,7 +247,7 @@ impl Event {
 
     /// Whether a node crashes.
     pub(crate) fn is_crash(&self) -> bool {
-        matches!(self, Event::FaultStarted(fault) if matches!(fault.effect, FaultEffect::Crash { .. }))
+        matches!(self, Event::FaultStarted(ActiveFault { effect: FaultEffect::Crash { .. }, .. }))
     }
 }
 

@@ -108,7 +108,8 @@ impl FaultConfig {
 
     /// Whether it replays an event of this kind.
     pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
-        matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
+        let FaultConfig::Replay(replay) = self else { return false };
+        replay.events.iter().any(|event| event.kind == kind)
     }
 
     /// When a crash, a hang, a leave or a join occurs.

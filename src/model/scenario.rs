@@ -117,8 +117,10 @@ crate::table! {
         /// The number of nodes. They are named `n0`, `n1` and so on.
         nodes: Option<u32> = optional().at_least(1).such_as("1000"),
         /// The number of nodes in each region.
-        #[serde(serialize_with = "regions::serialize_regions", skip_serializing_if = "Vec::is_empty")]
-        pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
+        #[serde(serialize_with = "regions::serialize_regions",
+            skip_serializing_if = "Vec::is_empty")]
+        pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1)
+            .such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
         /// Whether the nodes and their monitors run on the same machine. They then share its
         /// faults, and the network of the conditions does not affect them.
@@ -521,7 +523,10 @@ impl Scenario {
 
 /// The topology must know this, but faults can only be read after it.
 fn has_leaves(document: &Document) -> bool {
-    let is_planned = |fault: &Value| matches!(fault.get(&["kind".to_owned()]).map(|kind| &kind.kind), Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join");
+    let is_planned = |fault: &Value| {
+        let kind = fault.get(&["kind".to_owned()]).map(|kind| &kind.kind);
+        matches!(kind, Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join")
+    };
     let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
     matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
 }

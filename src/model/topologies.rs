@@ -22,7 +22,8 @@ pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, Interval
 
 crate::family! {
     /// The `[topology]` table. Its `kind` is one of these names.
-    pub enum TopologyConfig, a "topology" read with TopologyReadContext<'_>, seen as dyn Predictable, visited by TopologyVisitor;
+    pub enum TopologyConfig, a "topology" read with TopologyReadContext<'_>,
+        seen as dyn Predictable, visited by TopologyVisitor;
     "centralized" => centralized::Centralized,
     "pull" => pull::Pull,
     "peers" => peers::Peers,

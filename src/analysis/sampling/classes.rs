@@ -215,8 +215,12 @@ impl FaultSampler<'_> {
     pub(super) fn harmless_periodic_faults(&self, classes: &[FaultClass]) -> Vec<usize> {
         let mut faults = self.frequent_faults();
         faults.retain(|position| {
-            let is_its = |class: &&FaultClass| matches!(class.content, Content::Faults { fault, .. } if fault == *position);
-            self.has_fixed_times(*position) && classes.iter().filter(is_its).all(FaultClass::is_harmless)
+            let is_its = |class: &&FaultClass| match class.content {
+                Content::Faults { fault, .. } => fault == *position,
+                _ => false,
+            };
+            self.has_fixed_times(*position)
+                && classes.iter().filter(is_its).all(FaultClass::is_harmless)
         });
         faults
     }

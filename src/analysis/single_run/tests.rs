@@ -122,7 +122,10 @@ fn count_wrong_opinions(event_log: &RecordedEvents, scenario: &Scenario) -> u64 
 
 /// The crashes and hangs among these events.
 fn crashes_in(events: &[TimedEvent]) -> impl Iterator<Item = (Time, NodeId)> {
-    let is_hang = |event: &Event| matches!(event, Event::FaultStarted(fault) if matches!(fault.effect, FaultEffect::Hang));
+    let is_hang = |event: &Event| match event {
+        Event::FaultStarted(fault) => matches!(fault.effect, FaultEffect::Hang),
+        _ => false,
+    };
     let crashes =
         events.iter().filter(move |logged| logged.event.is_crash() || is_hang(&logged.event));
     crashes.flat_map(|logged| logged.event.nodes().map(|(_, node)| (logged.at, node)))

@@ -47,10 +47,12 @@ use super::values::FromValue;
 macro_rules! table {
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
-        $vis:vis struct $name:ident($context:ident: $context_type:ty) { $($fields:tt)* } $($rules:tt)*
+        $vis:vis struct $name:ident($context:ident: $context_type:ty) { $($fields:tt)* }
+        $($rules:tt)*
     ) => {
         $crate::table! {
-            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type; { $($fields)* } $($rules)*
+            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type;
+                { $($fields)* } $($rules)*
         }
     };
     (
@@ -58,7 +60,8 @@ macro_rules! table {
         $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*
     ) => {
         $crate::table! {
-            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C; { $($fields)* } $($rules)*
+            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C;
+                { $($fields)* } $($rules)*
         }
     };
     (
@@ -82,17 +85,24 @@ macro_rules! table {
         impl$(<$any>)? $crate::base::config::Table<$context_type> for $name {
             fn declaration() -> $crate::base::config::TableDeclaration {
                 let about = concat!($($about),+).trim();
-                let mut declaration = $crate::base::config::TableDeclaration::new(stringify!($name), about);
+                let mut declaration =
+                    $crate::base::config::TableDeclaration::new(stringify!($name), about);
                 $(
                     $crate::table!(@key $type; $($key)?; $($value)?)
-                        .declare::<$context_type>(&mut declaration, stringify!($field), concat!($($doc),*));
+                        .declare::<$context_type>(
+                            &mut declaration, stringify!($field), concat!($($doc),*),
+                        );
                 )*
                 $(declaration.key_sets.push(&[$(&[$(stringify!($set)),+]),+]);)*
                 declaration
             }
 
-            #[allow(unused_mut, unused_variables, reason = "not every table needs the context and a check")]
-            fn read(table: &mut $crate::base::config::TableReader<'_>, $context: &$context_type) -> Option<Self> {
+            #[allow(unused_mut, reason = "not every table has a check")]
+            #[allow(unused_variables, reason = "not every table needs the context")]
+            fn read(
+                table: &mut $crate::base::config::TableReader<'_>,
+                $context: &$context_type,
+            ) -> Option<Self> {
                 $(
                     let $field = $crate::table!(@key $type; $($key)?; $($value)?)
                         .read(table, stringify!($field), concat!($($doc),*), $context);
@@ -111,7 +121,9 @@ macro_rules! table {
     (@from_value [$($any:ident)?] $name:ident $context:ty) => {
         impl$(<$any>)? $crate::base::config::FromValue<$context> for $name {
             fn value_type() -> $crate::base::config::ValueType {
-                $crate::base::config::ValueType::Table(<Self as $crate::base::config::Table<$context>>::declaration)
+                $crate::base::config::ValueType::Table(
+                    <Self as $crate::base::config::Table<$context>>::declaration,
+                )
             }
 
             fn from_value(
@@ -119,7 +131,8 @@ macro_rules! table {
                 position: &$crate::base::config::ValuePosition<'_>,
                 context: &$context,
             ) -> Option<Self> {
-                position.read_table(value, |table| $crate::base::config::Table::read(table, context))
+                position
+                    .read_table(value, |table| $crate::base::config::Table::read(table, context))
             }
         }
     };

@@ -78,14 +78,21 @@ macro_rules! kinds {
         impl $crate::base::config::Table<$context> for $name {
             fn declaration() -> $crate::base::config::TableDeclaration {
                 let about = concat!($($about),+).trim();
-                let mut declaration = $crate::base::config::TableDeclaration::new(stringify!($name), about);
-                $(declaration.kinds.push(($kind, <$member as $crate::base::config::Table<$context>>::declaration()));)+
+                let mut declaration =
+                    $crate::base::config::TableDeclaration::new(stringify!($name), about);
+                $(declaration.kinds.push(
+                    ($kind, <$member as $crate::base::config::Table<$context>>::declaration()),
+                );)+
                 declaration
             }
 
-            fn read(table: &mut $crate::base::config::TableReader<'_>, context: &$context) -> Option<Self> {
+            fn read(
+                table: &mut $crate::base::config::TableReader<'_>,
+                context: &$context,
+            ) -> Option<Self> {
                 match table.kind($what, &[$($kind),+])? {
-                    $($kind => $crate::base::config::Table::read(table, context).map(Self::$member),)+
+                    $($kind => $crate::base::config::Table::read(table, context)
+                        .map(Self::$member),)+
                     _ => None,
                 }
             }

@@ -120,7 +120,8 @@ pub(crate) fn required_keys(table: &TableDeclaration) -> Value {
     let kinds = table.all_kinds();
     if !kinds.is_empty() {
         let of_kinds = kinds.iter().map(|(kind, keys)| (*kind, requirements(keys))).collect();
-        schema = json!({ "allOf": [schema, { "required": ["kind"], "additionalProperties": true }, conditional_on_kind(of_kinds)] });
+        let needs_kind = json!({ "required": ["kind"], "additionalProperties": true });
+        schema = json!({ "allOf": [schema, needs_kind, conditional_on_kind(of_kinds)] });
     }
     schema["additionalProperties"] = json!(true);
     schema
@@ -168,7 +169,11 @@ fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
 
 /// Whether a table has one of these kinds.
 pub(crate) fn has_kind(kinds: &[&str]) -> Value {
-    json!({ "properties": { "kind": { "enum": kinds } }, "required": ["kind"], "additionalProperties": true })
+    json!({
+        "properties": { "kind": { "enum": kinds } },
+        "required": ["kind"],
+        "additionalProperties": true,
+    })
 }
 
 /// Requires exactly one of these sets of keys, without the keys of the others.
@@ -190,7 +195,8 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             json!({ "type": "string", "pattern": pattern })
         }
         ValueType::Duration((low, _)) => {
-            json!({ "type": "string", "pattern": duration_pattern(matches!(low, Bound::Excluded(_))) })
+            let pattern = duration_pattern(matches!(low, Bound::Excluded(_)));
+            json!({ "type": "string", "pattern": pattern })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
         ValueType::Number(bounds) => {

@@ -231,7 +231,10 @@ fn a_detector_can_reset_its_history_after_a_restart() {
             suspected = detector
                 .notifications
                 .iter()
-                .any(|notification| matches!(notification, Notification::OpinionChanged(pair, _) if pair.subject.0 == 0))
+                .any(|notification| match notification {
+                    Notification::OpinionChanged(pair, _) => pair.subject.0 == 0,
+                    _ => false,
+                })
                 .then_some(now);
         }
         assert_eq!(
@@ -322,7 +325,8 @@ fn recovery_takes_enough_heartbeats_and_enough_time() {
         (3, 0, vec![30, 31, 32], Some(32)),
         (3, 0, vec![30, 31], None),
         (1, 10, vec![30, 35, 39, 40], Some(40)),
-        (2, 10, vec![30, 50, 51, 61], Some(61)), // Recovery starts again after the silence until 50 s.
+        // Recovery starts again after the silence until 50 s.
+        (2, 10, vec![30, 50, 51, 61], Some(61)),
     ] {
         let mut policy = policy();
         policy.verdict = VerdictPolicy { successes, probation: s(probation), ..policy.verdict };

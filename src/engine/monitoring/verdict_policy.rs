@@ -24,7 +24,8 @@ crate::table! {
         pub initial_delay: Span = default(Span::ZERO),
         /// After a longer pause, an observer suspects and declares no node dead for this time.
         #[serde(serialize_with = "serialize_guard")]
-        pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0).or("`\"off\"`")
+        pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0)
+            .or("`\"off\"`")
             => local_pause_guard.0,
         /// How many nodes an observer may declare dead per time.
         pub limit: Option<VerdictLimit> = optional(),

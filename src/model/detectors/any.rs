@@ -60,8 +60,10 @@ macro_rules! forward {
     ($self:ident.$method:ident($history:ident $(, $argument:ident)?)) => {
         match ($history, $self.variant) {
             (AnyHistory::Other(history), _) => history.$method($($argument)?),
-            (AnyHistory::Timeout(history), Variant::Timeout(detector)) => detector.$method(history, $($argument)?),
-            (AnyHistory::Misses(history), Variant::Misses(detector)) => detector.$method(history, $($argument)?),
+            (AnyHistory::Timeout(history), Variant::Timeout(detector)) =>
+                detector.$method(history, $($argument)?),
+            (AnyHistory::Misses(history), Variant::Misses(detector)) =>
+                detector.$method(history, $($argument)?),
             _ => unreachable!("each history belongs to the detector that started it"),
         }
     };

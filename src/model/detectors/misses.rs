@@ -36,7 +36,8 @@ crate::table! {
         /// nodes are probed.
         count_by: Option<MissCounting> = default(MissCounting::Elapsed) => match count_by {
             _ if heartbeats.probe_timeout.is_some() => None,
-            MissCounting::Elapsed if heartbeats.announced.is_some() => Some(MissCounting::Announced),
+            MissCounting::Elapsed if heartbeats.announced.is_some() =>
+                Some(MissCounting::Announced),
             _ => Some(count_by),
         },
         /// The time of the first tick after watching starts. Only with `"ticks"`.

@@ -57,7 +57,9 @@ crate::table! {
         /// Whether an interval is learned after which the node was suspected.
         outages: Outages = optional::<Outages>().or("`\"skip\"` for `logistic` (as in Akka), \
             otherwise `\"learn\"`")
-            => outages.unwrap_or(if distribution == Model::Logistic { Outages::Skip } else { Outages::Learn }),
+            => outages.unwrap_or(
+                if distribution == Model::Logistic { Outages::Skip } else { Outages::Learn },
+            ),
         /// Multiplies the standard deviation, or the mean.
         #[serde(skip)]
         factor: f64 => distribution.factor(threshold),

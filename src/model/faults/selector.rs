@@ -43,7 +43,9 @@ pub(super) enum Selection {
 }
 
 /// A regular expression for any selector, in a syntax that every editor supports.
-const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals|leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
+const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals\
+    |leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|region:.+\
+    |([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
 /// A regular expression for selectors of a fixed set of nodes.
 const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
      region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";

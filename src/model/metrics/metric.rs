@@ -88,23 +88,30 @@ metrics! {
     FalsePositivesPerMonth "false_positives_per_month" =>
         always(Rate(|run| (run.outcome.false_positives, run.months())))
             .only_if(|run| run.long_term.is_some()),
-    FalsePositivesPerRun "false_positives_per_run" => always(Rate(|run| (run.outcome.false_positives, 1.0))),
+    FalsePositivesPerRun "false_positives_per_run" =>
+        always(Rate(|run| (run.outcome.false_positives, 1.0))),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
     WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
         if_recurring(Rate(|run| {
             (run.outcome.wrong_opinions_total(), run.pair_s() / SECONDS_PER_DAY)
         })),
-    WrongOpinionsRelay "wrong_opinions_relay" => wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
-    WrongOpinionsPartition "wrong_opinions_partition" => wrong_opinions::<{ Cause::Partition as usize }>(),
+    WrongOpinionsRelay "wrong_opinions_relay" =>
+        wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
+    WrongOpinionsPartition "wrong_opinions_partition" =>
+        wrong_opinions::<{ Cause::Partition as usize }>(),
     WrongOpinionsPause "wrong_opinions_pause" => wrong_opinions::<{ Cause::Pause as usize }>(),
     WrongOpinionsObserverPause "wrong_opinions_observer_pause" =>
         wrong_opinions::<{ Cause::ObserverPause as usize }>(),
-    WrongOpinionsOverload "wrong_opinions_overload" => wrong_opinions::<{ Cause::Overload as usize }>(),
+    WrongOpinionsOverload "wrong_opinions_overload" =>
+        wrong_opinions::<{ Cause::Overload as usize }>(),
     WrongOpinionsLoss "wrong_opinions_loss" => wrong_opinions::<{ Cause::Loss as usize }>(),
-    WrongOpinionsStartUp "wrong_opinions_start_up" => wrong_opinions::<{ Cause::StartUp as usize }>(),
-    WrongOpinionsLatency "wrong_opinions_latency" => wrong_opinions::<{ Cause::Latency as usize }>(),
-    WrongOpinionsCensored "wrong_opinions_censored" => always(Total(|run| run.wrong_opinions_censored())),
+    WrongOpinionsStartUp "wrong_opinions_start_up" =>
+        wrong_opinions::<{ Cause::StartUp as usize }>(),
+    WrongOpinionsLatency "wrong_opinions_latency" =>
+        wrong_opinions::<{ Cause::Latency as usize }>(),
+    WrongOpinionsCensored "wrong_opinions_censored" =>
+        always(Total(|run| run.wrong_opinions_censored())),
     // Total time divided by number of events. The mean of the complete periods would be too short,
     // because the run ends during the long ones.
     WrongOpinionMean "wrong_opinion_s_mean" =>
@@ -114,18 +121,23 @@ metrics! {
     GoodPeriodMean "good_period_s_mean" =>
         if_recurring(Recurrence(|run| (run.outcome.wrong_opinions_total(), run.right_s()))),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
-    FalseSuspicions "false_suspicions" => always(RareCount(|run| run.outcome.false_suspicions_total())),
+    FalseSuspicions "false_suspicions" =>
+        always(RareCount(|run| run.outcome.false_suspicions_total())),
     FalseSuspicionsRelay "false_suspicions_relay" =>
         false_suspicions::<{ Cause::ReportedByOther as usize }>(),
     FalseSuspicionsPartition "false_suspicions_partition" =>
         false_suspicions::<{ Cause::Partition as usize }>(),
-    FalseSuspicionsPause "false_suspicions_pause" => false_suspicions::<{ Cause::Pause as usize }>(),
+    FalseSuspicionsPause "false_suspicions_pause" =>
+        false_suspicions::<{ Cause::Pause as usize }>(),
     FalseSuspicionsObserverPause "false_suspicions_observer_pause" =>
         false_suspicions::<{ Cause::ObserverPause as usize }>(),
-    FalseSuspicionsOverload "false_suspicions_overload" => false_suspicions::<{ Cause::Overload as usize }>(),
+    FalseSuspicionsOverload "false_suspicions_overload" =>
+        false_suspicions::<{ Cause::Overload as usize }>(),
     FalseSuspicionsLoss "false_suspicions_loss" => false_suspicions::<{ Cause::Loss as usize }>(),
-    FalseSuspicionsStartUp "false_suspicions_start_up" => false_suspicions::<{ Cause::StartUp as usize }>(),
-    FalseSuspicionsLatency "false_suspicions_latency" => false_suspicions::<{ Cause::Latency as usize }>(),
+    FalseSuspicionsStartUp "false_suspicions_start_up" =>
+        false_suspicions::<{ Cause::StartUp as usize }>(),
+    FalseSuspicionsLatency "false_suspicions_latency" =>
+        false_suspicions::<{ Cause::Latency as usize }>(),
     UndetectedDowntime "undetected_downtime_s" =>
         always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
     FalseDowntime "false_downtime_s" =>
@@ -144,7 +156,8 @@ metrics! {
     UnnecessaryElections "unnecessary_elections" =>
         with_leader(RareCount(|run| run.leadership().unnecessary_elections)),
     Restarts "restarts" => with_restarts(RareCount(|run| run.restarts().count)),
-    UnnecessaryRestarts "unnecessary_restarts" => with_restarts(RareCount(|run| run.restarts().unnecessary)),
+    UnnecessaryRestarts "unnecessary_restarts" =>
+        with_restarts(RareCount(|run| run.restarts().unnecessary)),
     RepeatedRestarts "repeated_restarts" => with_restarts(RareCount(|run| run.restarts().repeated)),
     RestartDowntime "restart_downtime_s" =>
         with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
@@ -153,13 +166,16 @@ metrics! {
         with_leaves(Total(|run| {
             run.leaves_and_joins().leaves - run.leaves_and_joins().known.count
         })),
-    LeaveMean "leave_s_mean" => with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
+    LeaveMean "leave_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
     LeaveAllMean "leave_all_s_mean" =>
         with_leaves(Ratio(|run| run.leaves_and_joins().known_to_all.seconds_and_count())),
     Joins "joins" => with_leaves(Total(|run| run.leaves_and_joins().joins.count)),
-    JoinMean "join_s_mean" => with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
+    JoinMean "join_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
     Failovers "failovers" => with_clients(Total(|run| run.clients().failovers)),
-    UnfinishedFailovers "unfinished_failovers" => with_clients(Total(|run| run.clients().unfinished_failovers)),
+    UnfinishedFailovers "unfinished_failovers" =>
+        with_clients(Total(|run| run.clients().unfinished_failovers)),
     FailoverMean "failover_s_mean" =>
         with_clients(Ratio(|run| (run.clients().failover_s, run.clients().failovers as f64))),
     FailoverMax "failover_s_max" =>
@@ -200,7 +216,8 @@ metrics! {
         in_long_term(Share(|run| {
             (run.clients().failed[FailureCause::Deployment as usize], run.months())
         })),
-    CollapsedRuns "collapsed_runs" => with_backlog(Total(|run| run.collapse().began.is_some().into())),
+    CollapsedRuns "collapsed_runs" =>
+        with_backlog(Total(|run| run.collapse().began.is_some().into())),
     UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
     CollapseStartMean "collapse_start_s_mean" =>
         with_backlog(Ratio(|run| {
@@ -208,10 +225,12 @@ metrics! {
         })),
     Collapsed "collapsed_s" => with_backlog(Sum(|run| run.collapse().seconds)),
     RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
-    ConflictingWrites "conflicting_writes" => with_clients(Sum(|run| run.clients().conflicting_writes)),
+    ConflictingWrites "conflicting_writes" =>
+        with_clients(Sum(|run| run.clients().conflicting_writes)),
     RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
     MessagesSent "messages_sent" => always(Total(|run| run.sent())),
-    MessagesDelivered "messages_delivered" => always(Total(|run| run.traffic.delivered.iter().sum())),
+    MessagesDelivered "messages_delivered" =>
+        always(Total(|run| run.traffic.delivered.iter().sum())),
     MessagesLost "messages_lost" => always(Total(|run| run.traffic.lost.iter().sum())),
     MessagesBlocked "messages_blocked" => always(Total(|run| run.traffic.blocked.iter().sum()))
         .only_if(|run| run.can_block_messages()),

@@ -30,7 +30,9 @@ macro_rules! built_in {
             text: include_str!(concat!("../../../scenarios/", $path, ".toml")),
             // All folders of scenarios are beside `measured`, so each name leads to the same file
             // from there.
-            files: &[$($(($file, include_str!(concat!("../../../scenarios/measured/", $file))),)+)?],
+            files: &[$($(
+                ($file, include_str!(concat!("../../../scenarios/measured/", $file))),
+            )+)?],
         },)+]
     };
 }

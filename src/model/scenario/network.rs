@@ -39,10 +39,12 @@ crate::table! {
         pub required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
         /// Links with other properties. If several match a link, the last one applies.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub links: Vec<LinkConfig> = config::default(Vec::new()).at_most(Network::MAX_OVERRIDES as u32),
+        pub links: Vec<LinkConfig> = config::default(Vec::new())
+            .at_most(Network::MAX_OVERRIDES as u32),
         /// Redundant networks. Every message is sent over all of them.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub channels: Vec<ChannelConfig> = config::default(Vec::new()).at_most(Network::MAX_CHANNELS as u32),
+        pub channels: Vec<ChannelConfig> = config::default(Vec::new())
+            .at_most(Network::MAX_CHANNELS as u32),
     }
     check NetworkConfig::check;
 }

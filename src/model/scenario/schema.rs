@@ -118,7 +118,8 @@ fn range_pattern() -> String {
     let duration = duration_pattern(false);
     let duration = duration.trim_start_matches('^').trim_end_matches('$');
     let integer = r"[-+]?[0-9]+";
-    format!(
-        r"^\s*(({integer})\s*\.\.\s*({integer})|({number})\s*\.\.\s*({number})\s*(step\s*({number})|log\s*[0-9]+)|{duration}\.\.{duration}(step{duration}|log\s*[0-9]+))\s*$"
-    )
+    let integers = format!(r"({integer})\s*\.\.\s*({integer})");
+    let numbers = format!(r"({number})\s*\.\.\s*({number})\s*(step\s*({number})|log\s*[0-9]+)");
+    let durations = format!(r"{duration}\.\.{duration}(step{duration}|log\s*[0-9]+)");
+    format!(r"^\s*({integers}|{numbers}|{durations})\s*$")
 }

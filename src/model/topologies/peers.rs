@@ -30,7 +30,8 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         /// How many nodes watch each node; all others in a smaller cluster. More survive more
         /// crashes, but cost more messages.
-        observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1).or("`3`, fewer in a small cluster")
+        observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
+            .or("`3`, fewer in a small cluster")
             => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
         /// The next nodes on the ring, or nodes at random distances that stay the same.
         observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)

@@ -35,8 +35,8 @@ impl FaultTimes {
                 }
                 FaultEvent::End { fault_id } => active.remove(fault_id),
             };
-            if let (FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. }, Some(limit)) =
-                (event, properties.stall_limit)
+            if let FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. } = event
+                && let Some(limit) = properties.stall_limit
                 && effect.stalls_application()
             {
                 // A heartbeat at that very time comes first, and must not begin a stretch either.

@@ -27,7 +27,8 @@ crate::table! {
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.default.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
-        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`") => (transport == TransportKind::Tcp)
+        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`")
+            => (transport == TransportKind::Tcp)
             .then_some(rto.or(context.default.rto).unwrap_or(Span::from_millis(208))),
     }
     check DeliveryConfig::check;
