@@ -29,6 +29,7 @@ impl<I: Copy> Payloads<I> {
     }
 
     /// Stores a payload. It is dropped if no message carries it when the next one is stored.
+    #[inline]
     pub(in crate::engine) fn store(&mut self, items: &[I]) -> PayloadId {
         if let Some(last) = self.last_stored.take() {
             self.free_if_unused(last);

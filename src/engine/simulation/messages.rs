@@ -136,7 +136,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     /// Records what happens to a message, if this run records events.
-    #[inline]
+    #[inline(always)]
     pub(super) fn log_message(
         &mut self,
         channel: u8,
@@ -144,17 +144,22 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         step: MessageStep,
     ) {
         if self.facts.records_events() {
-            let [from, to] = self.sender_and_receiver(in_flight);
-            let kind = self
-                .counters
-                .traffic
-                .kinds
-                .get(T::message_kind(&in_flight.message))
-                .copied()
-                .unwrap_or_default();
-            let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel };
-            self.log(Event::Message { message, step });
+            self.record_message(channel, in_flight, step);
         }
+    }
+
+    #[cold]
+    fn record_message(&mut self, channel: u8, in_flight: &InFlight<T::Message>, step: MessageStep) {
+        let [from, to] = self.sender_and_receiver(in_flight);
+        let kind = self
+            .counters
+            .traffic
+            .kinds
+            .get(T::message_kind(&in_flight.message))
+            .copied()
+            .unwrap_or_default();
+        let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel };
+        self.log(Event::Message { message, step });
     }
 
     #[inline(always)]

@@ -127,7 +127,8 @@ impl<M> HistoryRow<M> {
             }
             HistoryRow::Arrivals(arrivals) => {
                 let number = arrivals.number_of(arrival.counts_from, first > 0);
-                may_have_untrusted = replace_marked(&mut arrivals.last[first..], marked, number);
+                may_have_untrusted =
+                    replace_marked(&mut arrivals.last.as_mut_slice()[first..], marked, number);
             }
         }
         Received { earliest_deadline: earliest, may_have_untrusted }
@@ -181,7 +182,8 @@ impl<M> HistoryRow<M> {
                 std::mem::replace(&mut histories[subject], detector.start(Time::AFTER_ANY_RUN))
             }
             HistoryRow::Arrivals(arrivals) => {
-                let number = std::mem::replace(&mut arrivals.last[subject], NOT_IN_ROW);
+                let number =
+                    std::mem::replace(&mut arrivals.last.as_mut_slice()[subject], NOT_IN_ROW);
                 arrivals.history_of(detector, number)
             }
         }

@@ -57,8 +57,9 @@ impl Counters {
         if counter > u32::from(u16::MAX) {
             self.words.resize(2 * self.members as usize, 0);
         }
-        self.words[member] = counter as u16;
-        if let Some(upper) = self.words.get_mut(self.members as usize + member) {
+        let words = self.words.as_mut_slice();
+        words[member] = counter as u16;
+        if let Some(upper) = words.get_mut(self.members as usize + member) {
             *upper = (counter >> 16) as u16;
         }
     }

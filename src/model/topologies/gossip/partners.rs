@@ -43,8 +43,9 @@ impl Partners {
         draw_distinct(&mut self.selected, fanout.min(others), others, below);
 
         // These are positions among the members that can be chosen. They become ids here.
-        for partner in &mut self.selected {
-            for excluded in &self.excluded {
+        let all_excluded = self.excluded.as_slice();
+        for partner in self.selected.as_mut_slice() {
+            for excluded in all_excluded {
                 *partner = skipping(*excluded, *partner);
             }
         }
