@@ -93,6 +93,7 @@ pub(crate) struct MonitoringPolicy<D> {
 }
 
 /// The first time `phase + k × width` that is not before `time`.
+#[inline]
 pub(crate) fn grid_at_or_after(phase: Span, width: Span, time: Time) -> Time {
     let phase = Time::ZERO + phase;
     if time <= phase || time >= Time::AFTER_ANY_RUN {

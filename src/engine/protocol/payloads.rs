@@ -64,6 +64,7 @@ impl<I: Copy> Payloads<I> {
         }
     }
 
+    #[inline]
     fn free_if_unused(&mut self, payload_id: PayloadId) {
         if self.reference_counts[payload_id.0 as usize] == 0 {
             self.free.push(payload_id.0);
