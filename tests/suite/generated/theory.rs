@@ -1,28 +1,42 @@
 //! No formula of `hbsim explain` disagrees with the simulation. Where it has none, it says so.
 
+use std::ops::Range;
+
 use super::{Generated, for_each_scenario};
 use crate::theory::agreeing_claims;
 
 /// Most formulas are for crashes alone.
 const ONLY_CRASHES: [&str; 4] = ["faults", "conditions", "clients", "actions"];
+/// For most values of these keys, `explain` rightly says that it has no formula.
+const WITHOUT_FORMULAS: [&str; 3] = ["network", "topology.capacity", "topology.jitter"];
 const CRASHING: [&str; 3] = ["n1", "random:2", "each"];
 
 #[test]
 fn theory_agrees_with_the_simulation() {
-    check(0..200);
+    check(0..90);
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn theory_agrees_in_many_more_scenarios() {
-    check(200..900);
+    check(90..900);
 }
 
-fn check(seeds: impl IntoIterator<Item = u64>) {
-    let agreeing =
-        for_each_scenario(seeds, with_crashes, |generated| agreeing_claims([generated.text()]));
-    let total: usize = agreeing.iter().sum();
-    assert!(5 * total >= 3 * agreeing.len(), "only {total} claims could be decided");
+/// Refusing is no way to agree. So the formulas must decide more than one claim for each plain
+/// scenario, and some for the others.
+fn check(seeds: Range<u64>) {
+    let [plain, any] = [plain, with_crashes].map(|generate| {
+        let agreeing =
+            for_each_scenario(seeds.clone(), generate, |one| agreeing_claims([one.text()]));
+        agreeing.iter().sum::<usize>() as f64 / agreeing.len() as f64
+    });
+    assert!(plain > 1.0 && any >= 0.6, "only {plain} and {any} claims per scenario were decided");
+}
+
+fn plain(seed: u64) -> Generated {
+    let generated = with_crashes(seed);
+    // Some settings need their network, such as those for TCP.
+    generated.changed(&WITHOUT_FORMULAS, "").unwrap_or(generated)
 }
 
 fn with_crashes(seed: u64) -> Generated {
