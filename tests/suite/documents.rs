@@ -18,9 +18,9 @@
 //! A shell runs each command, and `cargo run --release -- …` is `hbsim …`. Each code block has its
 //! own folder, see `command_folder.rs`. `NOT_RUN` lists commands that are not run.
 //!
-//! `SNAPSHOTS=overwrite cargo test --release documents` writes the current output into the
-//! documents, and omits what was omitted before. If a command has no output yet, all of it is
-//! written.
+//! `SNAPSHOTS=overwrite cargo test --release documents::commands -- --ignored` writes the current
+//! output into the documents, and omits what was omitted before. If a command has no output yet,
+//! all of it is written.
 
 mod code_block;
 mod command_folder;
@@ -296,6 +296,7 @@ fn test_documentation(selection: Selection) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn commands_in_the_documentation_work_as_shown() {
     test_documentation(Selection::Short);
 }

@@ -26,6 +26,7 @@ fn exact_shortcuts_change_no_result_in_many_more_scenarios() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_followed_sample_has_the_same_crashes_and_a_true_interval() {
     assert_rarely_too_low(&compare_followed_samples(0..30));
 }

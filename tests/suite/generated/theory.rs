@@ -12,6 +12,7 @@ const WITHOUT_FORMULAS: [&str; 3] = ["network", "topology.capacity", "topology.j
 const CRASHING: [&str; 3] = ["n1", "random:2", "each"];
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn theory_agrees_with_the_simulation() {
     check(0..90);
 }
