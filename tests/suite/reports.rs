@@ -145,12 +145,12 @@ fn report_of_a_comparison_or_of_several_results_folders() {
         &page,
         &[
             "A crash is detected on average after ",
+            "The 95 % intervals",
             "<figure",
-            "other against small",
             "All scenarios",
         ],
     );
-    assert!(page.contains("later") && page.contains("All scenarios have the same 4 crashes"));
+    assert!(page.contains(" s … ") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
         let out = folder.join(name);
         hbsim_ok(&["run", utf8(file), "--quiet", "--out", utf8(&out)]);

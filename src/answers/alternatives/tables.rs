@@ -9,7 +9,7 @@ use crate::answers::charts::{
 };
 use crate::answers::formats::{Block, ReportTable, Section};
 use crate::answers::setup::few_runs_note;
-use crate::base::statistics::Estimate;
+use crate::base::statistics::{Bounds, Estimate};
 use crate::base::units::numbers::{format_number, short_duration, short_number, sort_by_number};
 use crate::model::metrics::Metric;
 
@@ -92,7 +92,7 @@ impl Alternatives {
             vec![
                 one.cell(DETECTION.metric, |mean| interval_cell(mean, short_duration)),
                 one.cell(Metric::DetectionP99, |p99| interval_cell(p99, short_duration)),
-                one.false_positives(false_positives, |rate| interval_cell(rate, short_number)),
+                one.false_positives_interval(false_positives),
                 one.cell(MESSAGES.metric, |rate| interval_cell(rate, MESSAGES.format)),
             ]
         });
@@ -238,6 +238,21 @@ fn heading(criterion: Criterion) -> String {
 impl Alternative {
     pub(super) fn cell(&self, metric: Metric, format: impl Fn(Estimate) -> String) -> String {
         self.metrics.estimate(metric).map_or("-".to_owned(), format)
+    }
+
+    /// A rate that rests on estimated frequencies has limits that are as rough as its value.
+    fn false_positives_interval(&self, criterion: Criterion) -> String {
+        let rough = |value| {
+            self.metrics
+                .rate_basis
+                .rough_cell(criterion.metric, Bounds { low: value, value, high: value }.into())
+        };
+        if let Some(ends) = self.metrics.estimate(criterion.metric).and_then(|rate| rate.interval)
+            && let (Some(low), Some(high)) = (rough(ends.low), rough(ends.high))
+        {
+            return if low == high { low } else { format!("{low} … {high}") };
+        }
+        self.false_positives(criterion, |rate| interval_cell(rate, short_number))
     }
 
     /// The false positives. An alternative without a rate has their number instead.
