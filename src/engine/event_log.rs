@@ -1,4 +1,4 @@
-//! Records the events of a run, for `why`, `trace` and timelines.
+//! Records the events of a run, for `why`, traces and timelines.
 //!
 //! Most runs record nothing. Recording does not change the results of a run.
 //!

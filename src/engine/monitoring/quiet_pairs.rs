@@ -79,8 +79,8 @@ impl<D: Detector> FailureDetector<D> {
         subject.newest_sent = arrival.sent;
         detector
             .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
-        if let Some(period) =
-            announced.filter(|_| detector.silent_since(&subject.history) == counts_from)
+        if let Some(period) = announced
+            && detector.silent_since(&subject.history) == counts_from
         {
             detector.next_heartbeat_announced(&mut subject.history, period);
         }

@@ -161,8 +161,10 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Records the deaths that were queued now and could not be declared.
     fn log_delayed_verdicts(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
-        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.facts.records_events())
-        else {
+        if !self.facts.records_events() {
+            return;
+        }
+        let Some(queues) = self.verdict_queues.as_deref() else {
             return;
         };
         let queued_now = queues.by_observer[observer.as_usize()].waiting.range((now, NodeId(0))..);

@@ -299,7 +299,10 @@ impl<D: Detector> FailureDetector<D> {
     /// Gives a subject a state of its own, unless it has one. Returns false if it is in no table.
     pub(super) fn take_from_table(&mut self, node_order: &NodeOrder, pair: IndexPair) -> bool {
         let entry = self.facts.followed.entry_of(node_order.node_at(pair.subject));
-        let Some(entry) = entry.filter(|_| self.watched_pairs.has_tables()) else { return false };
+        let Some(entry) = entry else { return false };
+        if !self.watched_pairs.has_tables() {
+            return false;
+        }
         if !self.tables.is_untrusted(pair) {
             self.move_to_untrusted(pair, entry);
         }

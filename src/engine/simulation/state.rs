@@ -326,8 +326,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             let node_index = self.node_order.index_of(NodeId(*other));
             *other != node.0 && self.node_states[node_index.as_usize()].is_up()
         };
-        let observers =
-            properties.counted_observers(cluster, node).filter(|_| cluster.is_member(node));
+        let observers = if cluster.is_member(node) {
+            properties.counted_observers(cluster, node)
+        } else {
+            None
+        };
         let observers = observers.into_iter().flatten().flatten();
         (observers.chain(properties.counted_subjects(cluster, node)).filter(is_up).count()) as u64
     }

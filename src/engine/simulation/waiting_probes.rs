@@ -46,8 +46,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         node_index: NodeIndex,
     ) -> Option<(Work, &mut VecDeque<WaitingProbe<T::Message>>)> {
         let node = self.node_order.node_at(node_index);
-        let WaitingProbes { backlogs, by_node } =
-            self.transit.waiting_probes.as_mut().filter(|_| self.setup.cluster.is_member(node))?;
+        if !self.setup.cluster.is_member(node) {
+            return None;
+        }
+        let WaitingProbes { backlogs, by_node } = self.transit.waiting_probes.as_mut()?;
         let history = only(&mut self.detectors).scorer.history.as_ref()?;
         Some((backlogs.work(history, node, self.now), by_node.entry(node_index).or_default()))
     }

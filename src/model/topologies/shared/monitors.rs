@@ -384,8 +384,9 @@ impl Monitors {
         context.subject_left(member, Time::ZERO);
         // All monitors know with which members the run begins. Their votes could arrive after the
         // member has joined.
-        if let Some(group) =
-            group.filter(|_| self.quorum.needs_votes() && context.now() == Time::ZERO)
+        if let Some(group) = group
+            && self.quorum.needs_votes()
+            && context.now() == Time::ZERO
         {
             let (me, vote) = (context.me(), Vote { subject: member, dead: true });
             for voter in context.cluster().all_monitors().filter(|voter| *voter != me) {

@@ -191,7 +191,8 @@ impl Quorum {
         }
         let index = quorum_state.add_subject(subject);
         let votes = &mut quorum_state.votes[index];
-        match (position_of(votes, voter), expires.filter(|_| dead)) {
+        let counts_until = if dead { expires } else { None };
+        match (position_of(votes, voter), counts_until) {
             (Ok(position), Some(expires)) => votes[position].1 = expires,
             (Err(position), Some(expires)) => votes.insert(position, (voter, expires)),
             (Ok(position), None) => _ = votes.remove(position),
