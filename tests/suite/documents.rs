@@ -289,7 +289,7 @@ fn test_documentation(selection: Selection) {
     assert!(
         errors.is_empty(),
         "{}\n{} command(s) do not work as the documentation shows. To accept the current output: \
-         SNAPSHOTS=overwrite cargo test --release documents",
+         SNAPSHOTS=overwrite cargo test --release documents::commands -- --ignored",
         errors.join("\n\n"),
         errors.len()
     );

@@ -80,7 +80,7 @@ pub(crate) fn must_all_agree(differences: &[String]) {
     assert!(
         differences.is_empty(),
         "{}\n{} stored file(s) differ. To accept the changes: SNAPSHOTS=overwrite cargo test \
-         --release",
+         --release NAME -- --include-ignored",
         differences.join("\n"),
         differences.len()
     );
