@@ -1,9 +1,10 @@
 //! The recommendations of `hbsim tune` hold when they are simulated.
 //!
-//! With `HBSIM_SLICE=all SNAPSHOTS=overwrite`, the long tests write the table in
+//! With `SNAPSHOTS=overwrite`, the long tests write the table in
 //! `docs/guides/recommendations.md`.
 
 use std::fs;
+use std::sync::Mutex;
 
 use hbsim::internals::{Bounds, built_in, round_to_two_digits, short_number};
 use hbsim::{ConditionsInput, InputFile, Metric, ScenarioInput, Span};
@@ -212,7 +213,7 @@ fn check_upper_limits(is_checked: fn(&str) -> bool) {
 #[ignore = "long: run by .ci/all"]
 fn the_rates_of_presets_are_precise() {
     let systems = built_in::all_scenarios().filter(|one| one.path.starts_with("systems/"));
-    for system in slice(12, systems.filter(|one| one.name() != "etcd-raft")) {
+    for system in systems.filter(|one| one.name() != "etcd-raft") {
         assert_precise_rate(system.name());
     }
 }
@@ -370,7 +371,7 @@ const GOALS: [(&str, u32, [Goals; 4]); 10] = [
     ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 60.0)]),
 ];
 
-/// Where `tune` once lost its answer. Each has a test of its own, and so runs for every commit.
+/// Where `tune` once lost its answer. Each has a test of its own.
 const ONCE_LOST: [(&str, &str); 4] = [
     ("akka-cluster", "zone"),
     ("akka-cluster", "busy"),
@@ -384,7 +385,7 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
     let all = GOALS.iter().flat_map(|(system, ..)| {
         ["quiet", "rack", "zone", "busy", "wan"].map(|name| (*system, name))
     });
-    for (system, conditions) in slice(10, all.filter(|case| !ONCE_LOST.contains(case))) {
+    for (system, conditions) in all.filter(|case| !ONCE_LOST.contains(case)) {
         check_row(system, conditions);
     }
 }
@@ -425,6 +426,9 @@ fn check_row(system: &str, conditions: &str) {
     };
     let row = check(system, nodes, conditions, goals);
 
+    // Several tests can rewrite the guide.
+    static GUIDE: Mutex<()> = Mutex::new(());
+    let _only_writer = GUIDE.lock();
     let path = project().join("docs/guides/recommendations.md");
     let page = fs::read_to_string(&path).expect("the document");
     let start = format!("| {system} ({nodes}) | {conditions} |");

@@ -8,7 +8,8 @@
 //! [`WORDS`].
 //!
 //! Tests name the seeds that once failed, so a seed must keep its scenario. That is why a deleted
-//! key leaves an empty setting or choice, which draws the same random numbers.
+//! key leaves a setting or a choice in its place, mostly an empty one, which draws the same random
+//! numbers.
 
 use hbsim::internals::{Document, Random, RandomPurpose, RandomStreams, Scenario};
 use toml::{Table, Value};

@@ -20,7 +20,7 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
-/// Late replies multiplied the requests for a lease. And a write may wait for nodes that
+/// A write may wait for nodes that
 /// restart. Verdicts came after a join or a restart. Requests waited through two troubles in a row,
 /// or for a process that ended.
 #[test]

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::Generated;
 use super::promises::Recommendation;
 use crate::program::{hbsim_with_input, scratch, utf8};
-use crate::slice::{is_exhaustive, slice};
+use crate::slice::slice;
 
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries
 /// round values.
@@ -25,10 +25,8 @@ fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_same_holds_for_all_other_systems() {
-    let goals = check(slice(5, systems().filter(|(_, system)| system.name() != "aws-target")));
-    if is_exhaustive() {
-        assert!(goals > 0);
-    }
+    let goals = check(slice(8, systems().filter(|(_, system)| system.name() != "aws-target")));
+    assert!(goals > 0);
 }
 
 /// Each system with its seed.

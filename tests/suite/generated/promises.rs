@@ -56,6 +56,7 @@ fn plain_runs_keep_the_promises_of_tune_where_harm_begins_gradually() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
     let by_scenario = check_promises(slice(12, (5..305).filter(|seed| *seed != GRADUAL_HARM)));
+    assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
         assert_most_are_kept(&by_scenario);
     }

@@ -35,6 +35,7 @@ fn a_followed_sample_has_the_same_crashes_and_a_true_interval() {
 #[ignore = "long: run by .ci/all"]
 fn a_followed_sample_has_a_true_interval_in_many_more_scenarios() {
     let is_too_low = compare_followed_samples(slice(150, 30..4_000));
+    assert!(!is_too_low.is_empty());
     if is_exhaustive() {
         assert_rarely_too_low(&is_too_low);
     }

@@ -24,6 +24,7 @@ fn swim_without_suspicion_can_be_compared() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
     let were_compared = for_each_scenario(slice(30, 20..200), Generated::new, compare);
+    assert!(were_compared.contains(&true));
     if is_exhaustive() {
         assert_many_were_compared(&were_compared);
     }
