@@ -19,7 +19,7 @@ pub(super) enum GeneratedFile {
         /// The shell
         shell: clap_complete::Shell,
     },
-    /// The manual pages
+    /// The manual pages; to read them, add | man -l -
     Man,
 }
 

@@ -7,13 +7,9 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use super::trace::{TraceOptions, trace};
+use super::trace::{OPTIONS_OF_RESULTS, TraceOptions, trace};
 use crate::base::error::Error;
 use crate::commands::{Job, Request};
-
-/// These would have no effect on a trace.
-const OPTIONS_OF_RESULTS: [&str; 8] =
-    ["out", "report", "format", "all", "all_columns", "traffic", "replace", "resume"];
 
 #[derive(Debug, Args)]
 pub(super) struct RunArguments {

@@ -13,8 +13,8 @@ use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct ShowArguments {
-    /// A scenario file, the name of a built-in scenario or of conditions, or - for standard input.
-    /// Without it, the logs of --ping and --gc become conditions for --in
+    /// A scenario file, the name of a built-in scenario or of conditions, or - for standard input;
+    /// write it first. Without it, the logs of --ping and --gc become conditions for --in
     #[arg(required_unless_present_any = ["ping", "gc"])]
     scenario: Option<String>,
     #[command(flatten)]

@@ -11,9 +11,14 @@ use crate::base::error::Error;
 use crate::base::units::time::Span;
 use crate::commands::{self, ScenarioInput, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
+/// These would have no effect on a trace.
+pub(super) const OPTIONS_OF_RESULTS: [&str; 8] =
+    ["out", "report", "format", "all", "all_columns", "traffic", "replace", "resume"];
+
 /// Which events a trace contains.
 #[derive(Debug, Args)]
-#[group(requires = "trace")]
+// clap drops a requirement if another option conflicts with it. So the conflicts are repeated.
+#[group(requires = "trace", conflicts_with_all = OPTIONS_OF_RESULTS)]
 pub(super) struct TraceOptions {
     /// The run: its number in the column `run` of the tables
     #[arg(id = "traced_run", long = "run", value_name = "R", default_value_t = 0)]
@@ -58,7 +63,7 @@ pub(super) fn trace(
     };
 
     let quiet = options.output.quiet;
-    let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.json")?;
+    let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
     let (text, note) = with_progress(options.resources.session(), quiet, |session| {
         commands::trace(&request, session)
     })?;

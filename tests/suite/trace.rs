@@ -228,5 +228,6 @@ fn the_options_of_a_trace_need_one() {
     {
         let output = hbsim(&["run", TINY, option]);
         assert!(output.code == Some(2) && output.stderr.contains("--trace"), "{option}");
+        assert_eq!(hbsim(&["run", TINY, option, "--format=csv"]).code, Some(2), "{option}");
     }
 }
