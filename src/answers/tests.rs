@@ -241,9 +241,12 @@ fn a_large_sweep_has_twelve_rows_unless_all_are_requested() {
 
 #[test]
 fn a_comparison_names_a_winner_only_beyond_the_uncertainty() {
-    for (change, has_winner) in
-        [("seed=2", false), ("detector.timeout=2501ms", false), ("detector.timeout=2600ms", true)]
-    {
+    for (change, has_winner) in [
+        ("seed=2", false),
+        ("detector.timeout=2501ms", false),
+        ("detector.timeout=2600ms", false),
+        ("detector.timeout=3500ms", true),
+    ] {
         let report = compare(&["name='other'", change]);
         assert_eq!(report.answer.contains("(small)"), has_winner, "{}", report.answer);
         assert_eq!(main_chart(&report).is_some(), has_winner, "{change}");
