@@ -165,7 +165,8 @@ impl Observer<'_> {
 
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
     pub(super) fn trusts_living_nodes(&self) -> bool {
-        const ROUNDING_ERROR: f64 = 1e-9;
+        /// Less than the nanosecond by which `at_deadline = "late"` shortens the timeout.
+        const ROUNDING_ERROR: f64 = 0.5e-9;
         self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
