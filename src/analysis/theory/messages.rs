@@ -111,9 +111,6 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if is_pair && !scenario.faults.is_empty() {
         return Some("a member that is left alone probes nobody".to_owned());
     }
-    if matches!(traffic.on_events, EventTraffic::Fewer(_)) && network.can_lose_messages() {
-        return Some("wrong opinions change whom a member contacts".to_owned());
-    }
     let cluster = scenario.cluster();
     if matches!(scenario.topology, TopologyConfig::Pairs(_))
         && cluster.members % 2 == 1

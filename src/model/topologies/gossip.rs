@@ -466,7 +466,7 @@ impl Predictable for Gossip {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let on_events = match (self.avoid, self.exchange) {
             (ExcludedPartners::Dead, _) => {
-                EventTraffic::Fewer("members that are considered dead are rarely contacted")
+                EventTraffic::Other("opinions change how many partners a member contacts")
             }
             (ExcludedPartners::Nobody, ExchangeMode::Digests) => EventTraffic::Fewer(
                 "an exchange ends early if a reply is lost, or contains no request",
