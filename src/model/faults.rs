@@ -96,7 +96,8 @@ impl FaultConfig {
             FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
             FaultConfig::Partition(partition) => partition.isolate.as_ref(),
             FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
-            FaultConfig::Join(_) | FaultConfig::Replay(_) => None,
+            // A new kind of fault must compile without a line here.
+            _ => None,
         };
         target.is_some_and(Target::is_all_at_once)
     }
