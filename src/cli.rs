@@ -113,7 +113,8 @@ fn program() -> clap::Command {
 /// takes one file.
 fn parse_arguments() -> Cli {
     let parse = |program: clap::Command| Cli::from_arg_matches(&program.try_get_matches()?);
-    parse(program()).unwrap_or_else(|error| {
+    // Arranging the help would add 2 % to a short simulation, so it waits until it is needed.
+    parse(Cli::command()).or_else(|_| parse(program())).unwrap_or_else(|error| {
         if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
             error.exit();
         }
