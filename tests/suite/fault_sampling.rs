@@ -8,6 +8,7 @@ use hbsim::internals::{Bounds, Document, RunControl, Scenario, sample_together};
 use serde_json::Value;
 
 use crate::program::{hbsim_ok, run};
+use crate::slice::is_exhaustive;
 
 const MONTH_S: f64 = 30.0 * 86_400.0;
 const TIMEOUT: &str = "detector={kind='timeout',timeout='3500ms'}";
@@ -146,13 +147,16 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
 fn the_rate_of_chance_losses_is_neither_too_low_nor_too_cautious() {
     let (push, bursts) =
         ("topology={kind='centralized'}", "network.bursts={good_to_bad=0.001,bad_to_good=0.5}");
-    for cluster in [
+    let clusters = [
         &[push, TIMEOUT, "network.loss=0.007"][..],
         &["topology={kind='centralized',jitter=[-0.3,0.3]}", TIMEOUT, "network.loss=0.0035"],
         &[push, "detector={kind='timeout',timeout='10500ms'}", bursts],
         &["topology={kind='pull'}", "detector={kind='misses',misses=11}", bursts],
         &[push, "detector={kind='phi',acceptable_pause='2s'}", "network.loss=0.012"],
-    ] {
+    ];
+    // Counting the false positives of the others takes many minutes.
+    let checked = if is_exhaustive() { &clusters[..] } else { &clusters[..1] };
+    for &cluster in checked {
         let harmless = "conditions={name='test',faults=[{name='a',kind='pause',nodes='n0',mtbf='365d',for='1ms'}]}";
         let experiment = Experiment::new(program(), &[cluster, &[harmless]].concat());
         let (sampled, counted) = (experiment.sampled(1), experiment.counted(200.0));
