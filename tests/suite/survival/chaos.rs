@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::failing_disk::compile_library;
 use super::interruptions::send_signal;
@@ -21,10 +21,13 @@ const COMMANDS: [(&str, &str); 8] = [
     ("merge parts --out out --format csv", "out"),
     ("run run.toml --out out --report out.html --traffic --resume --format json", "out"),
     ("compare run.toml first --replications 3 --out out --resume --format csv", "out"),
-    ("tune run.toml --detect mean<9s --out out --resume", "out"),
+    ("tune run.toml --in rack --detect mean<9s --out out --resume", "out"),
     ("report results -o out.html", "out.html"),
     ("run run.toml --trace out.json", "out.json"),
 ];
+
+/// Each command meets each kind of disturbance several times.
+const DISTURBED_COMMANDS: usize = 600;
 
 /// What happens to a process.
 #[derive(Clone, Copy, Debug)]
@@ -132,8 +135,8 @@ fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
         results()
     });
     let library = compile_library();
-    let (mut random, start, mut count) = (Random(8), Instant::now(), 0);
-    while start.elapsed() < Duration::from_secs(300) {
+    let (mut random, mut count) = (Random(8), 0);
+    while count < DISTURBED_COMMANDS {
         clear();
         let number = random.below(COMMANDS.len());
         let (arguments, target) = COMMANDS[number];
