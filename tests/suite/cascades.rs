@@ -55,6 +55,7 @@ fn a_short_backlog_loses_only_the_excess_and_a_long_one_loses_everything() {
 
 /// Five nodes get 54 requests/s each. Four can serve all 270, but not 540.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn retries_add_load() {
     const FIVE: &str = "cluster.nodes=5";
     const ALL_PAUSED: &str = "faults=[{kind='pause',nodes='all',at='1m',for='3s'}]";

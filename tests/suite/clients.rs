@@ -388,6 +388,7 @@ fn with_fencing_conflicting_writes_go_from_some_to_none() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn each_scenario_answers_its_question_in_the_first_line() {
     for (command, start) in [
         ("run hung-node", "No hung node is detected"),

@@ -50,6 +50,7 @@ fn simulating_requests() -> [(&'static str, Value); 5] {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_request_gives_the_same_bytes_as_its_command() {
     let tune = (
         "tune - --detect 20s --survive 2s",

@@ -174,6 +174,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn large_deep_and_unusual_files_are_rejected_with_the_place() {
     let folder = scratch("bad-input-generated");
     let mut failures = Vec::new();

@@ -188,6 +188,7 @@ fn wrong_conditions_and_logs_are_refused() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn every_result_names_its_logs_and_what_they_cannot_show() {
     for command in
         [&["run"][..], &["explain"], &["compare", "eureka"], &["sweep", "--sweep", "seed=1,2"]]

@@ -220,6 +220,7 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
     let text = |arguments: &str| tune(arguments).stdout.replace('\n', " ");
     for (arguments, part) in [

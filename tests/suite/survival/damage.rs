@@ -16,6 +16,7 @@ fn head_length(records: &[u8]) -> usize {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn damaged_runs_are_repeated_with_a_note() {
     let (folder, expected) = TestFolder::with_results("damage");
     let records = &expected["records.part"];
