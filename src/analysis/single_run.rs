@@ -4,7 +4,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
-use crate::engine::protocol::{FaultEvent, Topology};
+use crate::engine::protocol::{FaultEvent, Properties, Topology};
 use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{EngineOutput, Footprint, RunSetup, footprint, simulate};
 use crate::model::detectors::AnyDetector;
@@ -104,14 +104,15 @@ fn start_engine(
     setup: &RunSetup<'_>,
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
-    let topology = &scenarios.first().filter(|_| !control.must_stop())?.topology;
+    let first = scenarios.first().filter(|_| !control.must_stop())?;
     let detectors: Vec<_> = scenarios
         .iter()
         .map(|scenario| {
             monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()))
         })
         .collect();
-    topology.visit(EngineVisitor { setup, detectors: &detectors, control })
+    let properties = first.topology_properties();
+    first.topology.visit(EngineVisitor { properties, setup, detectors: &detectors, control })
 }
 
 /// The memory that one node, pair, event and so on needs.
@@ -170,6 +171,7 @@ fn monitoring_policy<'a>(
 
 /// Calls [`simulate`] with the type of the topology.
 struct EngineVisitor<'a> {
+    properties: Properties,
     setup: &'a RunSetup<'a>,
     detectors: &'a [MonitoringPolicy<AnyDetector<'a>>],
     control: &'a RunControl,
@@ -179,7 +181,7 @@ impl TopologyVisitor for EngineVisitor<'_> {
     type Output = Option<Vec<EngineOutput>>;
 
     fn visit<T: Topology>(self, topology: &T) -> Self::Output {
-        simulate(topology, self.setup, self.detectors, self.control)
+        simulate(topology, self.properties, self.setup, self.detectors, self.control)
     }
 }
 

@@ -172,11 +172,11 @@ impl Reported {
 /// requires a topology that does not react to their opinions.
 pub(crate) fn simulate<T: Topology, D: Detector>(
     topology: &T,
+    properties: Properties,
     setup: &RunSetup<'_>,
     settings: &[MonitoringPolicy<D>],
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
-    let properties = topology.properties(setup.cluster);
     let mut facts = RunFacts::default();
     if properties.follows_sample {
         facts.followed = Rc::new(FollowedMembers::sample(

@@ -30,13 +30,14 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::VerdictPolicy;
+use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{Load, Properties};
 use crate::engine::simulation::RestartPolicy;
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::model::faults::{FaultConfig, FaultReadContext};
-use crate::model::topologies::{TopologyConfig, TopologyModel};
+use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel, TopologyReadContext};
 pub(crate) use cluster_size::{NODES_KEY, set_cluster_size};
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
@@ -130,6 +131,11 @@ crate::table! {
         /// process runs already.
         #[serde(skip_serializing_if = "Span::is_zero")]
         pub startup: Span = default(Span::ZERO),
+        /// Which part of a node sends heartbeats and answers probes. If the application does, a
+        /// stall or a hang stops them.
+        pub heartbeats_by: NodePart = default(NodePart::Process),
+        /// How fast each machine processes messages.
+        pub capacity: Option<Capacity> = optional(),
     }
     one_of [nodes] or [regions];
 }
@@ -298,11 +304,11 @@ impl Scenario {
         let count = members.as_ref().map(ClusterConfig::node_count);
         let regions = members.as_ref().map(|members| &members.regions[..]);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
+            let context =
+                members.as_ref().map_or(TopologyReadContext::of(None), ClusterConfig::for_topology);
             TopologyConfig::read_for(
                 table,
-                count,
-                regions.unwrap_or_default(),
-                has_leaves(document),
+                TopologyReadContext { has_leaves: has_leaves(document), ..context },
             )
         });
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
@@ -418,9 +424,19 @@ impl Scenario {
         self.topology.cluster(self.members.node_count())
     }
 
-    /// What the engine must know about the topology before a run.
+    /// What the engine must know about the topology and its nodes before a run.
     pub fn topology_properties(&self) -> Properties {
-        self.topology.properties(self.cluster())
+        let ClusterConfig { heartbeats_by, capacity, .. } = self.members;
+        let of_protocol = self.topology.properties(self.cluster());
+        Properties {
+            // A protocol can name the one kind of message that needs the application.
+            application_sends: heartbeats_by == NodePart::Application
+                && of_protocol.application_message.is_none(),
+            capacity,
+            // In a queue, heartbeats delay each other.
+            has_exchanges: of_protocol.has_exchanges && capacity.is_none(),
+            ..of_protocol
+        }
     }
 
     /// How the topology behaves without faults.
@@ -683,6 +699,15 @@ impl ClusterConfig {
     /// The number of members.
     pub(crate) fn node_count(&self) -> u32 {
         self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
+    }
+
+    fn for_topology(&self) -> TopologyReadContext<'_> {
+        TopologyReadContext {
+            regions: &self.regions,
+            heartbeats_by: self.heartbeats_by,
+            capacity: self.capacity,
+            ..TopologyReadContext::of(Some(self.node_count()))
+        }
     }
 }
 

@@ -12,6 +12,7 @@ use std::ops::Range;
 
 use crate::base::config::{Table, TableDeclaration, TableReader, defaults};
 use crate::base::units::time::Span;
+use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{Properties, Topology};
 pub(crate) use model::{
@@ -19,6 +20,7 @@ pub(crate) use model::{
     WaitsFor,
 };
 pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
+pub(crate) use shared::node_part::NodePart;
 
 crate::family! {
     /// The `[topology]` table. Its `kind` is one of these names.
@@ -49,9 +51,26 @@ pub(crate) struct TopologyReadContext<'a> {
     /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has
     /// no messages for it.
     pub has_leaves: bool,
+    /// Which part of a member handles heartbeats.
+    pub heartbeats_by: NodePart,
+    /// How fast each node handles messages.
+    pub capacity: Option<Capacity>,
 }
 
 impl TopologyReadContext<'_> {
+    /// The context of a plain cluster.
+    pub(crate) fn of(members: Option<u32>) -> Self {
+        TopologyReadContext {
+            heartbeat_schedule: defaults(&()).expect("no key is required"),
+            has_interval: false,
+            members,
+            regions: &[],
+            has_leaves: false,
+            heartbeats_by: NodePart::Process,
+            capacity: None,
+        }
+    }
+
     /// The keys that all topologies have, for a topology with another default interval.
     fn schedule_with_default_interval(&self, interval: Span) -> HeartbeatSchedule {
         let interval = if self.has_interval { self.heartbeat_schedule.interval } else { interval };
@@ -79,15 +98,13 @@ impl TopologyConfig {
     /// Reads the `[topology]` table.
     pub(crate) fn read_for(
         table: &mut TableReader<'_>,
-        members: Option<u32>,
-        regions: &[(String, Range<u32>)],
-        has_leaves: bool,
+        mut context: TopologyReadContext<'_>,
     ) -> Option<TopologyConfig> {
         // If it is invalid, the other keys are read, too, to find all errors.
-        let heartbeat_schedule = HeartbeatSchedule::read(table, &()).or_else(|| defaults(&()))?;
-        let has_interval = table.has("interval");
-        let context =
-            TopologyReadContext { heartbeat_schedule, has_interval, members, regions, has_leaves };
+        if let Some(schedule) = HeartbeatSchedule::read(table, &()) {
+            context.heartbeat_schedule = schedule;
+        }
+        context.has_interval = table.has("interval");
         TopologyConfig::read(table, &context)
     }
 

@@ -7,7 +7,7 @@
 use crate::clients::compare;
 use crate::program::{hbsim_ok, shows};
 
-const SHALLOW: &str = "topology.answered_by=process";
+const SHALLOW: &str = "cluster.heartbeats_by=process";
 const LONG_TIMEOUT: &str = "topology.probe_timeout=10s";
 const LIMIT: &str = "verdict.limit.rate=1/h";
 /// It is marked down 5 s later.
@@ -93,14 +93,14 @@ fn answers_name_the_collapse_and_tune_warns_of_it() {
             "The cluster collapses at 69.9 s and does not recover (40 of 40 runs).",
             true,
         ),
-        ("run cascade --set topology.answered_by=process", "and recovers after", true),
+        ("run cascade --set cluster.heartbeats_by=process", "and recovers after", true),
         ("run cascade --set cluster.nodes=4", "The cluster does not collapse.", true),
         ("run rolling-restart", "Planned leaves cost no requests, but", true),
         ("why cascade --wrong-opinion 2", "Requests had piled up at", true),
         ("tune cascade", WARNING, true),
         (without_backlog, "if requests can wait at a node, one false positive", true),
         ("tune cascade --set cluster.nodes=4", WARNING, false),
-        ("tune cascade --set topology.answered_by=process", WARNING, false),
+        ("tune cascade --set cluster.heartbeats_by=process", WARNING, false),
         ("tune cascade --set verdict.limit.rate=1/h", WARNING, false),
         ("sweep cascade --sweep nodes=3,4", "Overload is not simulated", false),
         ("tune hung-node", WARNING, false),

@@ -42,7 +42,7 @@ fn scenario(text: &str) -> Scenario {
     let mut complete = String::new();
     for (key, value) in [
         ("duration", "\"30s\""),
-        ("cluster", "{ nodes = 3 }"),
+        ("cluster.nodes", "3"),
         ("topology", "{ kind = \"centralized\", phase = \"aligned\" }"),
         ("detector", "{ kind = \"timeout\", timeout = \"3500ms\" }"),
     ] {

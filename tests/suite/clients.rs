@@ -13,7 +13,7 @@ use crate::program::{hbsim, hbsim_ok, shows};
 pub(crate) type Row = (&'static str, &'static [&'static str], &'static [(&'static str, f64)]);
 
 const RUNS: f64 = 400.0;
-const DEEP: &str = "topology.answered_by=application";
+const DEEP: &str = "cluster.heartbeats_by=application";
 const NO_BREAKER: &str = "clients={rate='100/s'}";
 const NO_FENCE: &str = "actions={fail_over={after='1s'}}";
 const CUT_OFF_LEADER: &str = "faults=[{kind='partition',isolate='leader',at='1m',for='30s'}]";
@@ -405,7 +405,7 @@ fn each_scenario_answers_its_question_in_the_first_line() {
         ),
         ("run fencing", "No writes conflict"),
         ("sweep failed-requests", "The fewest requests fail with timeout 12s"),
-        ("why hung-node --set topology.answered_by=application", "n0 began to hang at"),
+        ("why hung-node --set cluster.heartbeats_by=application", "n0 began to hang at"),
     ] {
         let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
         assert!(text.starts_with(start), "{command}: {text}");

@@ -14,7 +14,7 @@ const TOPOLOGIES: [&str; 11] = [
     "kind = 'centralized', monitors = 3, quorum = 2",
     "kind = 'centralized', monitors = 2, redundancy = 'standby'",
     "kind = 'pull'",
-    "kind = 'pull', answered_by = 'host'",
+    "kind = 'pull'\ncluster.heartbeats_by = 'host'",
     "kind = 'pull', monitors = 3, quorum = 2",
     "kind = 'hierarchical'",
     "kind = 'hierarchical', globals = 3, quorum = 2",
@@ -23,14 +23,17 @@ const TOPOLOGIES: [&str; 11] = [
     "kind = 'swim'",
 ];
 
+/// A line about the cluster can follow the keys of the topology.
 fn simulate(topology: &str, rest: &str) -> RunRecord {
+    let (topology, cluster) = topology.split_once('\n').unwrap_or((topology, ""));
     let detector = if topology.contains("swim") {
         ""
     } else {
         "detector = { kind = 'timeout', timeout = '6s' }"
     };
     let text = format!(
-        "duration = '3m'\ncluster.nodes = 8\ntopology = {{ {topology} }}\n{detector}\n{rest}"
+        "duration = '3m'\ncluster.nodes = 8\n{cluster}\ntopology = {{ {topology} }}\n{detector}\n\
+         {rest}"
     );
     let document = Document::parse("test", &text).expect("it is TOML");
     let scenario =
@@ -167,7 +170,7 @@ fn a_failure_near_a_leave_counts_and_leads_to_a_restart() {
 /// 2 × 2 = 5 s.
 #[test]
 fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
-    const SHALLOW: &str = "topology.answered_by=process";
+    const SHALLOW: &str = "cluster.heartbeats_by=process";
     const OF_LEAVES: &str = "failed_requests_deployment";
     compare(&[
         (

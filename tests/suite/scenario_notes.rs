@@ -208,10 +208,10 @@ fn connections_survive_what_their_rules_allow() {
         ("websocket", "seed=1", STALL, 30.0, 0.5),
         ("redis-cluster", "seed=1", STALL, 14.0, 0.0),
         ("redis-cluster", "seed=1", STALL, 19.0, 1.0),
-        ("redis-cluster", "topology.sent_by=process", STALL, 19.0, 0.0),
+        ("redis-cluster", "cluster.heartbeats_by=process", STALL, 19.0, 0.0),
         ("grpc-keepalive", "seed=1", STALL, 400.0, 0.0),
         ("worker-ttl", "seed=1", STALL, 46.0, 1.0),
-        ("worker-ttl", "topology.sent_by=process", STALL, 46.0, 0.0),
+        ("worker-ttl", "cluster.heartbeats_by=process", STALL, 46.0, 0.0),
         // After a stall, pika reads first. After a pause, 80 to 110 s without a message can hold
         // two checks 65 s apart.
         ("rabbitmq", "seed=1", STALL, 80.0, 0.0),

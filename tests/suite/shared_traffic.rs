@@ -63,17 +63,17 @@ const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'percentile', timeout = '2s', window = '30s'", "probation = '1s', successes = 2"),
 ];
 
-/// Topologies whose traffic does not depend on the detector.
+/// Topologies whose traffic does not depend on the detector. A line about the cluster can follow.
 const TOPOLOGIES: &[&str] = &[
     "kind = 'centralized'",
-    "kind = 'centralized', monitors = 2, capacity = { per_message = '30ms', queue = 8 }",
+    "kind = 'centralized', monitors = 2\ncluster.capacity = { per_message = '30ms', queue = 8 }",
     "kind = 'centralized', acknowledge = true, schedule = 'fixed-delay', ack_timeout = '300ms', \
      jitter = [-0.1, 0.2]",
     "kind = 'pull', probe_timeout = '400ms'",
-    "kind = 'pull', monitors = 3, redundancy = 'standby', answered_by = 'application', schedule = \
-     'fixed-delay'",
-    "kind = 'pull', monitors = 2, catch_up = 'all', capacity = { per_message = '20ms', queue = 10 \
-     }",
+    "kind = 'pull', monitors = 3, redundancy = 'standby', schedule = 'fixed-delay'\n\
+     cluster.heartbeats_by = 'application'",
+    "kind = 'pull', monitors = 2, catch_up = 'all'\n\
+     cluster.capacity = { per_message = '20ms', queue = 10 }",
     "kind = 'peers', observers = 2",
     "kind = 'peers', observers = 'all', catch_up = 'none'",
     "kind = 'peers', observers = 3, observer_choice = 'random', direction = 'pull'",
@@ -210,13 +210,14 @@ impl Totals {
 #[ignore = "long: run by .ci/all"]
 fn shared_traffic_gives_the_same_results_for_every_topology() {
     for topology in TOPOLOGIES {
+        let (topology, cluster) = topology.split_once('\n').unwrap_or((topology, ""));
         let mut totals = Totals::default();
         let has_channels = topology.contains("centralized") && !topology.contains("acknowledge")
             || topology.contains("peers") && !topology.contains("pull");
         for conditions in CONDITIONS.iter().chain(has_channels.then_some(&CHANNELS)) {
             let text = format!(
                 "duration = '2m'\nwarmup = '10s'\ncluster.nodes = 10\ntopology = {{ {topology} }}\n\
-                 {conditions}"
+                 {cluster}\n{conditions}"
             );
             let scenarios = with_each_detector(
                 "test.toml",

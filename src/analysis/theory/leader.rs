@@ -24,6 +24,9 @@ pub(super) fn detection_claims(
             "the leader detects crashes of followers by their replies, but may crash itself",
         );
     }
+    if scenario.members.capacity.is_some() {
+        return Err("heartbeats wait in a queue".to_owned());
+    }
     if scenario.network.can_lose_messages() || !scenario.network.links.is_empty() {
         return why("with packet loss, a leader may be replaced before it crashes");
     }

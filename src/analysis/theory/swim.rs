@@ -68,7 +68,10 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
             "a reply may take longer than an interval, so a node may be suspected before it crashes"
                 .to_owned(),
         )
-    } else if !network.links.is_empty() || network.default.transport() != Transport::Udp {
+    } else if !network.links.is_empty()
+        || network.default.transport() != Transport::Udp
+        || scenario.members.capacity.is_some()
+    {
         Some("links differ, or messages wait for each other".to_owned())
     } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {
         Some("members do not probe at a fixed interval with random phases".to_owned())

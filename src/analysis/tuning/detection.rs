@@ -67,7 +67,7 @@ pub(super) fn simulate(
     }
     let scenario = match smaller_cluster(&scenario) {
         Some(nodes) => settings.with(
-            &[setting.assignments.clone(), vec![format!("cluster={{nodes={nodes}}}")]].concat(),
+            &[setting.assignments.clone(), vec![format!("cluster.nodes={nodes}")]].concat(),
         )?,
         None => scenario,
     };
@@ -185,6 +185,7 @@ fn smaller_cluster(scenario: &Scenario) -> Option<u32> {
         matches!(scenario.topology, TopologyConfig::Pairs(_)) && cluster.members % 2 == 1;
     let are_nodes_alike = cluster.monitors == 0
         && !has_unpaired_node
+        && scenario.members.regions.is_empty()
         && scenario.network.links.is_empty()
         && scenario.clients.is_none()
         && lasting_faults(scenario).is_empty();

@@ -11,10 +11,9 @@ fn shipped(name: &str) -> &'static str {
 
 #[test]
 fn the_question_decides_the_answer() {
-    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},\
-        {kind='crash',nodes='n1',at='40s'}]";
+    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
     let overload =
-        ["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
+        ["cluster.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
     for (scenario, changes, start) in [
         (SMALL, &[][..], "A crash is detected after "),
         (SMALL, &["faults=[]"], "No false positives."),
@@ -63,7 +62,7 @@ fn sentences_say_only_what_the_numbers_show() {
         (
             SMALL,
             &[
-                "topology.capacity={per_message='100ms',queue=2}",
+                "cluster.capacity={per_message='100ms',queue=2}",
                 "topology.phase=aligned",
                 "faults=[]",
             ],

@@ -210,7 +210,7 @@ impl CrashExplanation<'_, '_> {
         if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
             return format!(
                 "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: \
-                 the topology \"pull\" with answered_by = \"application\"."
+                 cluster.heartbeats_by = \"application\"."
             );
         }
         let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());

@@ -59,7 +59,7 @@ pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Optio
         text: format!(
             "More capacity would have prevented it: {time} per message instead of {current}."
         ),
-        setting: format!("topology.capacity.per_message={time}"),
+        setting: format!("cluster.capacity.per_message={time}"),
     });
     remedies.find(|remedy| helps(&remedy.setting, &|outcome| incident.is_prevented_in(outcome)))
 }

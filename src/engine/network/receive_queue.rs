@@ -6,7 +6,7 @@ use crate::base::config::{default, required};
 use crate::base::units::time::{Span, Time};
 
 crate::table! {
-    /// How fast an observer processes messages. It processes one at a time, and the others wait.
+    /// How fast a machine processes messages. It processes one at a time, and the others wait.
     #[derive(Copy, PartialEq)]
     pub struct Capacity {
         /// The time to process one message.

@@ -261,7 +261,7 @@ pub struct Properties {
     pub has_exchanges: bool,
     /// Whether members elect a leader.
     pub elects_leader: bool,
-    /// How fast the nodes that are not members handle messages; `None` if that takes no time.
+    /// How fast each node handles messages; `None` if that takes no time.
     pub capacity: Option<Capacity>,
     /// The interval of heartbeats if each member sends them in a random phase of its own. Members
     /// with similar phases are then stored close to each other. This makes the simulation faster,

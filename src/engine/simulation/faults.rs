@@ -336,6 +336,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
 
         let node_state = &state.node_states[in_flight.to.as_usize()];
+        let needs_process =
+            state.properties.host_message != Some(T::message_kind(&in_flight.message));
         if node_state.has(NodeFlag::Down) {
             let refuses_connections = node_state.has(NodeFlag::RefusesConnections);
             state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
@@ -344,14 +346,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.send_refusal(in_flight);
             }
         } else if let Some(scope) = node_state.stops_io()
-            && state.properties.host_message != Some(T::message_kind(&in_flight.message))
+            && needs_process
         {
             state.wait_for_paused_receiver(channel, in_flight, scope);
         } else if node_state.has(NodeFlag::ApplicationPaused)
             && state.needs_application(&in_flight.message)
         {
             state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
-        } else if node_state.has(NodeFlag::QueuesMessages) {
+        } else if node_state.has(NodeFlag::QueuesMessages) && needs_process {
             state.enqueue(channel, in_flight, arrived);
         } else {
             state.log_message(channel, &in_flight, MessageStep::Received);

@@ -282,9 +282,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 &state.detectors,
             )));
         }
-        for node in cluster.members..cluster.nodes() {
-            if let Some(capacity) = state.properties.capacity {
-                let node_index = state.node_order.index_of(NodeId(node));
+        if let Some(capacity) = state.properties.capacity {
+            for node_index in (0..cluster.nodes()).map(NodeIndex) {
                 state.transit.receive_queues.insert(node_index, ReceiveQueue::new(capacity));
                 state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
             }

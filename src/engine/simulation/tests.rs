@@ -162,7 +162,7 @@ fn simulate_topology<T: Topology>(
         startup: Span::ZERO,
         event_filter: None,
     };
-    simulate(topology, &run, &[policy], control)?.pop()
+    simulate(topology, topology.properties(run.cluster), &run, &[policy], control)?.pop()
 }
 
 fn crash(fault_id: u64, node: u32, refuses_connections: bool) -> FaultEvent {

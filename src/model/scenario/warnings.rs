@@ -88,6 +88,12 @@ impl Scenario {
         };
         let cases = [
             (
+                self.members.heartbeats_by.is_kernel()
+                    && self.topology_properties().host_message.is_none(),
+                "a host or a machine only answers the probes of `pull`, so the process handles the \
+                 heartbeats here",
+            ),
+            (
                 self.time_to_start() > Span::ZERO && !starts_nodes,
                 "the time to start and the initial delay have no effect, because no node starts: \
                  add a join, or `for` to a crash or a leave",
@@ -195,8 +201,8 @@ impl Scenario {
             {
                 Some(
                     "a pause of the application has no effect here, because the rest of the \
-                     process keeps sending heartbeats; to change that, use topology kind \"pull\" \
-                     with answered_by = \"application\""
+                     process keeps sending heartbeats; to change that, write \
+                     cluster.heartbeats_by = \"application\""
                         .to_owned(),
                 )
             }
@@ -282,8 +288,12 @@ mod tests {
     use crate::base::config::Document;
 
     fn warnings(topology: &str, fault: &str) -> Vec<String> {
+        warnings_with("", topology, fault)
+    }
+
+    fn warnings_with(line: &str, topology: &str, fault: &str) -> Vec<String> {
         let text = format!(
-            "cluster.regions = {{ eu = 4, us = 6 }}\ntopology = {{ {topology} }}\n\
+            "{line}\ncluster.regions = {{ eu = 4, us = 6 }}\ntopology = {{ {topology} }}\n\
              detector = {{ kind = 'misses' }}\n[[faults]]\nat = '1m'\n{fault}"
         );
         let document = Document::parse("test", &text).expect("it is TOML");
@@ -313,14 +323,19 @@ mod tests {
     #[test]
     fn a_pause_without_effect_causes_a_warning() {
         let pause = |scope: &str| format!("kind = 'pause'\nnodes = 'n3'\nscope = '{scope}'");
-        for (topology, scope, is_expected) in [
-            ("kind = 'centralized'", "application", true),
-            ("kind = 'pull'", "application", true),
-            ("kind = 'pull', answered_by = 'application'", "application", false),
-            ("kind = 'pull'", "process", false),
-            ("kind = 'gossip'", "process", false),
+        for (topology, part, scope, is_expected) in [
+            ("kind = 'centralized'", "process", "application", true),
+            ("kind = 'pull'", "process", "application", true),
+            ("kind = 'pull'", "application", "application", false),
+            ("kind = 'gossip'", "application", "application", false),
+            ("kind = 'pull'", "process", "process", false),
+            ("kind = 'gossip'", "process", "process", false),
         ] {
-            let warnings = warnings(topology, &pause(scope));
+            let warnings = warnings_with(
+                &format!("cluster.heartbeats_by = '{part}'"),
+                topology,
+                &pause(scope),
+            );
             assert_eq!(
                 warnings.len(),
                 usize::from(is_expected),

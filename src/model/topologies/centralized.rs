@@ -14,10 +14,9 @@ use super::shared::heartbeat_schedule::IntervalMode;
 use super::shared::monitors::{
     MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange,
 };
-use super::shared::sender::Sender;
 use super::{
-    Cost, DueTime, HeartbeatSchedule, Initiator, Predictable, TopologyModel, TopologyReadContext,
-    TrafficPattern, WaitsFor,
+    Cost, DueTime, HeartbeatSchedule, Initiator, NodePart, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
@@ -54,8 +53,6 @@ crate::table! {
         /// A node leaves if its application does no work for this long. It returns when the
         /// application works again.
         stall_limit: Option<Span> = optional().above(0),
-        /// Which part of a node sends the heartbeats. If the application does, a stall stops them.
-        sent_by: Option<Sender> = optional().or("`\"process\"`"),
         /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its
         /// connection.
         connection_check: Option<Span> = optional().above(0),
@@ -128,7 +125,7 @@ impl fmt::Debug for HeartbeatTimer {
 }
 
 impl Centralized {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+    fn check(&mut self, table: &TableReader<'_>, context: &TopologyReadContext<'_>) {
         let waits_for_reply = self.ack_timeout.is_some();
         if table.has("ack_timeout") && !waits_for_reply {
             let reason =
@@ -147,9 +144,9 @@ impl Centralized {
             );
         }
 
-        if self.sent_by == Some(Sender::Application) && self.stall_limit.is_some() {
+        if context.heartbeats_by == NodePart::Application && self.stall_limit.is_some() {
             let reason = "only a thread that goes on in a stall can notice its length";
-            table.report("stall_limit", reason, "remove stall_limit or sent_by");
+            table.report("stall_limit", reason, "remove stall_limit or cluster.heartbeats_by");
         }
 
         if let Some(check) = self.connection_check
@@ -463,7 +460,6 @@ impl Topology for Centralized {
         Properties {
             // The fast path does not know that a heartbeat can be too late for the connection.
             has_exchanges: of_monitors.has_exchanges && self.connection_check.is_none(),
-            application_sends: self.sent_by == Some(Sender::Application),
             reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
             expiry_is_final: self.expiry_is_final,
             stall_limit: self.stall_limit,

@@ -47,8 +47,8 @@ crate::table! {
         /// How coordinators report.
         uplink: Uplink = optional::<Uplink>()
             => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
-        /// How fast coordinators and global monitors process messages.
-        capacity: Option<Capacity> = optional(),
+        #[serde(skip)]
+        capacity: Option<Capacity> => context.capacity,
         #[serde(skip)]
         has_leaves: bool => context.has_leaves,
         /// When reports are sent.
@@ -195,8 +195,7 @@ impl Topology for Hierarchical {
             authority: Authority::Protocol,
             reacts_to_verdicts: true,
             relays_opinions: true,
-            has_exchanges: self.failover.is_none() && self.capacity.is_none(),
-            capacity: self.capacity,
+            has_exchanges: self.failover.is_none(),
             leave_takes: Some(Span::ZERO),
             ..self.heartbeat_schedule.properties()
         }

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::shared::probes::Probes;
 use super::shared::quorum::{Quorum, QuorumState, Vote};
-use super::shared::sender::Sender;
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
@@ -44,8 +43,6 @@ crate::table! {
         probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => (direction == HeartbeatDirection::Pull)
                 .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
-        /// Which part of a node sends and answers. If the application does, a stall stops that.
-        sent_by: Option<Sender> = optional().or("`\"process\"`"),
         #[serde(skip)]
         members: u32 => context.members?,
     }
@@ -252,7 +249,6 @@ impl Topology for Peers {
                 ObserversPerMember::All => Watches::group(members.clone(), members),
             },
             has_exchanges: true,
-            application_sends: self.sent_by == Some(Sender::Application),
             authority: self.quorum.authority(),
             reacts_to_verdicts: self.quorum.needs_votes(),
             polls_subjects: self.direction == HeartbeatDirection::Pull,

@@ -17,10 +17,10 @@ use super::shared::monitors::{
 };
 use super::shared::probes::Probes;
 use super::{
-    Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
-    TopologyReadContext, TrafficPattern, WaitsFor,
+    Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, NodePart, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::config::{Keyword, TableReader, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{
@@ -46,42 +46,22 @@ crate::table! {
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
         /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
         retry_interval: Option<Span> = optional().above(0).or("`interval`"),
-        /// Which part of a node replies. The machine also replies for a crashed process, the host
-        /// for a paused one, and the process for an application that hangs.
-        answered_by: ProbeDepth = default(ProbeDepth::Process),
+        #[serde(skip)]
+        answered_by: NodePart => context.heartbeats_by,
         /// How a node says that it leaves: in its replies, or at once in a message of its own.
         leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application \
             replies"),
         /// Set if nodes leave as planned.
         #[serde(skip)]
         leaves: Option<LeaveBy>
-            => context.has_leaves.then(|| leave_by.unwrap_or(answered_by.usual_leave())),
+            => context.has_leaves.then(|| leave_by.unwrap_or(usual_leave(answered_by))),
     }
     check Pull::check;
 }
 
-/// Who replies to a probe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum ProbeDepth {
-    /// The kernel, which answers a ping even if the process is gone.
-    Machine,
-    /// The kernel, which accepts a connection even if the process is paused.
-    Host,
-    /// A thread of the process that does nothing else. It replies even if the application hangs.
-    Process,
-    /// The application, so that a hanging application is detected.
-    Application,
-}
-
-impl ProbeDepth {
-    /// The kernel cannot say in its reply that a node leaves.
-    fn usual_leave(self) -> LeaveBy {
-        match self {
-            ProbeDepth::Machine | ProbeDepth::Host => LeaveBy::Message,
-            ProbeDepth::Process | ProbeDepth::Application => LeaveBy::Reply,
-        }
-    }
+/// The kernel cannot say in its reply that a node leaves.
+fn usual_leave(answered_by: NodePart) -> LeaveBy {
+    if answered_by.is_kernel() { LeaveBy::Message } else { LeaveBy::Reply }
 }
 
 /// How a monitor learns of a planned leave.
@@ -95,7 +75,6 @@ enum LeaveBy {
     Message,
 }
 
-impl Keyword for ProbeDepth {}
 impl Keyword for LeaveBy {}
 
 /// `None` for nodes that do not probe others.
@@ -201,9 +180,8 @@ impl Pull {
             );
         }
 
-        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.usual_leave() != LeaveBy::Reply
-        {
-            let help = "write leave_by = \"message\", or answered_by = \"process\"";
+        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.is_kernel() {
+            let help = "write leave_by = \"message\", or cluster.heartbeats_by = \"process\"";
             table.report("leave_by", "the host cannot say in its reply that a node leaves", help);
         }
     }
@@ -346,11 +324,10 @@ impl Topology for Pull {
             leave_takes: Some(Span::ZERO),
             // With a fixed delay, each further probe would start a second series.
             probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
-            host_message: matches!(self.answered_by, ProbeDepth::Machine | ProbeDepth::Host)
-                .then_some(REQUEST),
+            host_message: self.answered_by.is_kernel().then_some(REQUEST),
             // The fast path takes each refusal for a failed probe.
-            has_exchanges: of_monitors.has_exchanges && self.answered_by != ProbeDepth::Machine,
-            application_message: (self.answered_by == ProbeDepth::Application).then_some(REQUEST),
+            has_exchanges: of_monitors.has_exchanges && self.answered_by != NodePart::Machine,
+            application_message: (self.answered_by == NodePart::Application).then_some(REQUEST),
             ..of_monitors
         }
     }
@@ -509,7 +486,7 @@ impl Topology for Pull {
     ) {
         let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
         let now = context.now();
-        if self.answered_by != ProbeDepth::Machine {
+        if self.answered_by != NodePart::Machine {
             self.fail_probe(prober, context, to, (requested_at, now));
         } else if self.complete_probe(prober, context, to, requested_at) {
             // Only a machine that is up can refuse.
@@ -599,7 +576,7 @@ impl Predictable for Pull {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(longer_timeout),
             has_irregular_probes: self.has_irregular_probes(),
-            only_pings: self.answered_by == ProbeDepth::Machine,
+            only_pings: self.answered_by == NodePart::Machine,
             retry_interval: self.retry_interval,
             next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
             traffic: Some(self.traffic_pattern(cluster)),

@@ -3,7 +3,7 @@
 pub(super) mod failover;
 pub(super) mod heartbeat_schedule;
 pub(super) mod monitors;
+pub(super) mod node_part;
 pub(super) mod probes;
 pub(super) mod quorum;
-pub(super) mod sender;
 pub(super) mod verdict_by;

@@ -9,7 +9,8 @@ const CASES: [Case; 8] = [
     Case {
         name: "the queue has room for one of three heartbeats",
         scenario: r#"
-            topology = { kind = "centralized", phase = "aligned", capacity = { per_message = "10ms", queue = 1 } }"#,
+            cluster.capacity = { per_message = "10ms", queue = 1 }
+            topology = { kind = "centralized", phase = "aligned" }"#,
         wrong_opinions: Rows(&[
             "m0 n1 3.500000001 30 run-ended overload - 0 0 4 0 -",
             "m0 n2 3.500000001 30 run-ended overload - 0 0 4 0 -",
@@ -19,7 +20,8 @@ const CASES: [Case; 8] = [
         name: "each second brings 5 s of work",
         scenario: r#"
             cluster.nodes = 50
-            topology = { kind = "centralized", phase = "aligned", capacity = { per_message = "100ms" } }
+            cluster.capacity = { per_message = "100ms" }
+            topology = { kind = "centralized", phase = "aligned" }
             detector = { kind = "timeout", timeout = "3500ms" }"#,
         wrong_opinions: Causes(&[("m0", Overload)]),
     },
@@ -56,7 +58,8 @@ const CASES: [Case; 8] = [
     Case {
         name: "the queue of a coordinator has room for one heartbeat",
         scenario: r#"
-            topology = { kind = "hierarchical", phase = "aligned", capacity = { per_message = "10ms", queue = 1 } }"#,
+            cluster.capacity = { per_message = "10ms", queue = 1 }
+            topology = { kind = "hierarchical", phase = "aligned" }"#,
         wrong_opinions: Causes(&[("c-all-0", Overload), ("g0", ReportedByOther)]),
     },
     Case {

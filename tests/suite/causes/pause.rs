@@ -52,7 +52,8 @@ const CASES: [Case; 10] = [
     Case {
         name: "three probes wait for a paused application",
         scenario: r#"
-            topology = { kind = "pull", phase = "aligned", probe_timeout = "500ms", answered_by = "application" }
+            cluster.heartbeats_by = "application"
+            topology = { kind = "pull", phase = "aligned", probe_timeout = "500ms" }
             detector = { kind = "misses", misses = 3 }
             [[faults]]
             kind = "pause"

@@ -87,7 +87,7 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
-            "first --false-positives 1/day --set topology.capacity.per_message=1s --nodes 30",
+            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
             "than the monitor can process",
         ),
         (

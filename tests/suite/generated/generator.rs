@@ -5,7 +5,7 @@
 //! together, and a new key is one line here.
 //!
 //! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of
-//! [`WORDS`].
+//! [`WORDS`]. A setting with `only_for = 'pull peers'` is only tried with these topologies.
 //!
 //! Tests name the seeds that once failed, so a seed must keep its scenario. That is why a deleted
 //! key leaves a setting or a choice in its place, mostly an empty one, which draws the same random
@@ -91,14 +91,16 @@ const SETTINGS: &[&str] = &[
      election_delay = '1s'> }",
     "topology.watch_monitors = true",
     "topology.<replaced_after|exits_after> = '2500ms'",
-    "topology.capacity = { per_message = <'30ms'|'80ms'><|, queue = 8> }",
+    "only_for = 'centralized pull hierarchical'\n\
+     cluster.capacity = { per_message = <'30ms'|'80ms'><|, queue = 8> }",
     "topology = { schedule = 'fixed-delay', <ack_timeout = '300ms'|ack_timeout = \
      '3s'|retry_interval = '300ms'> }",
     "topology = { announce = true, schedule = 'fixed-delay', jitter = [-0.1, 0.1] }",
-    "topology.<expiry_is_final = true|stall_limit = '2500ms'|stall_limit = '6s'|sent_by = \
-     'application'|sent_by = 'process'|connection_check = '2s'>",
+    "only_for = 'centralized peers'\n<topology.expiry_is_final = true|topology.stall_limit = \
+     '2500ms'|topology.stall_limit = '6s'|cluster.heartbeats_by = \
+     'application'|cluster.heartbeats_by = 'process'|topology.connection_check = '2s'>",
     "topology.probe_timeout = <'200ms'|'400ms'|'1700ms'>",
-    "topology.answered_by = <'host'|'process'|'application'>",
+    "only_for = 'pull'\ncluster.heartbeats_by = <'host'|'process'|'application'>",
     "topology.observers = <2|'all'>",
     "topology.observer_choice = <'ring'|'random'>",
     "topology = { direction = <'push'|'pull'|'pull', probe_timeout = '300ms'> }",
@@ -181,11 +183,11 @@ const OF_OPERATIONS: &[&str] = &[
     "faults = [{ FAULT, stagger = <'500ms'|'13s'> }]",
     "cluster.startup = <'300ms'|'4s'|'20s'>",
     "verdict.initial_delay = <'1s'|'15s'>",
-    "topology.<leave_by = 'reply'|leave_by = 'message'|leave_by = 'message'|answered_by = \
-     'machine'>",
+    "only_for = 'pull'\n<topology.leave_by = 'reply'|topology.leave_by = \
+     'message'|topology.leave_by = 'message'|cluster.heartbeats_by = 'machine'>",
     "clients = { rate = '100/s', capacity = <'26/s'|'40/s'|'60/s'>, backlog = <0|20|5000><|, \
-     retries = 2> }<|\ntopology.answered_by = 'application'|\n\
-     topology.answered_by = 'application'>",
+     retries = 2> }<|\ncluster.heartbeats_by = 'application'\nonly_for = 'pull'|\n\
+     cluster.heartbeats_by = 'application'\nonly_for = 'pull'>",
 ];
 const CHANCE_OF_OPERATIONS: f64 = 0.2;
 
@@ -201,7 +203,8 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'crash', nodes = NODES, TIMING",
             "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
             "kind = 'hang', nodes = NODES, TIMING",
-            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|>, TIMING",
+            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|>, \
+             TIMING",
             "kind = 'pause', nodes = NODES, scope = <'process'|'application'|'io'|'io'>, TIMING",
             "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = \
              '300ms' }>, TIMING",
@@ -489,7 +492,7 @@ impl Generated {
         Some(other)
     }
 
-    /// The same scenario without some keys, such as `topology.capacity`, and with further settings.
+    /// The same scenario without some keys, such as `cluster.capacity`, and with further settings.
     /// `None` if that is invalid.
     pub(crate) fn changed(&self, removed: &[&str], added: &str) -> Option<Generated> {
         let mut table = self.table.clone();
@@ -509,7 +512,12 @@ impl Generated {
         text_of(&self.table)
     }
 
-    fn try_to_add(&mut self, setting: Table) {
+    fn try_to_add(&mut self, mut setting: Table) {
+        if let Some(Value::String(kinds)) = setting.remove("only_for")
+            && !kinds.contains(self.scenario.topology.kind())
+        {
+            return;
+        }
         let mut table = self.table.clone();
         merge(&mut table, setting);
         if let Some(valid) = Generated::read(table) {

@@ -8,7 +8,7 @@ use crate::theory::agreeing_claims;
 /// Most formulas are for crashes alone.
 const ONLY_CRASHES: [&str; 4] = ["faults", "conditions", "clients", "actions"];
 /// For most values of these keys, `explain` rightly says that it has no formula.
-const WITHOUT_FORMULAS: [&str; 3] = ["network", "topology.capacity", "topology.jitter"];
+const WITHOUT_FORMULAS: [&str; 3] = ["network", "cluster.capacity", "topology.jitter"];
 const CRASHING: [&str; 3] = ["n1", "random:2", "each"];
 
 #[test]

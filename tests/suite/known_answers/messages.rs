@@ -61,14 +61,14 @@ fn heartbeats_until_the_end_of_a_run() {
 /// At the end of the run no message is on its way.
 #[test]
 fn every_message_is_delivered_lost_blocked_or_dropped() {
-    let capacity = "acknowledge = true, capacity = { per_message = '10ms', queue = 12 }";
-    let topology = format!("{}, {capacity}", push_aligned());
+    let capacity = "cluster.capacity = { per_message = '10ms', queue = 12 }\n";
+    let topology = format!("{}, acknowledge = true", push_aligned());
     let (detector, latency) = (misses_detector(3), Constant(0.001));
     let experiment =
         Experiment { seed: 702, interval: 1.0, topology, detector, latency, loss: 0.2 };
     let crashes =
         crash("n1..n5", &s(5.0)) + "for = '3s'\n" + &crash("m0", &s(10.05)) + "for = '2s'";
-    for run in experiment.run(20, &(runs(5, 0.0, 20.5) + &crashes)) {
+    for run in experiment.run(20, &(runs(5, 0.0, 20.5) + capacity + &crashes)) {
         let traffic = &run.traffic;
         for (kind, name) in traffic.kinds.iter().enumerate() {
             let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];

@@ -6,12 +6,28 @@ use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, push, push_aligned, runs, s, timeout_detector};
 
+/// An experiment, and the line that gives its machines a capacity.
+struct Queue {
+    experiment: Experiment,
+    capacity: String,
+}
+
+impl Queue {
+    fn run(&self, nodes: u32, lines: &str) -> Vec<RunRecord> {
+        self.experiment.run(nodes, &format!("{}\n{lines}", self.capacity))
+    }
+}
+
 /// Heartbeats to a monitor that needs `service` seconds for each.
-fn queue(seed: u64, topology: &str, service: f64, queue: u32) -> Experiment {
-    let capacity = format!("capacity = {{ per_message = {}, queue = {queue} }}", s(service));
-    let topology = format!("{topology}, {capacity}");
-    let (detector, latency) = (timeout_detector(1.9), Constant(0.001));
-    Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 }
+fn queue(seed: u64, topology: &str, service: f64, queue: u32) -> Queue {
+    let capacity =
+        format!("cluster.capacity = {{ per_message = {}, queue = {queue} }}", s(service));
+    let (topology, detector, latency) =
+        (topology.to_owned(), timeout_detector(1.9), Constant(0.001));
+    Queue {
+        experiment: Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 },
+        capacity,
+    }
 }
 
 /// The mean wait of a run in service times, and the share of heartbeats that wait.
@@ -138,9 +154,10 @@ fn number_of_nodes_that_saturates_a_monitor() {
     for (seed, (per_message_ms, interval)) in (601..).zip(SATURATION) {
         let saturating = (1000.0 * interval / per_message_ms).round() as u32;
         let service = per_message_ms / 1000.0;
-        let experiment = Experiment { interval, ..queue(seed, &push(), service, saturating / 10) };
+        let mut monitor = queue(seed, &push(), service, saturating / 10);
+        monitor.experiment.interval = interval;
         for (nodes, known) in [(saturating, 0.0), (saturating + saturating / 10, 1.0 / 11.0)] {
-            let run = experiment.run(nodes, &runs(1, 20.0 * interval, 20.0 * interval)).remove(0);
+            let run = monitor.run(nodes, &runs(1, 20.0 * interval, 20.0 * interval)).remove(0);
             let (share, allowed) = (share_dropped(&run), 1.0 / run.sent() as f64);
             answers.case(parameters!(per_message_ms, interval, nodes));
             let limits = (share - allowed, share + allowed);

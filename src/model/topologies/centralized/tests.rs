@@ -22,7 +22,6 @@ fn config() -> Centralized {
         announce: false,
         expiry_is_final: false,
         stall_limit: None,
-        sent_by: None,
         connection_check: None,
     }
 }
@@ -106,7 +105,7 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
     .expect("it is TOML");
     let diagnostics = Diagnostics::default();
     let topology = read_table(document.root(), "topology", &diagnostics, |table| {
-        TopologyConfig::read_for(table, Some(2), &[], false)
+        TopologyConfig::read_for(table, TopologyReadContext::of(Some(2)))
     });
     let Some(TopologyConfig::Centralized(config)) = topology else { panic!("it is valid") };
     let monitor = CLUSTER.monitor(0);

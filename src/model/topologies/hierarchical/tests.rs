@@ -15,14 +15,8 @@ fn config(keys: &str) -> Hierarchical {
     let regions = [("eu".to_owned(), 0..2), ("us".to_owned(), 2..3)];
     let config = read_table(document.root(), "topology", &diagnostics, |table| {
         let heartbeat_schedule = HeartbeatSchedule::read(table, &()).expect("it is valid");
-        let members = Some(MEMBERS);
-        let context = TopologyReadContext {
-            heartbeat_schedule,
-            has_interval: true,
-            members,
-            regions: &regions,
-            has_leaves: false,
-        };
+        let plain = TopologyReadContext::of(Some(MEMBERS));
+        let context = TopologyReadContext { heartbeat_schedule, regions: &regions, ..plain };
         Hierarchical::read(table, &context)
     });
     let errors: Vec<String> =

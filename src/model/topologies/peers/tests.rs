@@ -9,7 +9,6 @@ const N: [NodeId; 5] = [NodeId(0), NodeId(1), NodeId(2), NodeId(3), NodeId(4)];
 fn config(direction: HeartbeatDirection, quorum: u32) -> Peers {
     let probe_timeout = (direction == HeartbeatDirection::Pull).then(|| Span::from_millis(300));
     Peers {
-        sent_by: None,
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         observers: ObserversPerMember::Some(2),
         observer_choice: Some(ObserverChoice::Ring),

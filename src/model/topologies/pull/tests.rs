@@ -16,7 +16,7 @@ fn config() -> Pull {
         probe_timeout: Span::from_secs(1),
         connect_within: None,
         retry_interval: None,
-        answered_by: ProbeDepth::Process,
+        answered_by: NodePart::Process,
     }
 }
 
@@ -192,9 +192,7 @@ fn a_standby_probes_no_member_until_it_takes_over() {
 #[test]
 fn only_a_probe_of_the_application_needs_the_application() {
     let request = Pull::message_kind(&Message::ProbeRequest);
-    for (answered_by, kind) in
-        [(ProbeDepth::Process, None), (ProbeDepth::Application, Some(request))]
-    {
+    for (answered_by, kind) in [(NodePart::Process, None), (NodePart::Application, Some(request))] {
         let config = Pull { answered_by, ..config() };
         assert_eq!(config.properties(CLUSTER).application_message, kind, "{answered_by:?}");
     }

@@ -39,8 +39,8 @@ crate::table! {
         replaced_after: Option<Span> = optional().above(0),
         /// A monitor exits if it is isolated for this long, and starts again afterwards.
         exits_after: Option<Span> = optional().above(0),
-        /// How fast a monitor processes messages.
-        capacity: Option<Capacity> = optional(),
+        #[serde(skip)]
+        capacity: Option<Capacity> => context.capacity,
     }
     check Monitors::check;
 }
@@ -233,9 +233,8 @@ impl Monitors {
             watches: Watches::Groups(groups),
             authority: self.quorum.authority(),
             reacts_to_verdicts: self.quorum.needs_votes(),
-            // A standby can take over at any time, and a queue lets heartbeats delay each other.
-            has_exchanges: !self.have_standbys() && self.capacity.is_none(),
-            capacity: self.capacity,
+            // A standby can take over at any time.
+            has_exchanges: !self.have_standbys(),
             monitor_lease: self.replaced_after.or(self.exits_after).map(|_| MonitorLease {
                 replaced_after: self.replaced_after,
                 exits_after: self.exits_after,

@@ -54,7 +54,7 @@ export const cascade: Figure = {
     choice("cure", "cure", {
       none: ["no cure"],
       timeout: ["a longer timeout", "topology.probe_timeout=10s"],
-      shallow: ["a shallow check", "topology.answered_by=process"],
+      shallow: ["a shallow check", "cluster.heartbeats_by=process"],
       spare: ["a spare node", "cluster.nodes=4"],
       limit: ["a limit on removals", "verdict.limit.rate=1/h"],
     }),
