@@ -27,6 +27,10 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
     let traffic = match (scenario.topology.kind(), model.detection) {
         ("centralized", _) => format!("{heartbeats} to {monitors}"),
         ("pull", _) => format!("{nodes} {are} probed {every} by {monitors}"),
+        ("hierarchical", _) if scenario.members.regions.is_empty() => format!(
+            "{heartbeats} to coordinators, in {}",
+            counted(scenario.members.groups.len() as f64, "group")
+        ),
         ("hierarchical", _) => format!("{heartbeats} to the coordinator of their region"),
         ("pairs", _) if cluster.members == 1 => {
             "1 node has no partner to send heartbeats to".to_owned()

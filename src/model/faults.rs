@@ -152,6 +152,8 @@ pub(crate) struct FaultReadContext<'a> {
     pub cluster: Cluster,
     /// The members of each region, by name; `None` if the scenario defines them wrongly.
     pub regions: Option<&'a [(String, Range<u32>)]>,
+    /// The members that share their coordinators in a hierarchy.
+    pub groups: &'a [(String, Range<u32>)],
     /// Whether the topology elects a leader.
     pub has_leader: bool,
     /// Whether members can leave and join as planned.

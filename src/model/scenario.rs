@@ -136,6 +136,10 @@ crate::table! {
         pub heartbeats_by: NodePart = default(NodePart::Process),
         /// How fast each machine processes messages.
         pub capacity: Option<Capacity> = optional(),
+        /// The members that share their coordinators in a hierarchy.
+        #[serde(skip)]
+        pub groups: Vec<(String, Range<u32>)>
+            => nodes.map_or(regions.clone(), regions::equal_groups),
     }
     one_of [nodes] or [regions];
 }
@@ -348,6 +352,7 @@ impl Scenario {
         let context = FaultReadContext {
             cluster,
             regions,
+            groups: members.as_ref().map_or(&[], |members| &members.groups),
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
             allows_leaves: properties
                 .as_ref()
@@ -483,31 +488,28 @@ impl Scenario {
     /// The name of a node: `n12`, `m0`, `c-eu-0`, `g0`.
     pub fn node_name(&self, node: NodeId) -> String {
         let cluster = self.cluster();
-        match cluster.role(node) {
-            NodeRole::Coordinator => regions::coordinator_name(
-                &self.members.regions,
-                cluster.coordinators,
-                cluster.number(node),
+        match (cluster.role(node), self.group_of(node)) {
+            (NodeRole::Coordinator, Some(group)) => format!(
+                "c-{group}-{}",
+                cluster.number(node) % self.members.coordinators_per_group(cluster)
             ),
-            NodeRole::Member | NodeRole::Monitor | NodeRole::Global => {
-                cluster.name(node).to_string()
-            }
+            _ => cluster.name(node).to_string(),
         }
     }
 
-    /// The region of a member or a coordinator, if there are regions.
-    pub(crate) fn region_of(&self, node: NodeId) -> Option<&str> {
-        let (cluster, all) = (self.cluster(), &self.members.regions);
-        match cluster.role(node) {
-            NodeRole::Member => all
-                .iter()
-                .find(|(_, members)| members.contains(&node.0))
-                .map(|(name, _)| name.as_str()),
-            NodeRole::Coordinator => {
-                regions::place_of_coordinator(all, cluster.coordinators, cluster.number(node)).0
+    /// The group of a member or a coordinator in a hierarchy.
+    pub(crate) fn group_of(&self, node: NodeId) -> Option<&str> {
+        let (cluster, groups) = (self.cluster(), &self.members.groups);
+        let group = match cluster.role(node) {
+            NodeRole::Member if cluster.coordinators > 0 => {
+                groups.partition_point(|(_, members)| members.end <= node.0)
             }
-            NodeRole::Monitor | NodeRole::Global => None,
-        }
+            NodeRole::Coordinator => {
+                (cluster.number(node) / self.members.coordinators_per_group(cluster)) as usize
+            }
+            _ => return None,
+        };
+        Some(&groups[group].0)
     }
 
     /// The interval of heartbeats or probes.
@@ -701,9 +703,13 @@ impl ClusterConfig {
         self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
     }
 
+    fn coordinators_per_group(&self, cluster: Cluster) -> u32 {
+        cluster.coordinators / self.groups.len() as u32
+    }
+
     fn for_topology(&self) -> TopologyReadContext<'_> {
         TopologyReadContext {
-            regions: &self.regions,
+            groups: &self.groups,
             heartbeats_by: self.heartbeats_by,
             capacity: self.capacity,
             ..TopologyReadContext::of(Some(self.node_count()))

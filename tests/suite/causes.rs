@@ -40,9 +40,11 @@ enum WrongOpinions {
 /// timeout of 3.5 s.
 fn scenario(text: &str) -> Scenario {
     let mut complete = String::new();
+    // With one region, a hierarchy has one active coordinator.
+    let size = if text.contains("hierarchical") { "cluster.regions.all" } else { "cluster.nodes" };
     for (key, value) in [
         ("duration", "\"30s\""),
-        ("cluster.nodes", "3"),
+        (size, "3"),
         ("topology", "{ kind = \"centralized\", phase = \"aligned\" }"),
         ("detector", "{ kind = \"timeout\", timeout = \"3500ms\" }"),
     ] {

@@ -198,7 +198,7 @@ impl<'a> Replay<'a> {
             Node {
                 name: scenario.node_name(node),
                 role: scenario.cluster().role(node),
-                region: scenario.region_of(node).map(str::to_owned),
+                region: scenario.group_of(node).map(str::to_owned),
                 is_detailed,
                 verdicts: verdicts(history, node, &states, seconds),
                 states,

@@ -14,6 +14,7 @@ pub enum Watches {
     /// Each member watches at most this many others, which the protocol chooses.
     Some(u32),
     /// In each group, all observers watch all subjects. A node is observer in one group at most.
+    /// The groups are in the order of their subjects.
     Groups(Vec<ObserverGroup>),
     /// All members watch each other. Their heartbeats mostly arrive many at a time, in tables.
     AllMembers,
@@ -56,15 +57,11 @@ impl Watches {
 
     /// The nodes that `observer` can watch, if it belongs to a group.
     pub(crate) fn subjects_in_group(&self, observer: NodeId) -> Range<u32> {
-        self.find_group(|group| group.observers.contains(&observer.0))
+        let Watches::Groups(groups) = self else { return 0..0 };
+        groups
+            .iter()
+            .find(|group| group.observers.contains(&observer.0))
             .map_or(0..0, |group| group.subjects.clone())
-    }
-
-    fn find_group(&self, is_wanted: impl Fn(&&ObserverGroup) -> bool) -> Option<&ObserverGroup> {
-        match self {
-            Watches::Groups(groups) => groups.iter().find(is_wanted),
-            Watches::Nobody | Watches::Some(_) | Watches::AllMembers => None,
-        }
     }
 }
 
@@ -100,10 +97,10 @@ impl Properties {
     ) -> Option<[Range<u32>; 2]> {
         let observers = match &self.watches {
             _ if !self.counts_all_opinions() => return None,
-            Watches::Groups(_) => self
-                .watches
-                .find_group(|group| group.subjects.contains(&subject.0))
-                .map_or(0..0, |group| group.observers.clone()),
+            Watches::Groups(groups) => {
+                let position = groups.partition_point(|group| group.subjects.end <= subject.0);
+                groups.get(position).map_or(0..0, |group| group.observers.clone())
+            }
             Watches::Nobody | Watches::Some(_) | Watches::AllMembers => {
                 cluster.range(NodeRole::Member)
             }

@@ -481,11 +481,9 @@ fn coordinator(
 ) -> Option<NodeId> {
     let Range { start, end } =
         observer_range("coordinators", NodeRole::Coordinator, value, advice, position)?;
-    let regions = advice.context.regions?;
-    // Without regions, all members are in a single one called `all`.
-    let names: Vec<&str> = regions.iter().map(|(region, _)| region.as_str()).collect();
-    let names = if names.is_empty() { vec!["all"] } else { names };
-    let each = (end - start) / names.len() as u32;
+    let names: Vec<&str> = advice.context.groups.iter().map(|(group, _)| group.as_str()).collect();
+    // There are no groups if `[cluster]` has an error.
+    let each = (end - start).checked_div(names.len() as u32)?;
     let (region, digits) = suffix.rsplit_once('-').unwrap_or((suffix, ""));
     let number = digits.parse::<u32>().ok().filter(|_| digits.bytes().all(|b| b.is_ascii_digit()));
     match (names.iter().position(|known| *known == region), number) {

@@ -22,6 +22,7 @@ impl Scenario {
         let context = FaultReadContext {
             cluster,
             regions,
+            groups: &self.members.groups,
             has_leader,
             allows_leaves: false,
             has_one_host: false,

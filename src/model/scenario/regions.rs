@@ -79,28 +79,12 @@ pub(super) fn is_name(name: &str) -> bool {
 /// The same as a regular expression for the JSON schema.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
-/// The name of a coordinator: its region and its number within the region. Every region has the
-/// same number of coordinators. Without regions, all members are in a region named `all`.
-pub(super) fn coordinator_name(
-    regions: &[(String, Range<u32>)],
-    coordinators: u32,
-    number: u32,
-) -> String {
-    let (region, within) = place_of_coordinator(regions, coordinators, number);
-    format!("c-{}-{within}", region.unwrap_or("all"))
-}
-
-/// The region of a coordinator, and its number within that region.
-pub(super) fn place_of_coordinator(
-    regions: &[(String, Range<u32>)],
-    coordinators: u32,
-    number: u32,
-) -> (Option<&str>, u32) {
-    let per_region = coordinators / (regions.len() as u32).max(1);
-    (
-        regions.get((number / per_region) as usize).map(|(name, _)| name.as_str()),
-        number % per_region,
-    )
+/// Divides a cluster without regions among the coordinators of a hierarchy. With √N groups, a
+/// coordinator has about as much to do as the global monitor.
+pub(super) fn equal_groups(members: u32) -> Vec<(String, Range<u32>)> {
+    let count = libm::sqrt(members.into()).round() as u32;
+    let start = |group: u32| group * (members / count) + group.min(members % count);
+    (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
 }
 
 pub(super) fn serialize_regions<S: Serializer>(

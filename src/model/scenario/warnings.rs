@@ -26,15 +26,6 @@ impl Scenario {
                 self.duration
             ));
         }
-        if matches!(self.topology, TopologyConfig::Hierarchical(_))
-            && self.members.regions.is_empty()
-        {
-            warnings.push(
-                "the cluster has no regions, so one coordinator serves all nodes: in [cluster], \
-                 replace `nodes` by regions such as regions = { eu = 100, us = 200 }"
-                    .to_owned(),
-            );
-        }
         warnings.extend(self.pause_guard_warning());
         warnings.extend(self.warnings_without_effect());
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
@@ -298,26 +289,6 @@ mod tests {
         );
         let document = Document::parse("test", &text).expect("it is TOML");
         Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}")).warnings()
-    }
-
-    #[test]
-    fn a_hierarchy_without_regions_causes_a_warning() {
-        for (cluster, kind, is_expected) in [
-            ("nodes = 9", "hierarchical", true),
-            ("regions.eu = 9", "hierarchical", false),
-            ("nodes = 9", "centralized", false),
-        ] {
-            let text =
-                format!("cluster.{cluster}\ntopology.kind = '{kind}'\ndetector.kind = 'misses'");
-            let document = Document::parse("test", &text).expect("it is TOML");
-            let warnings =
-                Scenario::read(&document, Path::new("")).expect("it is valid").warnings();
-            assert_eq!(
-                warnings.concat().contains("one coordinator serves all"),
-                is_expected,
-                "{text}"
-            );
-        }
     }
 
     #[test]

@@ -55,9 +55,9 @@ crate::table! {
         #[serde(skip)]
         report_schedule: HeartbeatSchedule
             => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
-        /// The members of each region.
+        /// The members of each region. Without regions, equal groups take their place.
         #[serde(skip)]
-        regions: Vec<Range<u32>> => match context.regions {
+        regions: Vec<Range<u32>> => match context.groups {
             [] => std::iter::once(0..context.members.unwrap_or(1)).collect(),
             regions => regions.iter().map(|(_, members)| members.clone()).collect(),
         },

@@ -65,9 +65,9 @@ export function drawStructure(pen: Pen, moment: Moment) {
   if (selected) pen.draw({ stroke: "ink", width: 1.5, dash: [2, 4] }, () => pen.circle(grown(selected, 1, 10)));
 }
 
-/** A coordinator is named after its region, unless that only has a letter. */
+/** A coordinator is named after its region, unless that only has a letter or a number. */
 const titleOf = ({ role, region = "" }: Node) =>
-  role === "coordinator" && region.length > 1 ? region : ROLE_NAMES[role];
+  role === "coordinator" && /\D./.test(region) ? region : ROLE_NAMES[role];
 
 const placeOf = (layout: Layout, node: Node) => layout.places.get(node.name) as Place;
 

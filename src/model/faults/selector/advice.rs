@@ -67,10 +67,9 @@ impl SelectorAdvice<'_> {
             (true, self.member()),
             (true, self.members()),
             (cluster.monitors > 0, "m0".to_owned()),
-            // Without regions, all members are in a single one called `all`.
             (
                 cluster.coordinators > 0 && regions.is_some(),
-                format!("c-{}-0", region.unwrap_or("all")),
+                format!("c-{}-0", region.unwrap_or("0")),
             ),
             (cluster.globals > 0, "g0".to_owned()),
         ];
