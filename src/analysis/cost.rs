@@ -262,7 +262,7 @@ impl MessageCopies<'_> {
         const WITH_OTHER_FEATURES: f64 = 150e-9;
         if self.network.has_tcp() {
             WITH_TCP
-        } else if self.network.links.is_empty() && self.network.to_network().is_stable() {
+        } else if !self.network.has_special_links() && self.network.to_network().is_stable() {
             0.0
         } else {
             WITH_OTHER_FEATURES
@@ -297,7 +297,7 @@ impl MessageCopies<'_> {
         const BYTES_PER_NODE: f64 = 16.0;
         let has_chains = network.deliveries().any(|delivery| delivery.bursts.is_some());
         let each = if has_chains { BYTES_PER_CHAIN } else { 0.0 };
-        let overrides = if network.links.is_empty() { 0.0 } else { nodes * BYTES_PER_NODE };
+        let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
         links * self.sent * each + overrides
     }
 }

@@ -142,6 +142,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
         dissemination: !scenario.topology_model().has_single_observer,
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
+        several_regions: scenario.network.regions.len() > 1,
         one_off_fault: scenario.has_one_off_fault(),
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
     };

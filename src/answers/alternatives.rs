@@ -20,7 +20,7 @@ pub(super) use clients::FAILED_PER_MONTH;
 pub(super) use tables::OVERVIEW_ROWS;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 31] = [
+const MAIN_METRICS: [Metric; 32] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -37,6 +37,7 @@ const MAIN_METRICS: [Metric; 31] = [
     BYTES.metric,
     BUSIEST_MESSAGES.metric,
     BUSIEST_BYTES.metric,
+    Metric::MessagesBetweenRegionsPerSecond,
     Metric::QueueWaitMean,
     Metric::RepeatedRestarts,
     Metric::LeaveMean,

@@ -148,7 +148,7 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 24] = [
+const MAIN_METRICS: [Metric; 26] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
@@ -158,6 +158,8 @@ const MAIN_METRICS: [Metric; 24] = [
     Metric::FalsePositivesPerMonth,
     Metric::MessagesPerSecond,
     Metric::BytesPerSecond,
+    Metric::MessagesBetweenRegionsPerSecond,
+    Metric::BytesBetweenRegionsPerSecond,
     Metric::FollowedNodes,
     Metric::Restarts,
     Metric::Leaves,

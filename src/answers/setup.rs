@@ -7,6 +7,7 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::protocol::Authority;
+use crate::engine::protocol::cluster::NodeRole;
 use crate::model::detectors::DetectorKind;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
@@ -56,7 +57,25 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         0 | 1 => String::new(),
         count => format!(", over {count} channels"),
     };
-    format!("{traffic}{channels}. {}.{}", rule_text(scenario), evidence_text(scenario))
+    let places = places_text(scenario).map_or(String::new(), |places| format!("; {places}"));
+    format!("{traffic}{channels}{places}. {}.{}", rule_text(scenario), evidence_text(scenario))
+}
+
+/// Where the monitors are, if there are several regions. A coordinator is always in its own.
+pub(super) fn places_text(scenario: &Scenario) -> Option<String> {
+    let (cluster, regions) = (scenario.cluster(), &scenario.network.regions);
+    let monitors = cluster.all_monitors().chain(cluster.nodes_with_role(NodeRole::Global));
+    let mut places = Vec::new();
+    for region in regions {
+        let here = monitors.clone().filter(|monitor| region.contains(*monitor));
+        let names: Vec<String> = here.map(|monitor| scenario.node_name(monitor)).collect();
+        match &names[..] {
+            [] => (),
+            [name] => places.push(format!("{name} is in {}", region.name)),
+            _ => places.push(format!("{} are in {}", list_text(&names), region.name)),
+        }
+    }
+    (regions.len() > 1 && !places.is_empty()).then(|| places.join(", "))
 }
 
 /// What a preset is based on, as a further sentence.

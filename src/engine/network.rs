@@ -24,6 +24,7 @@ use super::protocol::Latency;
 use super::rng::{Random, RandomByTime, mix};
 use crate::base::config::{TableReader, default, required};
 use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Region;
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub(crate) use stable_link::StableLink;
 use tcp::ConnectionPolicy;
@@ -36,6 +37,8 @@ pub(crate) struct Network<'a> {
     /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the
     /// last one applies.
     pub overrides: Vec<LinkOverride<'a>>,
+    /// The messages between these are counted.
+    pub regions: &'a [Region],
     /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of
     /// them. If empty, there is one channel with `default_link`.
     pub channels: Vec<LinkModel<'a>>,
@@ -141,6 +144,7 @@ impl<'a> Network<'a> {
         Network {
             default_link: link_model,
             overrides: Vec::new(),
+            regions: &[],
             channels: Vec::new(),
             required_channels: 1,
             connections: ConnectionPolicy::KERNEL,

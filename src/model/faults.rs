@@ -21,7 +21,7 @@ use std::ops::Range;
 
 use crate::base::config::{FileLoader, TableReader};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::cluster::{Cluster, Region};
 use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
@@ -150,8 +150,8 @@ impl FaultConfig {
 pub(crate) struct FaultReadContext<'a> {
     /// The nodes of all roles.
     pub cluster: Cluster,
-    /// The members of each region, by name; `None` if the scenario defines them wrongly.
-    pub regions: Option<&'a [(String, Range<u32>)]>,
+    /// The regions; `None` if the scenario defines them wrongly.
+    pub regions: Option<&'a [Region]>,
     /// The members that share their coordinators in a hierarchy.
     pub groups: &'a [(String, Range<u32>)],
     /// Whether the topology elects a leader.
@@ -168,7 +168,8 @@ pub(crate) struct FaultReadContext<'a> {
 
 impl FaultReadContext<'_> {
     /// Reports an error unless these nodes can leave and join.
-    fn check_membership(&self, nodes: &Target, table: &TableReader<'_>) {
+    fn check_membership(&self, nodes: &mut Target, table: &TableReader<'_>) {
+        nodes.leave_out_observers_of_regions(self.cluster);
         if !self.allows_leaves {
             let reason = "leaves and joins need the topology centralized, pull, gossip, swim or \
                 hierarchical, and cannot be part of conditions";

@@ -1,6 +1,7 @@
 //! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
 
 pub mod built_in;
+mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
@@ -38,6 +39,7 @@ use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::model::faults::{FaultConfig, FaultReadContext};
 use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel, TopologyReadContext};
+use cluster::ClusterConfig;
 pub(crate) use cluster_size::{NODES_KEY, set_cluster_size};
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
@@ -110,38 +112,6 @@ pub struct Scenario {
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub(crate) files: Vec<InputFile>,
-}
-
-crate::table! {
-    /// The nodes.
-    pub(crate) struct ClusterConfig {
-        /// The number of nodes. They are named `n0`, `n1` and so on.
-        nodes: Option<u32> = optional().at_least(1).such_as("1000"),
-        /// The number of nodes in each region.
-        #[serde(serialize_with = "regions::serialize_regions",
-            skip_serializing_if = "Vec::is_empty")]
-        pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1)
-            .such_as("{ eu = 100, us = 200 }")
-            => regions.map_or(Vec::new(), |regions| regions.0),
-        /// Whether the nodes and their monitors run on the same machine. They then share its
-        /// faults, and the network of the conditions does not affect them.
-        #[serde(skip_serializing_if = "std::ops::Not::not")]
-        pub one_host: bool = default(false),
-        /// How long the application of a node needs after a join or a restart until it works. Its
-        /// process runs already.
-        #[serde(skip_serializing_if = "Span::is_zero")]
-        pub startup: Span = default(Span::ZERO),
-        /// Which part of a node sends heartbeats and answers probes. If the application does, a
-        /// stall or a hang stops them.
-        pub heartbeats_by: NodePart = default(NodePart::Process),
-        /// How fast each machine processes messages.
-        pub capacity: Option<Capacity> = optional(),
-        /// The members that share their coordinators in a hierarchy.
-        #[serde(skip)]
-        pub groups: Vec<(String, Range<u32>)>
-            => nodes.map_or(regions.clone(), regions::equal_groups),
-    }
-    one_of [nodes] or [regions];
 }
 
 crate::table! {
@@ -306,7 +276,6 @@ impl Scenario {
         let members = table
             .required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
         let count = members.as_ref().map(ClusterConfig::node_count);
-        let regions = members.as_ref().map(|members| &members.regions[..]);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
             let context =
                 members.as_ref().map_or(TopologyReadContext::of(None), ClusterConfig::for_topology);
@@ -349,9 +318,11 @@ impl Scenario {
                 "add follow = \"all\" to [topology], or delete the limit",
             );
         }
+        let known = if topology.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
+        let regions = members.as_ref().map(|members| members.place(known));
         let context = FaultReadContext {
             cluster,
-            regions,
+            regions: regions.as_deref(),
             groups: members.as_ref().map_or(&[], |members| &members.groups),
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
             allows_leaves: properties
@@ -693,26 +664,6 @@ impl ScenarioKeys {
         if warmup >= duration {
             let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
             table.report("warmup", reason, "shorten warmup, or increase duration");
-        }
-    }
-}
-
-impl ClusterConfig {
-    /// The number of members.
-    pub(crate) fn node_count(&self) -> u32 {
-        self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
-    }
-
-    fn coordinators_per_group(&self, cluster: Cluster) -> u32 {
-        cluster.coordinators / self.groups.len() as u32
-    }
-
-    fn for_topology(&self) -> TopologyReadContext<'_> {
-        TopologyReadContext {
-            groups: &self.groups,
-            heartbeats_by: self.heartbeats_by,
-            capacity: self.capacity,
-            ..TopologyReadContext::of(Some(self.node_count()))
         }
     }
 }

@@ -25,7 +25,8 @@ pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> Engin
 }
 
 /// Built-in scenarios in which the fast path counts most heartbeats.
-const MOSTLY_COUNTED: [&str; 13] = [
+const MOSTLY_COUNTED: [&str; 14] = [
+    "data-centres",
     "first",
     "kubernetes-node",
     "kafka-consumer",

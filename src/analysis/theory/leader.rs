@@ -27,7 +27,7 @@ pub(super) fn detection_claims(
     if scenario.members.capacity.is_some() {
         return Err("heartbeats wait in a queue".to_owned());
     }
-    if scenario.network.can_lose_messages() || !scenario.network.links.is_empty() {
+    if scenario.network.can_lose_messages() || scenario.network.has_special_links() {
         return why("with packet loss, a leader may be replaced before it crashes");
     }
     if scenario.network.reacts_to_close()

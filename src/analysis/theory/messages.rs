@@ -77,7 +77,7 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
 fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let network = &scenario.network;
     let sends_replies = traffic.replies > 0.0;
-    let depends_on_link = !network.links.is_empty()
+    let depends_on_link = network.has_special_links()
         || !network.channels.is_empty()
         || scenario.topology_properties().capacity.is_some();
     let is_fixed_rate =

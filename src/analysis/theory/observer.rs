@@ -61,7 +61,7 @@ impl Observer<'_> {
         let (network, detector) = (&self.scenario.network, &self.scenario.detector);
         let MinMeanMax { min: min_latency, mean: mean_latency, max: max_latency } = self.latency;
         let is_tcp = network.default.transport() != Transport::Udp;
-        if !network.links.is_empty() {
+        if network.has_special_links() {
             Some("links differ")
         } else if !network.channels.is_empty() {
             Some("heartbeats are sent on several channels")

@@ -68,7 +68,7 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
             "a reply may take longer than an interval, so a node may be suspected before it crashes"
                 .to_owned(),
         )
-    } else if !network.links.is_empty()
+    } else if network.has_special_links()
         || network.default.transport() != Transport::Udp
         || scenario.members.capacity.is_some()
     {

@@ -186,7 +186,7 @@ fn smaller_cluster(scenario: &Scenario) -> Option<u32> {
     let are_nodes_alike = cluster.monitors == 0
         && !has_unpaired_node
         && scenario.members.regions.is_empty()
-        && scenario.network.links.is_empty()
+        && !scenario.network.has_special_links()
         && scenario.clients.is_none()
         && lasting_faults(scenario).is_empty();
     (are_nodes_alike && observers + 1 < cluster.members).then_some(observers + 1)

@@ -168,6 +168,7 @@ impl Alternatives {
                 &heading(criterion),
                 messages_heading,
                 bytes_heading,
+                "#messages/s\nbetween\nregions",
             ],
             |one| {
                 let undetected = one.metrics.value(Metric::Undetected);
@@ -185,6 +186,9 @@ impl Alternatives {
                     one.false_positives(criterion, |rate| value_or_limit(rate, short_number)),
                     one.cell(messages.metric, |rate| (messages.format)(rate.value)),
                     one.cell(bytes.metric, |rate| (bytes.format)(rate.value)),
+                    one.cell(Metric::MessagesBetweenRegionsPerSecond, |rate| {
+                        short_number(rate.value)
+                    }),
                 ]
             },
         );

@@ -92,6 +92,7 @@ impl RunReport<'_> {
                 }),
             ),
             ("cost", self.cost_fact()),
+            ("between regions", self.regions_fact()),
             (
                 "simulated",
                 Some(format!(
@@ -260,6 +261,12 @@ impl RunReport<'_> {
             short_number(messages),
             byte_rate(self.value(Metric::BytesPerSecond)?)
         ))
+    }
+
+    fn regions_fact(&self) -> Option<String> {
+        let messages = short_number(self.value(Metric::MessagesBetweenRegionsPerSecond)?);
+        let bytes = byte_rate(self.value(Metric::BytesBetweenRegionsPerSecond)?);
+        Some(format!("{messages} messages/s, {bytes}"))
     }
 
     fn changes(&self) -> Option<String> {

@@ -9,7 +9,7 @@ use crate::model::metrics::Metric;
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or
 /// repeat the row that they belong to.
-const ROWS: [(&str, Metric); 55] = [
+const ROWS: [(&str, Metric); 57] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
     ("  ended before detection", Metric::Missed),
@@ -59,7 +59,9 @@ const ROWS: [(&str, Metric); 55] = [
     ("writes that fencing tokens rejected", Metric::RejectedWrites),
     ("messages per second", Metric::MessagesPerSecond),
     ("  busiest node, busiest second", Metric::MessagesPeakPerSecond),
+    ("  between regions", Metric::MessagesBetweenRegionsPerSecond),
     ("bytes per second", Metric::BytesPerSecond),
+    ("  between regions", Metric::BytesBetweenRegionsPerSecond),
     ("load of busiest / average node", Metric::LoadImbalance),
     ("messages blocked by a partition", Metric::MessagesBlocked),
     ("messages dropped by full queues", Metric::MessagesDropped),

@@ -9,7 +9,7 @@ use crate::answers::alternatives::{
 };
 use crate::answers::formats::chart::Chart;
 use crate::answers::formats::{Block, Report, Section};
-use crate::answers::setup::{author_notes, list_text};
+use crate::answers::setup::{author_notes, list_text, places_text};
 use crate::model::scenario::Scenario;
 use crate::model::sweep::SweepAxis;
 
@@ -67,7 +67,7 @@ impl SweepReport {
         let settings = Alternatives { noun: "setting", is_choice, columns, all: self.settings };
 
         let growth = Growth::of(&settings, &keys);
-        let (overview, more_charts) = match &growth {
+        let (mut overview, more_charts) = match &growth {
             Some(growth) => (
                 growth.overview(),
                 Vec::from_iter(chart(&settings, &keys, settings.false_positives())),
@@ -84,6 +84,10 @@ impl SweepReport {
                 )
             }
         };
+        overview.extend(
+            places_text(scenario)
+                .map(|places| Block::Note(format!("In the first cell, {places}."))),
+        );
         let names: Vec<&str> = keys.iter().map(|key| key.name).collect();
         Report {
             title: scenario.name.clone(),

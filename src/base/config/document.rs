@@ -50,6 +50,8 @@ pub enum ValueKind {
 pub struct TableEntry {
     /// Where the key comes from.
     pub key: SourceLocation,
+    /// Orders the keys of a table as they were written.
+    pub position: usize,
     /// Its value.
     pub value: Value,
 }
@@ -191,6 +193,7 @@ fn insert_at(
         ValueKind::Table(entries) => {
             let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
                 key: origin.clone(),
+                position: usize::MAX,
                 value: Value { kind: ValueKind::Table(BTreeMap::new()), origin: origin.clone() },
             });
             insert_at(&mut entry.value, rest, value, origin)
@@ -266,6 +269,7 @@ fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String
         .map(|(key, value)| {
             let entry = TableEntry {
                 key: locate(&key.span()),
+                position: key.span().start,
                 value: Value {
                     kind: read_kind(value.get_ref(), locate),
                     origin: locate(&value.span()),

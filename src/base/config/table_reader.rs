@@ -150,6 +150,16 @@ impl<'a> TableReader<'a> {
         self.entries.get(name)
     }
 
+    /// The keys of the table under `key`, in the order in which they were written.
+    pub(crate) fn keys_in(&self, key: &str) -> Vec<String> {
+        let Some(Value { kind: ValueKind::Table(entries), .. }) = self.value(key) else {
+            return Vec::new();
+        };
+        let mut keys = Vec::from_iter(entries.keys().cloned());
+        keys.sort_by_key(|key| entries[key].position);
+        keys
+    }
+
     pub(super) fn add_key<T>(&mut self, name: &'static str, key: &Key<T>) {
         self.keys.push(KnownKey { name, example: key.example, wrong_name: key.wrong_name });
     }

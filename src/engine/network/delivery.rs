@@ -9,7 +9,7 @@ use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
 };
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::cluster::{NodeId, Region};
 use crate::engine::protocol::{Degradation, FaultId};
 use crate::engine::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
 
@@ -32,6 +32,8 @@ pub(crate) struct NetworkState<'a> {
 struct NetworkExtras {
     omission: RandomSource,
     overrides: LinkOverrides,
+    /// The number of the region of each node; empty without regions.
+    regions: Vec<u32>,
     burst_states: BurstStates,
     degradations: Degradations,
 }
@@ -55,6 +57,7 @@ impl<'a> NetworkState<'a> {
         let extras = NetworkExtras {
             omission: streams.of(RandomPurpose::Omission),
             overrides: LinkOverrides::new(&network.overrides),
+            regions: regions_by_node(network.regions),
             burst_states: BurstStates::new(streams),
             degradations: Degradations::default(),
         };
@@ -177,6 +180,11 @@ impl<'a> NetworkState<'a> {
         self.link(ends, channel).transport
     }
 
+    /// Whether a link leads from one region to another. A plain network has none.
+    pub(crate) fn is_between_regions(&self, [from, to]: [NodeId; 2]) -> bool {
+        self.extras.regions.get(from.index()) != self.extras.regions.get(to.index())
+    }
+
     /// A degradation starts. Without named links it affects all links of the `affected` node.
     pub(crate) fn start_degradation(
         &mut self,
@@ -195,8 +203,8 @@ impl<'a> NetworkState<'a> {
     }
 
     fn update_is_plain(&mut self) {
-        let Network { default_link, overrides, channels, .. } = self.network;
-        let is_uniform = overrides.is_empty() && channels.is_empty();
+        let Network { default_link, overrides, channels, regions, .. } = self.network;
+        let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
         self.is_plain =
             default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
     }
@@ -212,6 +220,17 @@ impl<'a> NetworkState<'a> {
             None => &network.default_link,
         }
     }
+}
+
+fn regions_by_node(regions: &[Region]) -> Vec<u32> {
+    let nodes = regions.iter().flat_map(|region| &region.machines).map(|range| range.len()).sum();
+    let mut by_node = vec![0; nodes];
+    for (number, region) in (0..).zip(regions) {
+        for node in region.machines.iter().cloned().flatten() {
+            by_node[node as usize] = number;
+        }
+    }
+    by_node
 }
 
 impl SendAttempt {

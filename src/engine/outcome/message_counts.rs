@@ -25,6 +25,10 @@ pub struct MessageCounts {
     pub wait_times: Option<WaitTimes>,
     /// Bytes sent.
     pub bytes: u64,
+    /// Messages sent from one region to another.
+    pub between_regions: u64,
+    /// The bytes of these messages.
+    pub bytes_between_regions: u64,
     /// Messages sent in each simulated second, by kind; empty if not requested.
     pub by_second: Vec<Vec<u64>>,
     /// The node that has sent and received the most messages.

@@ -41,6 +41,22 @@ pub struct Cluster {
     pub globals: u32,
 }
 
+/// A data centre.
+#[derive(Clone, Debug)]
+pub struct Region {
+    /// Its name in the scenario.
+    pub name: String,
+    /// The numbers of its nodes of all roles.
+    pub machines: Vec<Range<u32>>,
+}
+
+impl Region {
+    /// Whether a node of any role is here.
+    pub fn contains(&self, node: NodeId) -> bool {
+        self.machines.iter().any(|range| range.contains(&node.0))
+    }
+}
+
 /// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]

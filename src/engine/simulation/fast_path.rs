@@ -415,6 +415,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                     bytes + exchange.extra_bytes,
                     &rounds.sent,
                 );
+                self.count_between_regions(
+                    [sender, link.receiver],
+                    count,
+                    bytes + exchange.extra_bytes,
+                );
                 if !link.is_up {
                     self.counters.traffic.lost[exchange.kind] += count;
                     continue;
@@ -424,6 +429,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 self.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
                 if let Some(reply) = exchange.reply {
                     self.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
+                    self.count_between_regions([link.receiver, sender], count, bytes);
                     self.counters.traffic.delivered[reply.kind] += count;
                     self.count_load(sender, &times.replied, 1, 0);
                 }

@@ -38,6 +38,18 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
+    /// Counts so many messages of one size, if they are sent to another region.
+    #[inline]
+    pub(super) fn count_between_regions(&mut self, ends: [NodeIndex; 2], count: u64, bytes: u64) {
+        if !self.setup.network.regions.is_empty()
+            && self.is_measuring()
+            && self.transit.network.is_between_regions(ends.map(|end| self.node_order.node_at(end)))
+        {
+            self.counters.traffic.between_regions += count;
+            self.counters.traffic.bytes_between_regions += count * bytes;
+        }
+    }
+
     /// A node sends or receives this many messages at each of these times. Together, those of one
     /// time have `extra_bytes` beyond the usual size.
     #[inline(always)]
@@ -79,6 +91,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
         for channel in 0..self.transit.network.channels() {
             self.count_sent(&in_flight);
+            let bytes = MESSAGE_BYTES + self.topology.extra_bytes(&in_flight.message);
+            self.count_between_regions([in_flight.from, in_flight.to], 1, bytes);
             self.log_message(channel, &in_flight, MessageStep::Sent);
             self.add_payload_reference(&in_flight);
 

@@ -27,7 +27,7 @@ crate::table! {
 
 impl Join {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        context.check_membership(&self.nodes, table);
+        context.check_membership(&mut self.nodes, table);
         self.timing.check(table, context);
         self.timing.check_nodes(Some(&self.nodes), table, context);
     }

@@ -24,7 +24,7 @@ crate::table! {
 
 impl Leave {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        context.check_membership(&self.schedule.nodes, table);
+        context.check_membership(&mut self.schedule.nodes, table);
         let (drain, lengths) = (self.drain, self.schedule.timing().duration());
         if drain > Span::ZERO
             && lengths.is_some_and(|lengths| lengths.quantile(1.0) <= drain.seconds())

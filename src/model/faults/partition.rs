@@ -127,7 +127,8 @@ impl FromValue<FaultReadContext<'_>> for Groups {
             if let Some(other) = earlier.find(|other| other.overlaps(group)) {
                 let (other, group) = (other.joined_names(), group.joined_names());
                 let reason = format!("`{other}` and `{group}` have a node in common");
-                let help = "put each node into one group, or use two [[faults]] tables";
+                let help = "put each node into one group, or use two [[faults]] tables; a region \
+                    includes its monitors, and cluster.monitors_in places them";
                 return position.report_with_help(&items[number], reason, help);
             }
         }

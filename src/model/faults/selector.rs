@@ -161,6 +161,18 @@ impl Target {
         }
     }
 
+    /// If it only names regions, it stands for their members from now on.
+    pub(super) fn leave_out_observers_of_regions(&mut self, cluster: Cluster) {
+        if let Selection::Together(ranges) = &mut self.selection
+            && self.names.iter().all(|name| name.starts_with("region:"))
+        {
+            ranges.retain_mut(|range| {
+                range.end = range.end.min(cluster.members);
+                range.start < range.end
+            });
+        }
+    }
+
     pub(super) fn is_all_at_once(&self) -> bool {
         self.selection == Selection::AllAtOnce
     }
@@ -318,7 +330,7 @@ fn parse_selector(
             if let Some(share) = name.strip_prefix("random:") {
                 random(share.trim(), value, advice.context.cluster, position).map(Selection::Random)
             } else if let Some(name) = name.strip_prefix("region:") {
-                region(name.trim(), value, advice, position).map(nodes)
+                region(name.trim(), value, advice, position).map(Selection::Together)
             } else if let Some((first, last)) = name.split_once("..") {
                 range(name, (first.trim(), last.trim()), value, advice, position).map(nodes)
             } else {
@@ -387,12 +399,12 @@ fn region(
     value: &Value,
     advice: &SelectorAdvice<'_>,
     position: &ValuePosition<'_>,
-) -> Option<Range<u32>> {
+) -> Option<Vec<Range<u32>>> {
     let regions = advice.context.regions?;
-    if let Some((_, members)) = regions.iter().find(|(region, _)| region == name) {
-        return Some(members.clone());
+    if let Some(region) = regions.iter().find(|region| region.name == name) {
+        return Some(merge_ranges(region.machines.clone()));
     }
-    let known: Vec<&str> = regions.iter().map(|(region, _)| region.as_str()).collect();
+    let known: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
     let help = match (closest_match(name, known.iter().copied()), known.is_empty()) {
         (Some(closest), _) => format!("did you mean \"region:{closest}\"?"),
         (None, true) => "name the regions: [cluster] regions = { eu = 200, us = 300 }".to_owned(),

@@ -76,9 +76,9 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
             "ClockDrift { ppm: -150.0 }",
         ),
         (
-            "kind = 'partition'\ngroups = ['region:eu', ['n4..n5', 'n7', 'm0']]",
+            "kind = 'partition'\ngroups = ['region:eu', ['n4..n5', 'n7', 'm1']]",
             "Network",
-            "Partition(NetworkPartition { sides: [[0..4], [4..6, 7..8, 10..11]], direction: Both \
+            "Partition(NetworkPartition { sides: [[0..4, 10..11], [4..6, 7..8, 11..12]], direction: Both \
              })",
         ),
         (
@@ -94,12 +94,12 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'partition'\nisolate = 'region:us'\ndirection = 'in'",
             "Network",
-            "Partition(NetworkPartition { sides: [[4..10]], direction: In })",
+            "Partition(NetworkPartition { sides: [[4..10, 11..12]], direction: In })",
         ),
         (
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
-            "Degradation(Degradation { links: ToAndFrom([4..10]), loss: 0.2, latency_factor: 1.0, \
+            "Degradation(Degradation { links: ToAndFrom([4..10, 11..12]), loss: 0.2, latency_factor: 1.0, \
              added_latency: Span(0) })",
         ),
         (

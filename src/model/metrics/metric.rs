@@ -242,6 +242,10 @@ metrics! {
     MessagesPeakPerSecond "messages_peak_per_s" =>
         always(Mean(|run| Some(run.traffic.busiest_second_messages as f64))),
     BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
+    MessagesBetweenRegionsPerSecond "messages_between_regions_per_s" =>
+        with_regions(Ratio(|run| (run.traffic.between_regions as f64, run.counted_s))),
+    BytesBetweenRegionsPerSecond "bytes_between_regions_per_s" =>
+        with_regions(Ratio(|run| (run.traffic.bytes_between_regions as f64, run.counted_s))),
     BusiestNodeMessagesPerSecond "busiest_node_messages_per_s" =>
         always(Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s))),
     BusiestNodeBytesPerSecond "busiest_node_bytes_per_s" =>
@@ -330,6 +334,11 @@ fn always(formula: MetricFormula) -> Definition {
 /// A metric for clusters where messages wait in a queue.
 fn with_queues(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.traffic.wait_times.is_some())
+}
+
+/// A metric for clusters in several regions.
+fn with_regions(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.possible.several_regions)
 }
 
 /// A metric for events that recur, so that a longer run has more of them.

@@ -48,6 +48,8 @@ pub struct PossibleEvents {
     pub partitions: bool,
     /// Nodes can be paused.
     pub pauses: bool,
+    /// Messages can go from one region to another.
+    pub several_regions: bool,
     /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of
     /// the run.
     pub one_off_fault: bool,

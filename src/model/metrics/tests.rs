@@ -81,6 +81,7 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         dissemination: true,
         partitions: true,
         pauses: true,
+        several_regions: true,
         one_off_fault: false,
         stands_for_long_term: false,
     };
@@ -136,6 +137,7 @@ fn counts_by_cause_add_up_to_the_total() {
         dissemination: true,
         partitions: true,
         pauses: true,
+        several_regions: true,
         one_off_fault: false,
         stands_for_long_term: false,
     };

@@ -15,6 +15,7 @@ use crate::base::units::time::Span;
 use crate::engine::network::tcp::{ConnectionPolicy, DisconnectPolicy};
 use crate::engine::network::{LinkOverride, Network, Transport};
 use crate::engine::protocol::Properties;
+use crate::engine::protocol::cluster::Region;
 use crate::model::faults::{FaultReadContext, NodeSet};
 pub(crate) use delivery::DeliveryConfig;
 
@@ -37,6 +38,8 @@ crate::table! {
         pub on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
         /// How many channels must deliver heartbeats for a node to be trusted.
         pub required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
+        /// Other properties for all links between two regions, in both directions.
+        pub between_regions: Option<DeliveryConfig> = optional(),
         /// Links with other properties. If several match a link, the last one applies.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub links: Vec<LinkConfig> = config::default(Vec::new())
@@ -45,6 +48,9 @@ crate::table! {
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub channels: Vec<ChannelConfig> = config::default(Vec::new())
             .at_most(Network::MAX_CHANNELS as u32),
+        /// Where the machines are.
+        #[serde(skip)]
+        pub regions: Vec<Region> => context.nodes.regions.unwrap_or_default().to_vec(),
     }
     check NetworkConfig::check;
 }
@@ -123,6 +129,11 @@ impl NetworkConfig {
         self.check_connections(table, context);
         if self.on_disconnect.is_some() {
             self.check_disconnect_policy(table, context);
+        }
+        let limit = Network::MAX_OVERRIDES;
+        if self.between_regions.is_some() && self.regions.len() + self.links.len() > limit {
+            let reason = format!("there can be only {limit} regions and links together");
+            table.report("between_regions", reason, "use fewer of them");
         }
     }
 
@@ -219,10 +230,11 @@ impl NetworkConfig {
                 format!("required_channels is {required}, but there are only {count} channels");
             table.report("required_channels", reason, format!("write a number from 1 to {count}"));
         }
-        if !self.links.is_empty() {
+        if self.has_special_links() {
+            let key = if self.links.is_empty() { "between_regions" } else { "links" };
             table.report(
                 "channels",
-                "`channels` and `links` cannot be used together",
+                format!("`channels` and `{key}` cannot be used together"),
                 "keep one of them",
             );
         }
@@ -247,6 +259,14 @@ impl NetworkConfig {
 
     /// The network for the engine.
     pub(crate) fn to_network(&self) -> Network<'_> {
+        let out_of_regions = self.regions.iter().filter_map(|region| {
+            let others = self.regions.iter().filter(|other| other.name != region.name);
+            Some(LinkOverride {
+                link: self.between_regions.as_ref()?.to_engine(),
+                from: region.machines.clone(),
+                to: others.flat_map(|other| other.machines.clone()).collect(),
+            })
+        });
         let links = self.links.iter().map(|link| LinkOverride {
             from: link.from.ranges(),
             to: link.to.ranges(),
@@ -254,7 +274,8 @@ impl NetworkConfig {
         });
         Network {
             default_link: self.default.to_engine(),
-            overrides: links.collect(),
+            overrides: out_of_regions.chain(links).collect(),
+            regions: &self.regions,
             channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
             required_channels: self.required_channels.unwrap_or(1),
             connections: self.connections(),
@@ -280,8 +301,14 @@ impl NetworkConfig {
         let links = self.links.iter().map(|link| &link.delivery);
         default
             .into_iter()
+            .chain(&self.between_regions)
             .chain(links)
             .chain(self.channels.iter().map(|channel| &channel.delivery))
+    }
+
+    /// Whether some links have other properties than the rest.
+    pub(crate) fn has_special_links(&self) -> bool {
+        !self.links.is_empty() || self.between_regions.is_some()
     }
 
     /// Whether any link or channel sends lost messages again.
@@ -303,7 +330,7 @@ impl NetworkConfig {
     pub(crate) fn describe_latency(&self) -> String {
         if self.channels.is_empty() {
             let exceptions =
-                if self.links.is_empty() { "" } else { "; some links have their own latency" };
+                if self.has_special_links() { "; some links have their own latency" } else { "" };
             return format!("{}{exceptions}", self.default.latency);
         }
         let channels = self

@@ -16,7 +16,7 @@ impl Scenario {
         selectors: &str,
     ) -> Result<Vec<Range<u32>>, Error> {
         let loader = FileLoader::from(std::path::Path::new(""));
-        let regions = Some(&self.members.regions[..]);
+        let regions = Some(&self.network.regions[..]);
         let (cluster, has_leader, duration) =
             (self.cluster(), self.topology_properties().elects_leader, self.duration);
         let context = FaultReadContext {

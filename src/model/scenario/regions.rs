@@ -69,6 +69,27 @@ impl Serialize for Regions {
     }
 }
 
+/// The name of a region, or a list of them.
+#[derive(Serialize)]
+pub(super) struct RegionNames(pub(super) Vec<String>);
+
+impl<C> FromValue<C> for RegionNames {
+    fn value_type() -> ValueType {
+        let name = ValueType::Text { noun: "name", pattern: Some(NAME_PATTERN) };
+        ValueType::AnyOf(vec![name.clone(), name.list(1)])
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<RegionNames> {
+        match &value.kind {
+            ValueKind::Text(name) => Some(RegionNames(vec![name.clone()])),
+            ValueKind::List(names) if !names.is_empty() => {
+                position.read(value, context).map(RegionNames)
+            }
+            _ => position.mismatch(value, <RegionNames as FromValue>::value_type()),
+        }
+    }
+}
+
 /// Whether this is a valid name for a region or a channel. Both appear in column names, regions
 /// also in selectors.
 pub(super) fn is_name(name: &str) -> bool {

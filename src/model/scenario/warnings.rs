@@ -322,11 +322,11 @@ mod tests {
     #[test]
     fn an_observer_outside_all_partition_groups_causes_a_warning() {
         let groups = |groups: &str| format!("kind = 'partition'\ngroups = {groups}");
-        let (eu, us) = ("\"region:eu\"", "\"region:us\"");
+        let (eu, us) = ("\"n0..n3\"", "\"n4..n9\"");
         for (topology, fault, ungrouped) in [
             (
                 "kind = 'centralized'",
-                groups("['region:eu', 'region:us']"),
+                groups("['n0..n3', 'n4..n9']"),
                 Some(("m0 is", format!("[[{eu}, \"m0\"], {us}]"))),
             ),
             (
@@ -345,10 +345,11 @@ mod tests {
             ("kind = 'centralized', monitors = 3", groups("['n0', ['n1', 'monitors']]"), None),
             (
                 "kind = 'hierarchical'",
-                groups("['region:eu', 'region:us']"),
+                groups("['n0..n3', 'n4..n9']"),
                 Some(("coordinators, g0 are", format!("[[{eu}, \"coordinators\", \"g0\"], {us}]"))),
             ),
-            ("kind = 'hierarchical'", groups("['region:eu', ['globals', 'coordinators']]"), None),
+            ("kind = 'hierarchical'", groups("['n0..n3', ['globals', 'coordinators']]"), None),
+            ("kind = 'hierarchical'", groups("['region:eu', 'region:us']"), None),
             ("kind = 'peers'", groups("['n0', 'n1']"), None),
             ("kind = 'centralized'", "kind = 'partition'\nisolate = 'n3'".to_owned(), None),
         ] {

@@ -63,10 +63,7 @@ fn read_cases(entry: &TableEntry, diagnostics: &Diagnostics) -> Vec<NamedCase> {
     }
     let mut named: Vec<(&String, &TableEntry)> = entries.iter().collect();
     // The keys of a table are sorted by name, so the order of the file is restored here.
-    named.sort_by_key(|(_, entry)| match entry.key {
-        SourceLocation::File { start, .. } => (0, start),
-        _ => (1, 0),
-    });
+    named.sort_by_key(|(_, entry)| entry.position);
     let read = |(name, entry): (&String, &TableEntry)| read_case(name, entry, diagnostics);
     named.into_iter().filter_map(read).collect()
 }

@@ -29,7 +29,7 @@ pub(super) fn extract_sweep(
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
     let (mut raw_axes, mut filters, mut named_cases) = (Vec::new(), Vec::new(), Vec::new());
-    if let Some(TableEntry { key, value }) = &table {
+    if let Some(TableEntry { key, value, .. }) = &table {
         match &value.kind {
             ValueKind::Table(entries) => {
                 let axes =

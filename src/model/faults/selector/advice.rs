@@ -39,7 +39,7 @@ impl SelectorAdvice<'_> {
     /// The selector that `word` is probably meant to be.
     pub(super) fn closest(&self, word: &str) -> Option<String> {
         let mut regions = self.context.regions.unwrap_or_default().iter();
-        if regions.any(|(region, _)| region == word) {
+        if regions.any(|region| region.name == word) {
             return Some(format!("region:{}", printable(word)));
         }
         let words = self.words();
@@ -50,7 +50,7 @@ impl SelectorAdvice<'_> {
     pub(super) fn words(&self) -> Vec<String> {
         let FaultReadContext { cluster, regions, has_leader, .. } = *self.context;
         let allows_random = ["nodes", "isolate"].contains(&self.key) && !self.in_list;
-        let region = regions.and_then(|regions| regions.first()).map(|(region, _)| region.as_str());
+        let region = regions.and_then(|regions| regions.first()).map(|region| region.name.as_str());
         let words = [
             (true, "all".to_owned()),
             (allows_random, "each".to_owned()),
