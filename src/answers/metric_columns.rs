@@ -179,12 +179,13 @@ const MAIN_METRICS: [Metric; 26] = [
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would
 /// mislead then.
-const CONDITIONAL_COLUMNS: [(Metric, Metric); 11] = [
+const CONDITIONAL_COLUMNS: [(Metric, Metric); 12] = [
     (Metric::DetectedMean, Metric::Undetected),
     (Metric::StuckDown, Metric::StuckDown),
     (Metric::Leaderless, Metric::Leaderless),
     (Metric::TwoLeaders, Metric::TwoLeaders),
     (Metric::SplitBrain, Metric::SplitBrain),
+    (Metric::SilentRegions, Metric::SilentRegions),
     (Metric::UnfinishedFailovers, Metric::UnfinishedFailovers),
     (Metric::UnnoticedLeaves, Metric::UnnoticedLeaves),
     (Metric::FailedRequestsPerMonthDeployment, Metric::FailedRequestsPerMonthDeployment),

@@ -9,6 +9,7 @@ pub(super) mod files;
 mod headline;
 mod membership;
 mod metrics;
+mod regions;
 #[cfg(test)]
 mod tests;
 

@@ -174,6 +174,7 @@ impl Scorer {
         let outcome = Outcome {
             unmonitored_nanos: watched.then_some(0),
             split_brain_nanos: can_split.then_some(0),
+            silent_regions: (cluster.globals > 0).then(Default::default),
             ..Outcome::default()
         };
         Scorer {

@@ -81,6 +81,7 @@ impl RunReport<'_> {
                     format!("{} node-seconds per run without an observer", per_run(total))
                 }),
             ),
+            ("silent regions", self.silence_fact()),
             ("flaps", self.flaps_fact()),
             (
                 "overload",
@@ -261,12 +262,6 @@ impl RunReport<'_> {
             short_number(messages),
             byte_rate(self.value(Metric::BytesPerSecond)?)
         ))
-    }
-
-    fn regions_fact(&self) -> Option<String> {
-        let messages = short_number(self.value(Metric::MessagesBetweenRegionsPerSecond)?);
-        let bytes = byte_rate(self.value(Metric::BytesBetweenRegionsPerSecond)?);
-        Some(format!("{messages} messages/s, {bytes}"))
     }
 
     fn changes(&self) -> Option<String> {

@@ -13,6 +13,7 @@ use crate::engine::protocol::FaultEvent;
 use crate::engine::rng::RandomStreams;
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::metrics::{Metric, RunRecord};
+use crate::model::topologies::hierarchical::SilentRegion;
 
 /// What a scenario is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,6 +114,7 @@ impl RunReport<'_> {
             // Crashes that are never detected say the same more directly.
             self.unwatched_sentence().filter(|_| question != Question::Undetected),
             self.stuck_sentence(),
+            self.silence_sentence(),
         ];
         sentences.splice(..0, alarms.into_iter().flatten());
         if let Some(rate) = self.long_term() {
@@ -269,6 +271,8 @@ impl RunReport<'_> {
         let cause = match self.main_cause() {
             // Most wrong opinions stay those of a few nodes, so their cause says little.
             _ if self.is_by_majority() => String::new(),
+            // A global monitor does not know why a region is silent.
+            _ if self.reaction_to_silence() == Some(SilentRegion::Dead) => String::new(),
             Some((cause, 1.0)) => format!(", because of {cause}"),
             Some((cause, _)) => format!(", mostly because of {cause}"),
             None => ", for several reasons".to_owned(),

@@ -10,9 +10,9 @@ use super::{
     event_lines, format_duration, format_time,
 };
 use crate::base::units::time::{Span, Time};
-use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
+use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::{Authority, Capacity, FaultEffect, Opinion};
 use crate::model::detectors::{in_one_unit, rounded_up};
 
@@ -51,7 +51,7 @@ pub(super) fn explain_wrong_opinion(
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
-        own_doing(context, start, &subject)
+        special_cause(context, start, &subject)
             .unwrap_or_else(|| cause_text(cause, &observer, &subject)),
     );
     let title = format!(
@@ -84,6 +84,19 @@ fn has_given_up(context: &IncidentContext<'_>, now: Time) -> bool {
             .any(|logged| logged.at == now && matches!(logged.event, Event::ConnectionClosed(_)))
 }
 
+/// Whether a global monitor has come to its opinion at this time without a report.
+fn is_for_silent_region(context: &IncidentContext<'_>, now: Time) -> bool {
+    let is_own = |change: &OpinionChange| {
+        let observer = change.pair.observer;
+        context.is_observer(observer)
+            && context.scenario.cluster().role(observer) == NodeRole::Global
+            && change.reported_by.is_none()
+    };
+    context.events.iter().any(|logged| {
+        logged.at == now && matches!(&logged.event, Event::OpinionChanged(change) if is_own(change))
+    })
+}
+
 /// The stall that has stopped the heartbeats or the replies of the subject at this time, if there
 /// is one.
 fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'a Period> {
@@ -92,10 +105,13 @@ fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'
         .then_some(stall)
 }
 
-/// A cause in the subject that the engine counts as a pause or as latency.
-fn own_doing(context: &IncidentContext<'_>, now: Time, subject: &str) -> Option<String> {
+/// A cause that the engine counts as a pause, as latency or as a report.
+fn special_cause(context: &IncidentContext<'_>, now: Time, subject: &str) -> Option<String> {
     if has_given_up(context, now) {
         return Some(format!("{subject} closed its connection"));
+    }
+    if is_for_silent_region(context, now) {
+        return Some("its region was silent".to_owned());
     }
     silencing_stall(context, now).map(|_| format!("the application of {subject} stalled"))
 }
@@ -133,6 +149,9 @@ impl WrongOpinionExplanation<'_, '_> {
                  before {} did.",
                 self.subject, self.observer
             )];
+        }
+        if is_for_silent_region(self.context, self.wrong_opinion.start) {
+            return vec!["No report of its coordinator arrived in time. A global monitor cannot tell a region that is cut off from a dead one, and silent_region = \"dead\" takes it for dead.".to_owned()];
         }
         let reason = match self.wrong_opinion.cause {
             Cause::ReportedByOther => return vec![self.relayed()],

@@ -267,6 +267,8 @@ pub struct Outcome {
     pub restarts: Option<Restarts>,
     /// `None` if no node leaves or joins as planned.
     pub leaves_and_joins: Option<LeavesAndJoins>,
+    /// How long regions had been silent when a global monitor noticed it; `None` without one.
+    pub silent_regions: Option<Durations>,
     /// Set if the counts and times of living nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
     /// A hash of all results, including wrong opinions that are not recorded in detail.

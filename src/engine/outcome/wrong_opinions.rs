@@ -75,7 +75,14 @@ impl Scorer {
     pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
         self.assert_can_have_opinion(pair);
         if !self.counts(pair.subject) {
-            return; // For example, a monitor that watches another monitor.
+            // An observer has lost another one. In a hierarchy, that is the coordinator of a
+            // region.
+            if let Some(silences) = &mut self.outcome.silent_regions
+                && now >= self.count_from
+            {
+                silences.extend(evidence.last_heartbeat.map(|last_report| now - last_report));
+            }
+            return;
         }
         self.declaring_observers.insert(pair.observer, ());
         let is_flap = match self.last_opinion(pair) {

@@ -146,6 +146,10 @@ metrics! {
     // Without a leader, no member is monitored. `leaderless_s` already counts this time.
     Unmonitored "unmonitored_s" => always(Sum(|run| run.unmonitored_s()))
         .only_if(|run| run.outcome.unmonitored_nanos.is_some() && run.outcome.leadership.is_none()),
+    SilentRegions "silent_regions" => always(RareCount(|run| run.silent_regions().count))
+        .only_if(|run| run.outcome.silent_regions.is_some()),
+    SilenceNoticedMean "silence_noticed_s_mean" =>
+        always(Ratio(|run| run.silent_regions().seconds_and_count())),
     Leaderless "leaderless_s" =>
         with_leader(Sum(|run| run.leadership().leaderless_nanos as f64 / NANOS_PER_S)),
     TwoLeaders "two_leaders_s" =>

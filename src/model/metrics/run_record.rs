@@ -8,7 +8,7 @@ use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{
-    Cause, CrashOutcome, Leadership, LeavesAndJoins, Outcome, Restarts,
+    Cause, CrashOutcome, Durations, Leadership, LeavesAndJoins, Outcome, Restarts,
 };
 use crate::engine::simulation::EngineOutput;
 use crate::model::clients::{ClientOutcome, Collapse};
@@ -179,6 +179,11 @@ impl RunRecord {
     /// Results about planned leaves and joins.
     pub fn leaves_and_joins(&self) -> LeavesAndJoins {
         self.outcome.leaves_and_joins.unwrap_or_default()
+    }
+
+    /// The silences of regions that global monitors have noticed.
+    pub(crate) fn silent_regions(&self) -> Durations {
+        self.outcome.silent_regions.unwrap_or_default()
     }
 
     /// What clients experienced.

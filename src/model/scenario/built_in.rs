@@ -113,6 +113,7 @@ const SUBJECTS: &[Subject] = &[
             "topologies/swim",
             "topologies/swim-lifeguard",
             "topologies/hierarchical",
+            "topologies/data-centres",
             "topologies/leader",
             "topologies/leader-tight",
             "topologies/raft-paper",

@@ -25,7 +25,7 @@ use crate::engine::protocol::{
     Authority, Capacity, Context, ObserverGroup, Opinion, PayloadId, Properties, Topology, Watches,
 };
 pub(crate) use coordinator::Coordinator;
-pub(crate) use global::Global;
+pub(crate) use global::{Global, SilentRegion};
 use uplink::{Reporting, Uplink};
 
 crate::table! {
@@ -47,6 +47,9 @@ crate::table! {
         /// How coordinators report.
         uplink: Uplink = optional::<Uplink>()
             => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
+        /// What a global monitor does with the nodes of a region that no longer reports: it keeps
+        /// its last opinion of them, or declares them dead.
+        pub silent_region: SilentRegion = default(SilentRegion::Keep),
         #[serde(skip)]
         capacity: Option<Capacity> => context.capacity,
         #[serde(skip)]

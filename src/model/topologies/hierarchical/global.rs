@@ -1,13 +1,29 @@
 //! A global monitor. It learns from coordinators which members are dead, and watches the
 //! coordinators itself.
 
+use serde::{Deserialize, Serialize};
+
 use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
+use crate::base::config::Keyword;
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{Context, SuspicionReason};
 use crate::model::topologies::shared::quorum::{QuorumState, Vote};
+
+/// A region that has crashed is as silent as one that is cut off. So each policy is wrong for one
+/// of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SilentRegion {
+    /// The crash of a whole region is never detected.
+    Keep,
+    /// A partition or the crash of a coordinator makes each node of the region a false positive.
+    Dead,
+}
+
+impl Keyword for SilentRegion {}
 
 /// The state of a global monitor.
 #[derive(Clone, Debug)]
@@ -117,8 +133,7 @@ impl Global {
         }
     }
 
-    /// Declares a coordinator dead if its report is late. The members of its region keep their
-    /// status.
+    /// Declares a coordinator dead if its report is late. The policy decides about its members.
     pub(super) fn on_report_timeout(
         &mut self,
         config: &Hierarchical,
@@ -139,6 +154,15 @@ impl Global {
             region.last_coordinator,
             SuspicionReason::Silence(region.last_report_at),
         );
+
+        if config.silent_region == SilentRegion::Dead {
+            // It counts like a report that lists all members, so the next true report corrects it.
+            let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
+            for (subject, dead) in region.reported_deaths.apply_list(context.now(), &members, false)
+            {
+                self.adopt_opinion(config, context, Vote { subject, dead });
+            }
+        }
     }
 
     /// A coordinator has sent the list of all dead members.
