@@ -21,9 +21,11 @@ use crate::base::units::numbers::{counted, format_number, short_duration, sort_b
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
+use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::Opinion;
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::observers::Authority;
 use crate::model::scenario::Scenario;
 
 /// The maximum number of observers per lane.
@@ -37,6 +39,8 @@ pub(crate) struct Timeline<'a> {
     run: u32,
     nodes: Vec<NodeId>,
     histories: NodeHistories,
+    /// Set if the majority decides. No node knows its verdicts, so they are not among the events.
+    majority: Option<History>,
     /// The end of the recorded events, in seconds.
     end: f64,
     /// The node whose crash is shown close up, and the times of its last heartbeats.
@@ -61,7 +65,9 @@ impl<'a> Timeline<'a> {
         run: u32,
         nodes: Vec<NodeId>,
         log: &RecordedEvents,
+        history: Option<History>,
     ) -> Timeline<'a> {
+        let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
         let end = log
             .events
             .last()
@@ -77,6 +83,7 @@ impl<'a> Timeline<'a> {
             run,
             nodes,
             histories,
+            majority: history.filter(|_| is_by_majority),
             end: end.since_start().seconds(),
             crash: last_heartbeats(log),
         }
@@ -330,11 +337,12 @@ impl<'a> Timeline<'a> {
         states
     }
 
-    /// What observers think of a node. Where a protocol decides, the opinion of one observer is
-    /// only a suspicion.
+    /// What observers think of a node. Where a protocol or the majority decides, the opinion of one
+    /// observer is only a suspicion.
     fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
         let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
-        let each_decides = self.scenario.topology_properties().authority.counts_opinions();
+        let each_decides = self.scenario.topology_properties().authority.counts_opinions()
+            && self.majority.is_none();
         let crashes = problems.iter().filter(|fault| {
             fault.value.node == node
                 && matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Away)
@@ -352,19 +360,23 @@ impl<'a> Timeline<'a> {
                 each_decides && range.value.opinion == Opinion::Dead,
             )
         });
-        let shown = verdicts.chain(opinions).filter(move |(pair, TimeRange { from, until }, _)| {
-            pair.subject == node && *from < window.until && *until > window.from
-        });
-        shown.map(move |(pair, TimeRange { from, until }, dead)| {
+        let of_observers = verdicts
+            .chain(opinions)
+            .filter(move |(pair, ..)| pair.subject == node)
+            .map(|(pair, period, dead)| (self.scenario.node_name(pair.observer), period, dead));
+        let of_majority =
+            self.majority.iter().flat_map(move |history| history.marked_down(node)).map(|period| {
+                let (from, until) = (period.start.seconds(), period.end.seconds().min(self.end));
+                ("The majority".to_owned(), TimeRange { from, until }, true)
+            });
+
+        let shown = of_majority
+            .chain(of_observers)
+            .filter(move |(_, period, _)| period.from < window.until && period.until > window.from);
+        shown.map(move |(observer, TimeRange { from, until }, dead)| {
             let wrong =
                 !crashes.iter().any(|(crash, by_action)| justifies(*crash, *by_action, from));
-            OpinionPeriod {
-                observer: self.scenario.node_name(pair.observer),
-                from,
-                until,
-                dead,
-                wrong,
-            }
+            OpinionPeriod { observer, from, until, dead, wrong }
         })
     }
 }

@@ -20,6 +20,7 @@ use crate::engine::event_log::{
     TimedEvent,
 };
 use crate::engine::network::partitions::Partitions;
+use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::{
     Cause, CrashRecord, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
 };
@@ -40,6 +41,8 @@ pub(crate) struct Incident<'a> {
     pub kind: IncidentKind<'a>,
     /// The outcome of the run.
     pub outcome: &'a Outcome,
+    /// What happened to its nodes, if the majority decides.
+    pub history: Option<&'a History>,
 }
 
 /// A wrong opinion or a crash.

@@ -182,10 +182,6 @@ pub(crate) fn timeline<'a>(
         run,
         &run_in_detail(scenario, run, None, control)?.outcome,
     );
-    Some(Timeline::new(
-        scenario,
-        run,
-        nodes,
-        &run_in_detail(scenario, run, Some(filter), control)?.event_log,
-    ))
+    let output = run_in_detail(scenario, run, Some(filter), control)?;
+    Some(Timeline::new(scenario, run, nodes, &output.event_log, output.history))
 }

@@ -1,5 +1,7 @@
 //! `why`: explains one wrong opinion, or how one crash was detected.
 
+use std::sync::Arc;
+
 use super::{ScenarioInput, Session};
 use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::run_in_detail;
@@ -7,7 +9,11 @@ use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;
 use crate::answers::{Incident, IncidentKind};
 use crate::base::error::Error;
-use crate::engine::outcome::run_outcome::Outcome;
+use crate::base::units::time::Time;
+use crate::engine::event_log::EventFilter;
+use crate::engine::outcome::history::History;
+use crate::engine::outcome::run_outcome::{Cause, Outcome};
+use crate::engine::protocol::observers::Authority;
 use crate::model::scenario::Scenario;
 
 /// In runs with more events, suggestions are not tested, because that would take too long.
@@ -34,9 +40,19 @@ pub(super) fn why(
     let control = session.control_single_runs(scenario, 2)?;
     let simulate =
         |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
-    let outcome = &simulate(None)?.outcome;
-    let (number, kind) = subject.find(outcome, run)?;
-    let incident = Incident { scenario, run, number, kind, outcome };
+    // Only the history has the verdicts of a majority. A run keeps it if it has an event log.
+    let no_events = EventFilter {
+        from: Time::ZERO,
+        until: Time::ZERO,
+        max_events: 0,
+        selects: Arc::new(|_| false),
+    };
+    let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
+    let output = simulate(is_by_majority.then_some(no_events))?;
+    let (outcome, history) =
+        (&output.outcome, if is_by_majority { output.history.as_ref() } else { None });
+    let (number, kind) = subject.preferring_verdicts(outcome, history).find(outcome, run)?;
+    let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
     let is_expensive = RunCost::of(scenario).events > MAX_EVENTS_TO_TRY;
@@ -95,6 +111,15 @@ impl Subject {
             (Some(_), Some(_)) => Err(Error::invalid("only one event can be explained at a time")
                 .with_help("give either `wrong_opinion` or `crash`")),
         }
+    }
+
+    /// Most wrong opinions of single nodes do no harm, so one that the majority shared comes first.
+    fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Subject {
+        let (Subject::First, Some(history)) = (self, history) else { return self };
+        let shared = outcome.wrong_opinions.iter().position(|opinion| {
+            opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
+        });
+        shared.map_or(self, |position| Subject::WrongOpinion(position + 1))
     }
 
     /// The incident and its number.

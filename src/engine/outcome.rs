@@ -168,9 +168,7 @@ impl Scorer {
             (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
-        // There cannot be two majorities.
-        let can_split =
-            cluster.members == cluster.nodes() && properties.authority != Authority::Majority;
+        let can_split = cluster.members == cluster.nodes();
         let outcome = Outcome {
             unmonitored_nanos: watched.then_some(0),
             split_brain_nanos: can_split.then_some(0),

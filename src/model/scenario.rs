@@ -18,7 +18,6 @@ mod time_scale;
 mod traffic;
 mod warnings;
 
-use std::ops::Range;
 use std::path::Path;
 
 use serde::Serialize;
@@ -31,7 +30,6 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::VerdictPolicy;
-use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{Load, Properties};
 use crate::engine::simulation::RestartPolicy;
@@ -46,7 +44,6 @@ pub(crate) use expectations::Expectation;
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 use parameters::NotSimulated;
 pub(crate) use parameters::{Parameter, ParameterRole, Rule, resolve as resolve_parameters};
-use regions::Regions;
 pub(crate) use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::full_path;
 pub(crate) use time_scale::TimeScale;

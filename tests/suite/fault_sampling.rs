@@ -25,9 +25,15 @@ const CLUSTERS: [(&str, &[&str]); 12] = [
     ("peers", &["topology={kind='peers',quorum=3}", TIMEOUT, "cluster={nodes=5}"]),
     ("pairs", &["topology={kind='pairs'}", TIMEOUT]),
     ("phi", &["topology={kind='pairs'}", "detector={kind='phi',acceptable_pause='2s'}"]),
-    ("gossip", &["topology={kind='gossip',fanout=2}", "detector={kind='timeout',timeout='7s'}"]),
+    (
+        "gossip",
+        &[
+            "topology={kind='gossip',verdict_by='first',fanout=2}",
+            "detector={kind='timeout',timeout='7s'}",
+        ],
+    ),
     // Otherwise a long outage splits the cluster for the rest of a long run.
-    ("swim", &["topology={kind='swim',gossip_to_dead='1h'}"]),
+    ("swim", &["topology={kind='swim',verdict_by='first',gossip_to_dead='1h'}"]),
     ("hierarchical", &["topology={kind='hierarchical'}", TIMEOUT, "cluster={regions={a=4,b=4}}"]),
     (
         "three globals",
@@ -292,8 +298,8 @@ fn gossip_that_misses_a_node_by_chance_counts_over_tcp_too() {
     for seed in 2..=4 {
         let text = format!(
             "seed = {seed}\ncluster.nodes = 5\nconditions = 'zone'\nnetwork.transport = 'tcp'\n\
-             topology = {{ kind = 'gossip', interval = '500ms', fanout = 1, seeds = 2, avoid = \
-             'nobody', jitter = [-0.1, 0.2] }}\n\
+             topology = {{ kind = 'gossip', verdict_by = 'first', interval = '500ms', fanout = 1, \
+             seeds = 2, avoid = 'nobody', jitter = [-0.1, 0.2] }}\n\
              detector = {{ kind = 'timeout', timeout = '4500ms' }}\nverdict.confirm_after = '1s'"
         );
         let scenario = Scenario::read(&Document::parse("test", &text).expect(&text), Path::new(""))

@@ -171,7 +171,8 @@ fn the_rate_includes_a_fault_that_follows_itself() {
 #[ignore = "long: run by .ci/all"]
 fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
     let scenario = "duration = '1h'\nreplications = 5\ncluster.nodes = 16\n\
-        topology = { kind = 'swim', probe_timeout = '200ms', gossip_to_dead = '1h' }\n\
+        topology = { kind = 'swim', verdict_by = 'first', probe_timeout = '200ms', \
+        gossip_to_dead = '1h' }\n\
         network = { loss = 0.01, transport = 'tcp' }\n\
         faults = [{ kind = 'replay', nodes = 'n1..n3', period = '1m', events = [{ kind = 'outage', \
         at = '8s', for = '4s' }] }]";
@@ -246,7 +247,7 @@ fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
 #[test]
 fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
     let scenario = "duration = '1m'\ncluster.nodes = 300\n\
-        topology = { kind = 'gossip', follow = 'sample' }\n\
+        topology = { kind = 'gossip', verdict_by = 'first', follow = 'sample' }\n\
         detector = { kind = 'timeout', timeout = '20s' }\n\
         network.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
     assert_eq!(json(scenario, "run - --replications 3")[0]["false_positives"], 3);
@@ -396,7 +397,7 @@ fn a_partition_from_which_swim_does_not_heal_gets_a_warning() {
         [("", "2m", true), ("", "20s", false), (", reconnect_interval = '30s'", "2m", false)]
     {
         let scenario = format!(
-            "cluster.nodes = 6\ntopology = {{ kind = 'swim'{keys} }}\n\
+            "cluster.nodes = 6\ntopology = {{ kind = 'swim', verdict_by = 'first'{keys} }}\n\
              faults = [{{ kind = 'partition', isolate = 'n0..n2', at = '1m', for = '{length}' }}]"
         );
         let output = hbsim_with_input(&scenario, &["check", "-"]);

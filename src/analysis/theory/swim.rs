@@ -41,7 +41,13 @@ pub(super) fn detection_claims(
     // After several crashes fewer members probe, and a suspicion lasts longer if few members
     // confirm it.
     let is_exact = min_suspicion == max_suspicion && crashes <= 1.0;
-    let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
+    // The time until most members know is random.
+    let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
+    let [earliest, mean, latest] = claims_without_values(if is_by_majority {
+        DetectedBy::First
+    } else {
+        DetectedBy::Authority
+    });
     let sum = Sum::of("interval", interval).plus("suspicion", min_suspicion.seconds());
     Ok([
         earliest.with_sum(sum.clone().minus("latency", max_latency), PredictedValue::AtLeast),
@@ -59,9 +65,7 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
     let network = &scenario.network;
     let changes_messages =
         |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
-    if scenario.topology_properties().authority == Authority::Majority {
-        Some("the time until most members know is random".to_owned())
-    } else if network.can_lose_messages() {
+    if network.can_lose_messages() {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
     } else if 2.0 * latency_range(scenario).max > scenario.heartbeat_timing().interval.seconds() {
         Some(

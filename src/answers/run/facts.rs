@@ -53,6 +53,7 @@ impl RunReport<'_> {
                     )
                 }),
             ),
+            ("wrong opinions", self.wrong_opinions_fact()),
             ("calculated", self.calculated_fact()),
             (
                 "false downtime",
@@ -195,6 +196,14 @@ impl RunReport<'_> {
             "{per_node}; in the whole cluster {}",
             how_often(count / self.sum_over_runs(|run| run.counted_s) * 86_400.0)
         )
+    }
+
+    /// Single nodes may act on their opinions, although only that of the majority counts.
+    fn wrong_opinions_fact(&self) -> Option<String> {
+        let per_run = self.total(Metric::WrongOpinions) / self.runs();
+        (self.is_by_majority() && per_run > 0.0).then(|| {
+            format!("{} per run: a single node considers a living one dead", short_number(per_run))
+        })
     }
 
     /// The time in which false positives could occur.

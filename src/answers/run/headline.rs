@@ -113,6 +113,7 @@ impl RunReport<'_> {
             self.killed_sentence(),
             // Crashes that are never detected say the same more directly.
             self.unwatched_sentence().filter(|_| question != Question::Undetected),
+            self.no_majority_sentence(),
             self.stuck_sentence(),
             self.silence_sentence(),
         ];
@@ -165,6 +166,20 @@ impl RunReport<'_> {
             nodes => format!("{} living nodes per run stay", short_number(nodes)),
         };
         Some(format!("{nodes} marked down most of the time."))
+    }
+
+    fn no_majority_sentence(&self) -> Option<String> {
+        let members = self.scenario.cluster().members;
+        let splits_evenly = |fault: &FaultConfig| match fault {
+            FaultConfig::Partition(partition) => partition.leaves_no_majority(members),
+            _ => false,
+        };
+        // Links that lose everything are no fault. But a majority would keep its own nodes up.
+        let are_most_stuck = 2.0 * self.total(Metric::StuckDown) / self.runs() > f64::from(members);
+        let has_none = are_most_stuck && self.scenario.network.has_special_links()
+            || self.scenario.faults.iter().any(splits_evenly);
+        (has_none && self.is_by_majority() && self.total(Metric::SplitBrain) > 0.0)
+            .then(|| "The cluster is split, and no side has a majority.".to_owned())
     }
 
     /// What sentences call the failures of this scenario.
@@ -237,20 +252,26 @@ impl RunReport<'_> {
 
     /// When the first and the last node know of a crash, if these times differ.
     fn spread_sentence(&self) -> Option<String> {
-        let [first, all] =
-            [Metric::DetectionFirstMean, Metric::DetectionAllMean].map(|metric| self.value(metric));
-        let (first, all) = (first?, all?);
+        let (first, all) =
+            (self.value(Metric::DetectionFirstMean)?, self.value(Metric::DetectionAllMean)?);
+        if self.total(Metric::Undetected) > 0.0 || first >= all {
+            return None;
+        }
+        let (who, known) = match self.is_by_majority() {
+            true => ("Most nodes detect", self.value(Metric::DetectionMean)?),
+            false => ("The first node detects", first),
+        };
         let start =
-            format!("The first node detects a crash after {} on average", short_duration(first));
-        (self.total(Metric::Undetected) == 0.0 && first < all && !self.is_by_majority()).then(
-            || match all.is_finite() {
-                true => format!("{start}, the last one {} later.", short_duration(all - first)),
-                false => format!("{start}. Some crashes never become known to all nodes."),
-            },
-        )
+            format!("{who} a {} after {} on average", self.failure_noun(), short_duration(known));
+        Some(match all.is_finite() {
+            true => {
+                format!("{start}, the last one {} later.", short_duration((all - known).max(0.0)))
+            }
+            false => format!("{start}. Some crashes never become known to all nodes."),
+        })
     }
 
-    fn is_by_majority(&self) -> bool {
+    pub(super) fn is_by_majority(&self) -> bool {
         self.scenario.topology_properties().authority == Authority::Majority
     }
 

@@ -23,7 +23,7 @@ fn the_question_decides_the_answer() {
         (
             SMALL,
             &["topology.kind=gossip", "detector.timeout=9s"],
-            "The first node detects a crash after ",
+            "Most nodes detect a crash after ",
         ),
         (shipped("split-brain"), &[], "The two sides mark each other down for 5"),
         (

@@ -14,7 +14,7 @@ use crate::base::units::numbers::{counted, short_duration};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents, TimedEvent};
-use crate::engine::outcome::history::{History, Status};
+use crate::engine::outcome::history::History;
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::{Load, Opinion, Watches};
 use crate::model::clients::Routing;
@@ -191,7 +191,15 @@ impl<'a> Replay<'a> {
         let histories = NodeHistories::of(log, listed, window);
         let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
         let (run, end) = (self.record.number, seconds.until);
-        let timeline = Timeline { scenario, run, nodes: Vec::new(), histories, end, crash: None };
+        let timeline = Timeline {
+            scenario,
+            run,
+            nodes: Vec::new(),
+            histories,
+            majority: None,
+            end,
+            crash: None,
+        };
         let mut waits = self.waits(history, window);
         let node = |&node: &NodeId| {
             let (states, is_detailed) = (timeline.states(node, seconds), detailed.contains(&node));
@@ -260,9 +268,9 @@ fn verdicts(
                 && justifies(TimeRange { from, until }, by_action, time)
         })
     };
-    let marked_down = history.of(node).iter().filter(|(status, _)| *status == Status::MarkedDown);
-    marked_down
-        .map(|(_, period)| {
+    history
+        .marked_down(node)
+        .map(|period| {
             (period.start.seconds().max(window.from), period.end.seconds().min(window.until))
         })
         .filter(|(from, until)| from < until)

@@ -14,6 +14,7 @@ use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::observers::Authority;
 use crate::engine::protocol::{FaultEffect, Opinion};
 use crate::model::scenario::Scenario;
 
@@ -266,7 +267,10 @@ impl CrashExplanation<'_, '_> {
         let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
             more nodes, would help.";
         if let Some(declared) = declared {
-            let advice = if first > at {
+            let advice = if context.scenario.topology_properties().authority == Authority::Majority
+            {
+                dissemination
+            } else if first > at {
                 "Most of it was the agreement between observers. A smaller quorum, or fewer steps \
                  between the observers and the node that decides, would help."
             } else {

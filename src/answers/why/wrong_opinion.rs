@@ -41,11 +41,15 @@ pub(super) fn explain_wrong_opinion(
             && start <= period.until
     };
     let authority = context.scenario.topology_properties().authority;
-    let is_false_positive =
-        authority == Authority::FirstObserver || context.periods.iter().any(is_verdict);
+    let is_false_positive = authority == Authority::FirstObserver
+        || context.periods.iter().any(is_verdict)
+        || incident.history.is_some_and(|history| history.agrees_with(wrong_opinion));
     let effect = match authority {
+        Authority::Majority if is_false_positive => {
+            " Most nodes agreed, so it was a false positive."
+        }
+        Authority::Majority => " Most nodes did not agree, so it was no false positive.",
         _ if is_false_positive => "",
-        Authority::Majority => " That is only a false positive if most nodes agreed.",
         _ => " The cluster did not act on this opinion.",
     };
     let answer = format!(

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use smallvec::SmallVec;
 
+use super::run_outcome::WrongOpinion;
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::fault_effect::PauseScope;
@@ -85,6 +86,20 @@ impl History {
     /// The periods of one node.
     pub(crate) fn of(&self, node: NodeId) -> &[(Status, Range<Time>)] {
         self.nodes.get(&node).map_or(&[], |history| &history.periods)
+    }
+
+    /// When the cluster had marked a node down.
+    pub(crate) fn marked_down(&self, node: NodeId) -> impl Iterator<Item = &Range<Time>> {
+        self.of(node)
+            .iter()
+            .filter(|(status, _)| *status == Status::MarkedDown)
+            .map(|(_, period)| period)
+    }
+
+    /// Whether the subject of a wrong opinion was marked down while it lasted.
+    pub(crate) fn agrees_with(&self, opinion: &WrongOpinion) -> bool {
+        self.marked_down(opinion.pair.subject)
+            .any(|period| period.start <= opinion.end && opinion.start <= period.end)
     }
 
     pub(crate) fn changes(&self) -> &[StatusChange] {

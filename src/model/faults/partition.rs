@@ -3,6 +3,7 @@
 //!
 //! An isolated set of nodes is one side of the partition: its members still reach each other.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -75,6 +76,21 @@ impl Partition {
 
     fn targets(&self) -> impl Iterator<Item = &Target> {
         self.groups().iter().map(NodeSet::as_target).chain(&self.isolate)
+    }
+
+    /// Whether no side has more than half of the members.
+    pub(crate) fn leaves_no_majority(&self, members: u32) -> bool {
+        let members_in = |side: &[Range<u32>]| -> u32 {
+            side.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
+        };
+        let sides = Vec::from_iter(self.targets().filter_map(Target::set).map(members_in));
+        let (largest, others) =
+            (sides.iter().copied().max().unwrap_or(0), members - sides.iter().sum::<u32>());
+        // Nodes in no group reach every group. Those that are not isolated are a side of their own.
+        let largest = if self.isolate.is_some() { largest.max(others) } else { largest + others };
+        2 * largest <= members
+            && self.direction == BlockedDirection::Both
+            && !self.timing.is_staggered()
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.

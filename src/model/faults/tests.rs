@@ -78,8 +78,8 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'partition'\ngroups = ['region:eu', ['n4..n5', 'n7', 'm1']]",
             "Network",
-            "Partition(NetworkPartition { sides: [[0..4, 10..11], [4..6, 7..8, 11..12]], direction: Both \
-             })",
+            "Partition(NetworkPartition { sides: [[0..4, 10..11], [4..6, 7..8, 11..12]], \
+             direction: Both })",
         ),
         (
             "kind = 'partition'\ngroups = ['n0', 'n1', 'monitors']",
@@ -99,8 +99,8 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
-            "Degradation(Degradation { links: ToAndFrom([4..10, 11..12]), loss: 0.2, latency_factor: 1.0, \
-             added_latency: Span(0) })",
+            "Degradation(Degradation { links: ToAndFrom([4..10, 11..12]), loss: 0.2, \
+             latency_factor: 1.0, added_latency: Span(0) })",
         ),
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",

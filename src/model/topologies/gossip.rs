@@ -44,7 +44,7 @@ crate::table! {
         avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
         /// most living ones do. It changes no message.
-        verdict_by: VerdictBy = default(VerdictBy::First),
+        verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a
         /// sample of the others.
         follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise \

@@ -85,7 +85,7 @@ crate::table! {
         tcp_fallback: bool = default(false),
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
         /// most living ones do. It changes no message.
-        verdict_by: VerdictBy = default(VerdictBy::First),
+        verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// The number of members.
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),

@@ -20,7 +20,7 @@ const LAST_ROUND: f64 = 20.0;
 const LATENCY: f64 = 0.01;
 
 fn experiment(seed: u64, topology: &str, latency: f64, loss: f64) -> Experiment {
-    let topology = format!("kind = 'gossip', {topology}");
+    let topology = format!("kind = 'gossip', verdict_by = 'first', {topology}");
     let (detector, latency) = (timeout_detector(TIMEOUT), Constant(latency));
     Experiment { seed, interval: 1.0, topology, detector, latency, loss }
 }
@@ -120,7 +120,7 @@ fn crashes_are_detected_as_fast_after_many_rounds() {
         let text = format!(
             "duration = '70100s'\ncluster.nodes = 4\n\
              detector = {{ kind = 'timeout', timeout = '5s' }}\n\
-             topology = {{ kind = 'gossip', exchange = '{exchange}' }}\n\
+             topology = {{ kind = 'gossip', verdict_by = 'first', exchange = '{exchange}' }}\n\
              faults = [{{ kind = 'crash', nodes = 'n0', at = '70000s', for = '10s' }}, {{ kind = \
              'crash', nodes = 'n1', at = '70020s' }}]"
         );

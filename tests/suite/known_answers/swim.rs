@@ -49,9 +49,9 @@ impl Group {
         let order = if self.order == Random { "random" } else { "shuffled" };
         let phase = if self.aligned { "aligned" } else { "random" };
         let topology = format!(
-            "kind = 'swim', probe_timeout = {}, order = '{order}', phase = '{phase}', \
-             indirect_probes = {indirect_probes}, suspicion_mult = {suspicion_mult}, lifeguard = \
-             false, gossip_interval = '0s', push_pull_interval = '0s'",
+            "kind = 'swim', verdict_by = 'first', probe_timeout = {}, order = '{order}', phase = \
+             '{phase}', indirect_probes = {indirect_probes}, suspicion_mult = {suspicion_mult}, \
+             lifeguard = false, gossip_interval = '0s', push_pull_interval = '0s'",
             s(interval / 2.0)
         );
         let (detector, latency) = (String::new(), Constant(0.0001));

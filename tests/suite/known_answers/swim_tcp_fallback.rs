@@ -29,9 +29,9 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
             format!(", tcp_fallback = true, probe_timeout = '{probe_timeout}'")
         });
         let topology = format!(
-            "kind = 'swim', order = 'random', phase = 'aligned', indirect_probes = \
-             {indirect_probes}, suspicion_mult = 0, lifeguard = false, gossip_interval = '0s', \
-             push_pull_interval = '0s'{fallback}"
+            "kind = 'swim', verdict_by = 'first', order = 'random', phase = 'aligned', \
+             indirect_probes = {indirect_probes}, suspicion_mult = 0, lifeguard = false, \
+             gossip_interval = '0s', push_pull_interval = '0s'{fallback}"
         );
         let (detector, latency) = (String::new(), Constant(0.001));
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };

@@ -15,7 +15,8 @@ const BARE: &str = "order = 'random', phase = 'aligned', suspicion_mult = 0, lif
 
 /// `kind = "swim"` with more keys.
 fn experiment(seed: u64, interval: f64, topology: &str, latency: Distribution) -> Experiment {
-    let (topology, detector) = (format!("kind = 'swim'{topology}"), String::new());
+    let (topology, detector) =
+        (format!("kind = 'swim', verdict_by = 'first'{topology}"), String::new());
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
 }
 

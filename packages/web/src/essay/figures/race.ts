@@ -13,7 +13,7 @@ const MAX_REGIONS = 20;
 const TOPOLOGIES: Record<string, (nodes: number) => string[]> = {
   centralized: (nodes) => [`cluster.nodes=${nodes}`],
   pull: (nodes) => [`cluster.nodes=${nodes}`, "topology.kind=pull"],
-  gossip: (nodes) => [`cluster.nodes=${nodes}`, "topology.kind=gossip", "topology.verdict_by=majority"],
+  gossip: (nodes) => [`cluster.nodes=${nodes}`, "topology.kind=gossip"],
   hierarchical: (nodes) => [
     regionsOf(nodes, Math.min(MAX_REGIONS, Math.round(Math.sqrt(nodes)))),
     "topology.kind=hierarchical",
