@@ -34,7 +34,7 @@ use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{Load, Properties};
 use crate::engine::simulation::RestartPolicy;
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
-use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
+use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};
 use crate::model::faults::{FaultConfig, FaultReadContext};
 use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel, TopologyReadContext};
 use cluster::ClusterConfig;
@@ -81,6 +81,9 @@ pub struct Scenario {
     /// The `[detector]` table.
     #[serde(skip_serializing_if = "DetectorConfig::is_disabled")]
     pub detector: DetectorConfig,
+    /// The `[detector]` table of a topology that detects failures itself. It only has a timeout.
+    #[serde(rename = "detector", skip_serializing_if = "Option::is_none")]
+    pub(crate) protocol_timeout: Option<DetectorKind>,
     /// The `[verdict]` table.
     pub(crate) verdict: VerdictConfig,
     /// The `[actions]` table.
@@ -276,9 +279,10 @@ impl Scenario {
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
             let context =
                 members.as_ref().map_or(TopologyReadContext::of(None), ClusterConfig::for_topology);
+            let timeout = document.text_at("detector.timeout").and_then(|text| text.parse().ok());
             TopologyConfig::read_for(
                 table,
-                TopologyReadContext { has_leaves: has_leaves(document), ..context },
+                TopologyReadContext { has_leaves: has_leaves(document), timeout, ..context },
             )
         });
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
@@ -297,8 +301,14 @@ impl Scenario {
         });
         let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
         let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
+        let mut protocol_timeout = None;
         let detector = match &topology {
-            Some(topology) if !has_detector => reject_detector(table, topology.kind()),
+            Some(topology) if !has_detector => {
+                protocol_timeout = table.optional_table("detector", |table| {
+                    read_only_timeout(table, document, topology.kind())
+                });
+                Some(DetectorConfig::disabled())
+            }
             None if table.has("topology") => table.optional_table("detector", read_detector),
             _ => table.required_table("detector", "kind = \"misses\"", read_detector),
         };
@@ -378,6 +388,7 @@ impl Scenario {
             members: members?,
             topology: topology?,
             detector: detector?,
+            protocol_timeout,
             verdict: verdict?,
             actions,
             clients,
@@ -589,16 +600,21 @@ fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
     }
 }
 
-/// Reports `[detector]` beside a topology that detects failures itself.
-fn reject_detector(table: &mut TableReader<'_>, kind: &str) -> Option<DetectorConfig> {
-    if table.entry("detector").is_some() {
+/// Reads `[detector]` beside a topology that detects failures itself.
+fn read_only_timeout(
+    table: &mut TableReader<'_>,
+    document: &Document,
+    topology: &str,
+) -> Option<DetectorKind> {
+    if table.entry("kind").is_some() && document.text_at("detector.kind") != Some("timeout") {
         let reason = format!(
-            "[detector] has no effect: topology kind \"{kind}\" has its own failure detector"
+            "topology kind \"{topology}\" has its own failure detector, which only takes a timeout"
         );
-        table.report("detector", reason, "delete [detector], or use --set 'detector={}'");
+        table.report("kind", reason, "write kind = \"timeout\", or delete [detector]");
+        table.ignore_unknown_keys();
         return None;
     }
-    Some(DetectorConfig::disabled())
+    Timeout::read(table, &()).map(DetectorKind::Timeout)
 }
 
 /// Placeholder for an invalid number of nodes.

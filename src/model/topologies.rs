@@ -55,6 +55,8 @@ pub(crate) struct TopologyReadContext<'a> {
     pub heartbeats_by: NodePart,
     /// How fast each node handles messages.
     pub capacity: Option<Capacity>,
+    /// The `timeout` of `[detector]`, for a topology that detects failures itself.
+    pub timeout: Option<Span>,
 }
 
 impl TopologyReadContext<'_> {
@@ -68,6 +70,7 @@ impl TopologyReadContext<'_> {
             has_leaves: false,
             heartbeats_by: NodePart::Process,
             capacity: None,
+            timeout: None,
         }
     }
 

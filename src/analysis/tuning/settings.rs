@@ -543,6 +543,7 @@ impl Axis {
             scenario.topology_model().detection,
             scenario.detector.kind.implementation().timeout_key(),
         ) {
+            _ if scenario.protocol_timeout.is_some() => durations("detector.timeout"),
             (DetectionModel::Probes { .. }, _) => {
                 Axis::new("topology.suspicion_mult", None, 1.0, true)
             }

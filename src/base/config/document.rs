@@ -126,6 +126,19 @@ impl Document {
         &self.root
     }
 
+    /// The value at a path such as `topology.interval`.
+    pub(crate) fn at(&self, path: &str) -> Option<&Value> {
+        self.root.get(&parse_path(path).ok()?)
+    }
+
+    /// The same if it is a text.
+    pub(crate) fn text_at(&self, path: &str) -> Option<&str> {
+        match &self.at(path)?.kind {
+            ValueKind::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
     /// Applies `path=value`. The value is TOML; a string needs no quotes: `topology.interval=5s`.
     pub fn set(&mut self, argument: &str) -> Result<(), Error> {
         let Assignment { key, value } = Assignment::parse("--set", argument)?;

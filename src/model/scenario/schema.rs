@@ -21,7 +21,10 @@ pub(crate) fn scenario_schema() -> String {
         "additionalProperties": true,
     });
     required["if"] = without_detector;
-    required["then"] = json!({ "properties": { "detector": false }, "additionalProperties": true });
+    let mut only_timeout = has_kind(&["timeout"]);
+    only_timeout["propertyNames"] = json!({ "enum": ["kind", "timeout"] });
+    required["then"] =
+        json!({ "properties": { "detector": only_timeout }, "additionalProperties": true });
     required["else"] = json!({ "required": ["detector"], "additionalProperties": true });
     // An empty table stands for no clients.
     let with_clients = required["properties"]["clients"].take();
@@ -54,7 +57,7 @@ fn with_header(mut schema: Value, id: &str, title: &str) -> String {
     format!("{schema:#}\n")
 }
 
-/// The kinds of topologies beside which `[detector]` is an error.
+/// The kinds of topologies that need no `[detector]`.
 fn kinds_without_detector() -> Vec<&'static str> {
     let detects_failures = |kind: &&str| {
         let text = format!("cluster.nodes = 9\ntopology.kind = '{kind}'");

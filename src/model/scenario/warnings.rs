@@ -79,6 +79,10 @@ impl Scenario {
         };
         let cases = [
             (
+                matches!(&self.topology, TopologyConfig::Swim(swim) if swim.has_two_timeouts()),
+                "`timeout` replaces the time of a suspicion that `suspicion_mult` gives; --set 'detector={}' removes it",
+            ),
+            (
                 self.members.heartbeats_by.is_kernel()
                     && self.topology_properties().host_message.is_none(),
                 "a host or a machine only answers the probes of `pull`, so the process handles the \

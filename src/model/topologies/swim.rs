@@ -66,9 +66,9 @@ crate::table! {
         gossip_fanout: u32 = default(3).between(1, MAX_PICKED),
         /// A node sends each update this number × ⌈log₁₀(N + 1)⌉ times.
         retransmit_mult: u32 = default(4).between(1, 10_000),
-        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals. With 0 there is
-        /// none.
-        suspicion_mult: u32 = default(4).at_most(10_000),
+        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals, unless `[detector]`
+        /// has a `timeout`. With 0 there is none.
+        suspicion_mult: u32 = default(DEFAULT_SUSPICION_MULT).at_most(10_000),
         /// How many times longer it lasts while nobody confirms it. Only with `lifeguard`.
         suspicion_max_mult: u32 = default(6).between(1, 10_000),
         /// Whether to use the Lifeguard extensions.
@@ -86,6 +86,9 @@ crate::table! {
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
         /// most living ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::Majority),
+        /// Replaces the time of a suspicion that follows from `suspicion_mult`.
+        #[serde(skip)]
+        timeout: Option<Span> => context.timeout,
         /// The number of members.
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),
@@ -110,6 +113,9 @@ enum ProbeOrder {
 
 impl Keyword for ProbeOrder {}
 
+/// As in memberlist's settings for a local network.
+const DEFAULT_SUSPICION_MULT: u32 = 4;
+
 /// The default of `gossip_to_dead`.
 const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
 /// The first retransmission timeout of a ping over TCP.
@@ -133,6 +139,11 @@ impl Swim {
     /// How long a dead member is still contacted; `None` if that never ends.
     pub(crate) fn last_contact_with_dead(&self) -> Option<Span> {
         (self.reconnect_interval == Span::ZERO).then_some(self.gossip_to_dead)
+    }
+
+    /// Whether two keys say how long a suspicion lasts.
+    pub(crate) fn has_two_timeouts(&self) -> bool {
+        self.timeout.is_some() && self.suspicion_mult != DEFAULT_SUSPICION_MULT
     }
 
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {

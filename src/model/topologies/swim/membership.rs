@@ -81,7 +81,7 @@ impl Swim {
         match state.status(member) {
             MemberStatus::Dead | MemberStatus::Forgotten => (),
             MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
-            MemberStatus::Alive if self.suspicion_mult == 0 => {
+            MemberStatus::Alive if self.suspicion_mult == 0 && self.timeout.is_none() => {
                 let reason =
                     silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
                 self.on_dead(
@@ -98,12 +98,11 @@ impl Swim {
     /// The timeout of a suspicion in a cluster of this size.
     pub(super) fn suspicion_timeout(&self, members: u32) -> SuspicionTimeoutRange {
         let (mult, interval) = (self.suspicion_mult, self.heartbeat_schedule.interval);
-        match self.lifeguard {
-            true => {
-                SuspicionTimeoutRange::shrinking(mult, self.suspicion_max_mult, members, interval)
-            }
-            false => SuspicionTimeoutRange::fixed(mult, members, interval),
-        }
+        let fixed = match self.timeout {
+            Some(timeout) => SuspicionTimeoutRange { min: timeout, max: timeout, confirmations: 0 },
+            None => SuspicionTimeoutRange::fixed(mult, members, interval),
+        };
+        if self.lifeguard { fixed.shrinking(mult, self.suspicion_max_mult, members) } else { fixed }
     }
 
     fn start_suspicion(

@@ -21,6 +21,7 @@ fn config(members: u32) -> Swim {
         gossip_fanout: 3,
         retransmit_mult: 4,
         suspicion_mult: 4,
+        timeout: None,
         suspicion_max_mult: 6,
         lifeguard: true,
         push_pull_interval: Span::ZERO,

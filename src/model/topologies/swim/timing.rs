@@ -29,19 +29,13 @@ impl SuspicionTimeoutRange {
     /// The timeout of Lifeguard (Dadgar, Phillips and Currey 2017), which shrinks with each
     /// confirmation. In a cluster with too few members to confirm, it is the same as
     /// [`SuspicionTimeoutRange::fixed`].
-    pub(super) fn shrinking(
-        mult: u32,
-        max_mult: u32,
-        members: u32,
-        interval: Span,
-    ) -> SuspicionTimeoutRange {
-        let fixed = SuspicionTimeoutRange::fixed(mult, members, interval);
+    pub(super) fn shrinking(self, mult: u32, max_mult: u32, members: u32) -> SuspicionTimeoutRange {
         // As in memberlist. The member itself and the suspect cannot confirm.
         let confirmations = mult.saturating_sub(2);
         if confirmations == 0 || u64::from(members) < u64::from(confirmations) + 2 {
-            return fixed;
+            return self;
         }
-        SuspicionTimeoutRange { max: fixed.min.times(u64::from(max_mult)), confirmations, ..fixed }
+        SuspicionTimeoutRange { max: self.min.times(u64::from(max_mult)), confirmations, ..self }
     }
 
     /// The timeout after so many confirmations: max − (max − min) · ln(C + 1) / ln(K + 1), rounded
@@ -113,7 +107,8 @@ mod tests {
             (6_000, 4, 6, 1_000, &[90_672, 42_998, 15_112]),
             (128, 6, 6, 5_000, &[379_260, 243_144, 163_522, 107_029, 63_210]),
         ] {
-            let timeout = SuspicionTimeoutRange::shrinking(mult, max_mult, members, ms(interval));
+            let timeout = SuspicionTimeoutRange::fixed(mult, members, ms(interval))
+                .shrinking(mult, max_mult, members);
             let actual: Vec<Span> = (0..=timeout.confirmations)
                 .map(|count| timeout.after_confirmations(count))
                 .collect();
@@ -124,13 +119,14 @@ mod tests {
 
     #[test]
     fn a_small_cluster_needs_fewer_confirmations() {
-        let two = SuspicionTimeoutRange::shrinking(2, 2, 128, ms(1_000));
+        let two = SuspicionTimeoutRange::fixed(2, 128, ms(1_000)).shrinking(2, 2, 128);
         assert_eq!(
             (two.min, two.confirmations, two.after_confirmations(0)),
             (ms(4_214), 0, ms(4_214))
         );
         for (members, confirmations) in [(1, 0), (2, 0), (3, 0), (4, 2), (5, 2)] {
-            let timeout = SuspicionTimeoutRange::shrinking(4, 6, members, ms(1_000));
+            let timeout =
+                SuspicionTimeoutRange::fixed(4, members, ms(1_000)).shrinking(4, 6, members);
             assert_eq!(timeout.confirmations, confirmations, "{members} members");
             assert_eq!(timeout.min, ms(4_000));
         }
