@@ -1,8 +1,8 @@
 //! Compares topologies in one scenario, on equal terms.
 //!
-//! The same timeout would not be fair: gossip needs time to spread, and SWIM has none. So each
-//! topology is simulated with several timeouts of its own, and then judged by the fastest that has
-//! no more false positives than the scenario itself.
+//! The same timeout would not be fair: gossip needs time to spread, and SWIM needs a failed probe
+//! first. So each topology is simulated with several timeouts of its own, and then judged by the
+//! fastest that has no more false positives than the scenario itself.
 //!
 //! `variant` gives the scenario another topology, and `curve` chooses its timeouts.
 

@@ -8,14 +8,15 @@ use super::formats::chart::{Chart, Curve, Drawing};
 use super::formats::{Block, Report, Section};
 use super::long_term::ESTIMATED;
 use super::run::WRONG_OPINION_CAUSES;
-use super::setup::{conditions_text, few_runs_note, few_runs_remark, list_text};
+use super::setup::{conditions_text, few_runs_note, few_runs_remark, list_text, places_text};
 use crate::analysis::topologies::{ComparedTopology, Point, Target, TopologyComparison, Variant};
+use crate::base::config::Assignment;
 use crate::base::statistics::{Bounds, Estimate, count};
 use crate::base::units::numbers::{counted, short_duration, short_number};
 use crate::base::units::time::Time;
 use crate::engine::outcome::digest::Digest;
+use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Authority, Properties};
 use crate::model::metrics::{Metric, RunRecord};
 
 /// False positives that differ by more than this factor at the same detection time need an
@@ -151,14 +152,8 @@ impl<'a> TopologiesReport<'a> {
                 format!("at most {} false positives {}", short_number(value), unit_of(*target))
             }
         };
-        let Properties { authority, elects_leader, .. } = reference.topology_properties();
-        let has_majority = authority != Authority::FirstObserver
-            && !elects_leader
-            && reference.cluster().non_members() == 0;
-        let terms = format!(
-            "Each topology has its shortest timeout with {limit}, like the scenario{}.",
-            if has_majority { " if most nodes must agree" } else { "" }
-        );
+        let terms =
+            format!("Each topology has its shortest timeout with {limit}, like the scenario.");
         let names = |applies: &dyn Fn(&Row<'_>) -> bool| {
             let names: Vec<&str> =
                 self.rows.iter().filter(|row| applies(row)).map(|row| row.kind).collect();
@@ -232,14 +227,22 @@ impl<'a> TopologiesReport<'a> {
     /// What was chosen for each topology, and what it does not have.
     fn settings_facts(&self) -> Vec<(String, String)> {
         let fact = |row: &Row<'_>| {
-            let Variant { chosen, left_out, .. } = &row.topology.curve.variant;
-            let chosen = [&row.point.assignments[..], chosen].concat().join(", ");
-            let left_out = if left_out.is_empty() {
-                String::new()
-            } else {
-                format!("; left out: {}", left_out.join(", "))
-            };
-            (row.kind.to_owned(), format!("chosen: {chosen}{left_out}"))
+            let (Variant { chosen, dropped, .. }, Point { assignments, scenario, estimates, .. }) =
+                (&row.topology.curve.variant, row.point);
+            // The timeout of the row has replaced the one that the variant began with.
+            let is_kept =
+                |one: &&Assignment| !assignments.iter().any(|set| set.starts_with(&one.key));
+            let chosen =
+                chosen.iter().filter(is_kept).map(Assignment::to_string).chain(assignments.clone());
+            let mut parts = vec![format!("chose {}", Vec::from_iter(chosen).join(", "))];
+            if !dropped.is_empty() {
+                parts.push(format!("dropped {}", dropped.join(", ")));
+            }
+            parts.extend(places_text(scenario));
+            if let Some(messages) = estimates.value(Metric::MessagesBetweenRegionsPerSecond) {
+                parts.push(format!("{} messages/s between regions", short_number(messages)));
+            }
+            (row.kind.to_owned(), parts.join("; "))
         };
         self.rows.iter().map(fact).collect()
     }

@@ -62,8 +62,12 @@ impl Error {
     }
 
     pub(crate) fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {
-        let diagnostic =
-            Diagnostic { location: SourceLocation::Document, reason: reason.into(), help: None };
+        let diagnostic = Diagnostic {
+            location: SourceLocation::Document,
+            reason: reason.into(),
+            help: None,
+            misfit: None,
+        };
         Error { kind, diagnostics: vec![diagnostic], document: None, context: None }
     }
 

@@ -5,11 +5,14 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::list_presets;
-use crate::base::config::{Assignment, Document, InputFile, InputFiles, Value, closest_match};
+use crate::base::config::{
+    Assignment, Document, InputFile, InputFiles, Value, closest_match, parse_path,
+};
 use crate::base::error::{Error, SourceLocation, printable};
 use crate::model::scenario::built_in::{self, BuiltIn};
 use crate::model::scenario::{
-    NODES_KEY, Scenario, full_path, remove_empty_tables, set_cluster_size, use_conditions_file,
+    NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables, set_key,
+    use_conditions_file,
 };
 use crate::model::sweep::Sweep;
 
@@ -83,6 +86,12 @@ impl ScenarioInput {
 
     /// Parses the text and applies all changes.
     pub(super) fn document(&self) -> Result<Document, Error> {
+        Ok(change_kinds(self.base_document()?, &self.input_files(), &TriedKinds::default())?
+            .document)
+    }
+
+    /// The same for commands that set further values. Its keys may not fit its kinds yet.
+    pub(super) fn base_document(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)?;
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
@@ -123,7 +132,7 @@ impl ScenarioInput {
 
     /// Reads the scenario, or the first cell of a sweep.
     pub(crate) fn read_first_cell(&self) -> Result<Scenario, Error> {
-        let mut document = self.document()?;
+        let mut document = self.base_document()?;
         let sweep = Sweep::extract(&mut document, &[], &[])?;
         let first = sweep.cells(&document, &self.input_files()).next();
         Ok(first.expect("a sweep has a cell, or an error")?.1)
@@ -154,12 +163,9 @@ fn set_from_argument(
     path: &str,
     text: &str,
 ) -> Result<(), Error> {
-    if path != NODES_KEY {
-        return document.set_value(source, path, text);
-    }
     let origin = SourceLocation::Argument(source.into());
     Value::from_argument(text, &origin)
-        .and_then(|nodes| set_cluster_size(document, nodes, &origin))
+        .and_then(|value| set_key(document, &parse_path(path)?, value, &origin))
         .map_err(|reason| Error::in_argument(source, reason))
 }
 

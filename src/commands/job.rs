@@ -73,7 +73,7 @@ impl Job {
             Command::Compare(compare) => compare.warnings(),
             Command::Sweep(sweep) => sweep.warnings(),
             Command::Topologies(topologies) => topologies.warnings(),
-            Command::Tune(_) => Vec::new(),
+            Command::Tune(tune) => tune.warnings(),
         }
     }
 

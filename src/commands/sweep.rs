@@ -38,7 +38,7 @@ impl SweepCommand {
         axes: &[Assignment],
         filters: &[String],
     ) -> Result<SweepCommand, Error> {
-        let mut document = input.document()?;
+        let mut document = input.base_document()?;
         let sweep = Sweep::extract(&mut document, axes, filters)?;
         let plan = Plan::of_sweep(document, input.input_files(), sweep)?;
         input.files = plan.files().to_vec();
@@ -53,21 +53,30 @@ impl SweepCommand {
         cost
     }
 
-    /// One warning for all cells whose timeout is too short for their interval.
     pub(super) fn warnings(&self) -> Vec<String> {
+        /// A note can name a swept value, so each cell can have its own.
+        const MAX_NOTES: usize = 12;
+        let notes = &self.plan.notes;
+        let more = (notes.len() > MAX_NOTES)
+            .then(|| format!("{} more notes are not shown", notes.len() - MAX_NOTES));
+        notes.iter().take(MAX_NOTES).cloned().chain(more).chain(self.timeout_warning()).collect()
+    }
+
+    /// One warning for all cells whose timeout is too short for their interval.
+    fn timeout_warning(&self) -> Option<String> {
         let plan = &self.plan;
         let cells: Vec<u32> =
             (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
-        let Some(first) = cells.first() else { return Vec::new() };
+        let first = cells.first()?;
         let settings = plan.columns().into_iter().zip(plan.labels(*first));
         let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
-        vec![format!(
+        Some(format!(
             "the timeout is too short for the interval in {} of {} (first in cell \
              {first}{settings}): living nodes will be declared dead between two heartbeats; \
              --where can leave such cells out",
             cells.len(),
-            counted(plan.cells().into(), "cell"),
-        )]
+            counted(plan.cells().into(), "cell")
+        ))
     }
 
     /// Only simulates the runs of one shard.

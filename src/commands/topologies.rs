@@ -12,13 +12,15 @@ use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::rough_duration;
 use crate::model::metrics::RunRecord;
-use crate::model::scenario::{Scenario, full_path};
+use crate::model::scenario::{
+    DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, full_path,
+};
 
 /// Users are told beforehand if a comparison takes more seconds than this.
 const LONG: f64 = 60.0;
 
 pub(super) struct TopologiesCommand {
-    /// Without the changes that those of the variants replace.
+    /// With full paths in `set`, so that the changes of a variant can replace them.
     input: ScenarioInput,
     reference: Scenario,
     variants: Vec<Variant>,
@@ -29,27 +31,32 @@ impl TopologiesCommand {
         input: &mut ScenarioInput,
         kinds: &[String],
     ) -> Result<TopologiesCommand, Error> {
-        let (document, files) = (input.document()?, input.input_files());
-        let own = Scenario::read(&document, files.clone())?;
+        let (document, files) = (input.base_document()?, input.input_files());
+        let kinds = if kinds.is_empty() { &USUAL_TOPOLOGIES.map(str::to_owned)[..] } else { kinds };
+
+        // The scenario's own kinds are simulated, too, as the reference.
+        let [topology, detector] =
+            [TOPOLOGY_KIND, DETECTOR_KIND].map(|path| document.text_at(path).map(str::to_owned));
+        let tried = TriedKinds {
+            topologies: [kinds, topology.as_slice()].concat(),
+            detectors: Vec::from_iter(detector),
+        };
+        let own = change_kinds(document.clone(), &files, &tried)?.document;
+        let reference = Scenario::read(&own, files.clone())?;
+        input.files.clone_from(&reference.files);
+
         let mut variants: Vec<Variant> = Vec::new();
-        let usual = USUAL_TOPOLOGIES.into_iter().filter(|_| kinds.is_empty());
-        for kind in kinds.iter().map(String::as_str).chain(usual) {
+        for kind in kinds {
             if variants.iter().all(|variant| variant.kind != kind) {
-                variants.push(Variant::of(kind, &own, &document, &files)?);
+                variants.push(Variant::of(kind, &document, &files, &tried)?);
             }
         }
-        input.files.clone_from(&own.files);
-        let is_replaced = |set: &Assignment| {
-            own.parameters.iter().any(|parameter| parameter.name == set.key)
-                || full_path(&document, &set.key).is_ok_and(|path| path.starts_with("topology"))
-        };
-        let mut kept = input.clone();
-        kept.set.retain(|set| !is_replaced(set));
-        Ok(TopologiesCommand {
-            input: kept,
-            reference: Variant::reference(&document, &files)?,
-            variants,
-        })
+
+        let mut input = input.clone();
+        for set in &mut input.set {
+            set.key = full_path(&document, &set.key).unwrap_or_else(|_| set.key.clone());
+        }
+        Ok(TopologiesCommand { input, reference, variants })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {

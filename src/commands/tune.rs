@@ -71,6 +71,10 @@ impl TuneCommand {
         Ok(TuneCommand { input: input.clone(), settings, unrestricted, goals })
     }
 
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.settings.current.replaced.clone()
+    }
+
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut steps = Steps { workspace, count: 0 };
         let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;

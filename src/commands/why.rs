@@ -82,7 +82,11 @@ pub(super) fn why(
         IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
         _ => (),
     }
-    if control.must_stop() { Err(Error::interrupted()) } else { Ok(explanation.to_report()) }
+    if control.must_stop() {
+        Err(Error::interrupted())
+    } else {
+        Ok(Report { warnings: scenario.replaced.clone(), ..explanation.to_report() })
+    }
 }
 
 fn read_with(input: &ScenarioInput, changes: &[String]) -> Result<Scenario, Error> {

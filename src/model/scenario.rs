@@ -5,6 +5,7 @@ mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
+mod kinds;
 #[cfg(test)]
 mod manual_tests;
 mod network;
@@ -38,14 +39,15 @@ use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Tim
 use crate::model::faults::{FaultConfig, FaultReadContext};
 use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel, TopologyReadContext};
 use cluster::ClusterConfig;
-pub(crate) use cluster_size::{NODES_KEY, set_cluster_size};
+pub(crate) use cluster_size::NODES_KEY;
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
+pub(crate) use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 use parameters::NotSimulated;
-pub(crate) use parameters::{Parameter, ParameterRole, Rule, resolve as resolve_parameters};
+pub(crate) use parameters::{Parameter, ParameterRole, Rule};
 pub(crate) use schema::{conditions_schema, scenario_schema};
-pub(crate) use short_names::full_path;
+pub(crate) use short_names::{full_path, set_key, with_kind};
 pub(crate) use time_scale::TimeScale;
 
 /// All settings of a simulation.
@@ -112,6 +114,9 @@ pub struct Scenario {
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub(crate) files: Vec<InputFile>,
+    /// What options have replaced besides their own keys.
+    #[serde(skip)]
+    pub(crate) replaced: Vec<String>,
 }
 
 crate::table! {
@@ -400,6 +405,7 @@ impl Scenario {
             rules,
             not_simulated,
             files: Vec::new(),
+            replaced: document.notes.clone(),
         })
     }
 

@@ -15,7 +15,7 @@ mod reading;
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::{Diagnostics, Error, printable};
-use crate::model::scenario::{NODES_KEY, Scenario, remove_empty_tables, set_cluster_size};
+use crate::model::scenario::{Scenario, TriedKinds, change_kinds, remove_empty_tables, set_key};
 pub(crate) use arguments::split_axes;
 use axis::CellSetting;
 pub(crate) use axis::SweepAxis;
@@ -27,6 +27,7 @@ pub struct Sweep {
     axes: Vec<SweepAxis>,
     filters: Vec<Formula>,
     combinations: u64,
+    kinds: TriedKinds,
 }
 
 impl Sweep {
@@ -101,11 +102,7 @@ impl Sweep {
         // Whole tables are set before their keys.
         settings.sort_by_key(|setting| setting.steps.len());
         for CellSetting { steps, key, value } in settings {
-            let changed = match steps.join(".") == NODES_KEY {
-                true => set_cluster_size(&mut document, value.clone(), key),
-                false => document.insert(steps, value.clone(), key),
-            };
-            changed.map_err(|reason| {
+            set_key(&mut document, steps, value.clone(), key).map_err(|reason| {
                 let diagnostics = Diagnostics::default();
                 diagnostics.add(key, reason, None);
                 self.with_cell_name(base.error(diagnostics), position)
@@ -113,6 +110,11 @@ impl Sweep {
         }
         remove_empty_tables(&mut document);
         Ok(document)
+    }
+
+    /// Reads the document of a combination.
+    pub(crate) fn read(&self, document: Document, files: &InputFiles) -> Result<Scenario, Error> {
+        Scenario::read(&change_kinds(document, files, &self.kinds)?.document, files.clone())
     }
 
     /// The scenario of a combination; `None` if a condition excludes it.

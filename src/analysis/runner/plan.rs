@@ -26,6 +26,8 @@ pub(crate) struct Plan {
     grouped_cells: Vec<u32>,
     files: Vec<InputFile>,
     by_second: bool,
+    /// What options have replaced in any cell.
+    pub notes: BTreeSet<String>,
 }
 
 /// Where the scenarios come from.
@@ -36,7 +38,7 @@ enum CellSource {
     Sweep {
         base: Document,
         input_files: InputFiles,
-        sweep: Sweep,
+        sweep: Box<Sweep>,
     },
 }
 
@@ -79,6 +81,7 @@ struct CellSummary {
     cost: (RunCost, DetectorCost),
     sampling: SamplingCost,
     files: Vec<InputFile>,
+    notes: Vec<String>,
 }
 
 /// Identifies the traffic of a cell.
@@ -108,7 +111,10 @@ impl Plan {
     ) -> Result<Plan, Error> {
         let cells = read_all_cells(&base, &input_files, &sweep)?;
         sweep.cells(&base, &input_files).check_filters(!cells.is_empty())?;
-        Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
+        Ok(Plan::group_by_traffic(
+            CellSource::Sweep { base, input_files, sweep: Box::new(sweep) },
+            cells,
+        ))
     }
 
     /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
@@ -160,6 +166,7 @@ impl Plan {
             });
             grouped_cells.extend(group);
         }
+        let notes = summaries.iter().flat_map(|summary| &summary.notes).cloned().collect();
         let mut names = BTreeSet::new();
         let mut files: Vec<InputFile> =
             summaries.into_iter().flat_map(|summary| summary.files).collect();
@@ -168,7 +175,15 @@ impl Plan {
             // A file that changes during the sweep has no effect.
             *input_files = InputFiles::from_files(files.clone());
         }
-        Plan { source, cells, groups: planned_groups, grouped_cells, files, by_second: false }
+        Plan {
+            source,
+            cells,
+            groups: planned_groups,
+            grouped_cells,
+            files,
+            by_second: false,
+            notes,
+        }
     }
 
     /// The number of cells.
@@ -211,7 +226,7 @@ impl Plan {
             CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
             CellSource::Sweep { base, input_files, sweep } => {
                 let document = sweep.document(base, self.combination_of(cell).into())?;
-                Scenario::read(&document, input_files.clone())
+                sweep.read(document, input_files)
             }
         }
     }
@@ -295,6 +310,7 @@ impl CellSummary {
             cost: RunCost::with_detector_cost(scenario, by_second),
             sampling: SamplingCost::of(scenario),
             files: scenario.files.clone(),
+            notes: scenario.replaced.clone(),
         }
     }
 }

@@ -236,8 +236,8 @@ mod tests {
             faults = [{ kind = 'pause', nodes = 'each', mtbf = '10m', for = '2s' }]";
         let (document, files) =
             (Document::parse("large.toml", text).expect("TOML"), InputFiles::default());
-        let own = Scenario::read(&document, files.clone()).expect("valid");
-        let mut curve = Curve::new(Variant::of("swim", &own, &document, &files).expect("valid"));
+        let mut curve =
+            Curve::new(Variant::of("swim", &document, &files, &Default::default()).expect("valid"));
         let target = Target { metric: Metric::FalsePositivesPerRun, value: 1.0 };
         // A large cluster would take minutes. A run of a small one without faults stands for it.
         let small = Document::parse("small.toml", "cluster.nodes = 3\ntopology.kind = 'swim'")
@@ -245,7 +245,9 @@ mod tests {
         let run =
             run_alone(&Scenario::read(&small, files).expect("valid"), 0, &RunControl::default())
                 .expect("it ends");
-        for expected in [&["topology.suspicion_mult=2"][..], &["topology.suspicion_mult=1"], &[]] {
+        for expected in
+            [["detector.timeout=5s"], ["detector.timeout=3.4s"], ["detector.timeout=2.4s"]]
+        {
             let next = curve.next_settings(5.0, target).expect("it has timeouts");
             assert_eq!(
                 Vec::from_iter(next.iter().flat_map(|(assignments, _)| assignments)),

@@ -144,7 +144,7 @@ impl Settings {
         let own_timeouts = Axis::of_timeouts(&self.current);
         if key == INTERVAL {
             self.intervals = Axis::of_intervals(&self.current);
-        } else if key == "detector" || own_timeouts.is_timeout(key) {
+        } else if ["detector", "detector.kind"].contains(&key) || own_timeouts.is_timeout(key) {
             self.timeouts = own_timeouts;
         }
         for axis in [&mut self.intervals, &mut self.timeouts] {

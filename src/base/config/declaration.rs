@@ -224,6 +224,18 @@ impl TableDeclaration {
         if self.kinds.is_empty() { kinds().unwrap_or_default() } else { &self.kinds }
     }
 
+    /// The keys that only the table of this kind has.
+    pub(crate) fn keys_of_kind(&self, kind: &str) -> Vec<&KeyDeclaration> {
+        let found = self.all_kinds().iter().find(|(name, _)| *name == kind);
+        found.map_or(Vec::new(), |(_, table)| table.all_keys())
+    }
+
+    /// The kinds that have a key of this name.
+    pub(super) fn kinds_with(&self, name: &str) -> Vec<&'static str> {
+        let kinds = self.all_kinds().iter().map(|(kind, _)| *kind);
+        kinds.filter(|kind| self.keys_of_kind(kind).iter().any(|key| key.name == name)).collect()
+    }
+
     /// A table without keys.
     pub(crate) fn new(name: &'static str, about: &'static str) -> TableDeclaration {
         let (keys, parts, kinds, key_sets) = Default::default();

@@ -15,6 +15,10 @@ pub struct Document {
     /// Shared by all of its values, and by the many documents that a sweep creates from it.
     file: Arc<SourceFile>,
     root: Value,
+    /// The root without any change.
+    written: Arc<Value>,
+    /// What changes have replaced besides their own keys. Users are told of it.
+    pub(crate) notes: Vec<String>,
 }
 
 /// A value and its location.
@@ -73,6 +77,7 @@ impl Document {
         let text = String::from_utf8_lossy(bytes).into_owned();
         let Some(start) = not_utf_8.into_iter().chain(nul).min() else { return Ok(text) };
         let diagnostic = Diagnostic {
+            misfit: None,
             location: SourceLocation::File {
                 file: SourceFile::new(name, &text),
                 start,
@@ -118,7 +123,8 @@ impl Document {
         }
         let origin = SourceLocation::Document;
         let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
-        Ok(Document { root: Value { kind, origin }, file })
+        let root = Value { kind, origin };
+        Ok(Document { written: Arc::new(root.clone()), root, file, notes: Vec::new() })
     }
 
     /// The outermost table.
@@ -137,6 +143,18 @@ impl Document {
             ValueKind::Text(text) => Some(text),
             _ => None,
         }
+    }
+
+    /// The file without any change.
+    pub(crate) fn as_written(&self) -> Document {
+        Document { root: Value::clone(&self.written), ..self.clone() }
+    }
+
+    /// Whether the value at a path comes from an option or a sweep.
+    pub(crate) fn is_given(&self, path: &str) -> bool {
+        let written = parse_path(path).ok().and_then(|steps| self.written.get(&steps));
+        self.at(path)
+            .is_some_and(|value| written.is_none_or(|written| written.origin != value.origin))
     }
 
     /// Applies `path=value`. The value is TOML; a string needs no quotes: `topology.interval=5s`.
@@ -264,6 +282,7 @@ fn syntax_help(message: &str) -> Option<String> {
 
 fn too_large_error(name: &str) -> Error {
     let diagnostic = Diagnostic {
+        misfit: None,
         location: SourceLocation::Document,
         reason: "the file is larger than 1 MiB, the limit for a scenario".to_owned(),
         help: Some(

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::TableDeclaration;
 use super::declaration::{Key, KeySets, Table};
 use super::document::{Document, TableEntry, Value, ValueKind};
 use super::spelling::closest_match;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
-use crate::base::error::{Diagnostics, SourceLocation, printable};
+use crate::base::error::{Diagnostic, Diagnostics, SourceLocation, printable};
 
 /// A table that is being read. Read all keys before you return early, so that all errors are
 /// reported at once.
@@ -27,6 +28,8 @@ pub(crate) struct TableReader<'a> {
     /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
     /// not known.
     ignores_unknown_keys: bool,
+    /// Declares the keys of all kinds, if the table has a `kind`.
+    pub all_kinds: Option<fn() -> TableDeclaration>,
 }
 
 /// A key that the table can have.
@@ -111,6 +114,7 @@ fn open_table<'a>(
         keys: Vec::new(),
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
+        all_kinds: None,
     })
 }
 
@@ -291,7 +295,17 @@ impl<'a> TableReader<'a> {
         let mut steps = key.split('.').map(str::to_owned);
         let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
         let origin = value.map_or(self.origin, |value| &value.origin);
-        self.diagnostics.add(origin, reason, Some(help.into()));
+        self.report_misfit(key, origin, reason.into(), help.into());
+    }
+
+    fn report_misfit(&self, key: &str, origin: &SourceLocation, reason: String, help: String) {
+        let misfit = Some(format!("{}.{key}", self.path));
+        self.diagnostics.push(Diagnostic {
+            location: origin.clone(),
+            reason,
+            help: Some(help),
+            misfit,
+        });
     }
 
     /// All errors so far, for code that reads values without a `TableReader`.
@@ -316,7 +330,13 @@ impl<'a> TableReader<'a> {
         for (key, entry) in unknown.take(MAX_UNKNOWN_KEYS) {
             let suggestion = self.suggestion(key);
             suggestions.extend(suggestion);
+            let kinds = self.all_kinds.map_or(Vec::new(), |declare| declare().kinds_with(key));
             let help = match suggestion {
+                None if !kinds.is_empty() => format!(
+                    "delete it, or set {}.kind to \"{}\"",
+                    self.path,
+                    kinds.join("\" or \"")
+                ),
                 Some(suggestion) => format!("did you mean `{suggestion}`?"),
                 None if self.keys.is_empty() => "it has no keys".to_owned(),
                 None => {
@@ -326,6 +346,7 @@ impl<'a> TableReader<'a> {
                 }
             };
             errors.push((
+                key,
                 &entry.key,
                 format!("`{}` is not a key of {}", printable(key), self.title),
                 help,
@@ -336,8 +357,8 @@ impl<'a> TableReader<'a> {
                 self.diagnostics.add(self.origin, reason, Some(help.clone()));
             }
         }
-        for (origin, reason, help) in errors {
-            self.diagnostics.add(origin, reason, Some(help));
+        for (key, origin, reason, help) in errors {
+            self.report_misfit(key, origin, reason, help);
         }
     }
 

@@ -50,6 +50,8 @@ pub struct Diagnostic {
     pub reason: String,
     /// What to write instead.
     pub help: Option<String>,
+    /// The path of a key that does not fit its table or other keys, if that is what is wrong.
+    pub(crate) misfit: Option<String>,
 }
 
 /// All errors found so far, in the order in which they were found.
@@ -75,12 +77,18 @@ impl Diagnostics {
         reason: impl Into<String>,
         help: Option<String>,
     ) {
+        self.push(Diagnostic {
+            location: origin.clone(),
+            reason: reason.into(),
+            help,
+            misfit: None,
+        });
+    }
+
+    /// Adds a complete error.
+    pub(crate) fn push(&self, diagnostic: Diagnostic) {
         if self.count() < MAX_COUNTED {
-            self.found.borrow_mut().push(Diagnostic {
-                location: origin.clone(),
-                reason: reason.into(),
-                help,
-            });
+            self.found.borrow_mut().push(diagnostic);
         }
     }
 
@@ -228,6 +236,7 @@ mod tests {
 
     fn page(text: &str, start: usize, end: usize) -> String {
         let diagnostic = Diagnostic {
+            misfit: None,
             location: SourceLocation::File { file: SourceFile::new("a.toml", text), start, end },
             reason: "is wrong".into(),
             help: Some("write it right".into()),
@@ -270,6 +279,7 @@ mod tests {
         ] {
             assert_eq!(printable(text), safe);
             let diagnostic = Diagnostic {
+                misfit: None,
                 location: SourceLocation::Document,
                 reason: text.into(),
                 help: Some(text.into()),

@@ -323,7 +323,8 @@ fn parse_selector(
         "globals" => observer_range(&text, NodeRole::Global, value, advice, position).map(nodes),
         "leader" if advice.context.has_leader => Some(Selection::Leader),
         "leader" => {
-            let help = "name a node, or use a topology with a leader: kind = \"leader\"";
+            let help =
+                format!("{}, or use a topology with a leader: kind = \"leader\"", advice.example());
             position.report_with_help(value, "this topology has no leader", help)
         }
         name => {
@@ -444,7 +445,7 @@ fn available_observers(advice: &SelectorAdvice<'_>) -> String {
         words.into_iter().filter(|(count, _)| *count > 0).map(|(_, name)| name).collect();
     match available[..] {
         [] => format!("its members monitor each other: {}", advice.example()),
-        _ => format!("it has {}", available.join(" and ")),
+        _ => format!("name a role that this topology has: \"{}\"", available.join("\" or \"")),
     }
 }
 

@@ -13,7 +13,7 @@ pub(crate) const NODES_KEY: &str = "cluster.nodes";
 
 /// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible,
 /// and each has at least one node. `origin` is what asks for it.
-pub(crate) fn set_cluster_size(
+pub(super) fn set_cluster_size(
     document: &mut Document,
     nodes: Value,
     origin: &SourceLocation,

@@ -2,15 +2,43 @@
 //! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
 
 use super::Scenario;
+use super::cluster_size::{NODES_KEY, set_cluster_size};
 use crate::base::config::{Document, Table, TableDeclaration, Value, ValueKind};
-use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
+use crate::base::error::SourceLocation;
 
 /// Every scenario has the keys of these tables, even if it does not write them. Those of other
 /// tables need their table.
 const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 
+/// A word in the place of one of these tables is its kind.
+const WITH_KINDS: [&str; 2] = ["topology", "detector"];
+
+/// The path that `topology=gossip` stands for. Any other stays as it is.
+pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
+    if WITH_KINDS.contains(&&*steps.join(".")) && matches!(value.kind, ValueKind::Text(_)) {
+        steps.push("kind".to_owned());
+    }
+    steps
+}
+
+/// Sets a value for an option or a sweep, which is at `origin`.
+pub(crate) fn set_key(
+    document: &mut Document,
+    steps: &[String],
+    value: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    match &*steps.join(".") {
+        NODES_KEY => return set_cluster_size(document, value, origin),
+        // The two keys are alternatives, and an option cannot remove one.
+        "cluster.regions" if !document.is_given(NODES_KEY) => drop(document.remove(NODES_KEY)),
+        _ => (),
+    }
+    document.insert(&with_kind(steps.to_vec(), &value), value, origin)
+}
+
 /// The path for which a key of the command line or of a sweep stands. Any other than a short name
-/// stays as it is. The error says why a short name is ambiguous, or does not fit this scenario.
+/// stays as it is. The error says why a short name is ambiguous.
 pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String> {
     let (scenario, root) = (Scenario::declaration(), document.root());
     let tables = scenario.all_keys();
@@ -33,14 +61,17 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
         })
         .map(|table| format!("{}.{key}", table.name))
         .collect();
-    let is_detector_key =
-        || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
-    let paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
-    match &paths[..] {
-        // For a real system, a later error lists its own settings.
-        [] if is_detector_key() && settings.is_empty() => {
-            Err(format!("this scenario has no detector with `{key}`; hbsim show lists its keys"))
+    let mut paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
+    // It may be meant for a kind that another option sets. For a real system, a later error lists
+    // its own settings.
+    if paths.is_empty() && (settings.is_empty() || document.at("detector").is_none()) {
+        for table in tables.iter().filter(|table| WITH_KINDS.contains(&table.name)) {
+            if table.value_type.table().is_some_and(|keys| has_key(&keys, None, key)) {
+                paths.push(format!("{}.{key}", table.name));
+            }
         }
+    }
+    match &paths[..] {
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
         _ => Err(format!("`{key}` is ambiguous: write {}", paths.join(" or "))),

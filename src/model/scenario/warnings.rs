@@ -14,7 +14,7 @@ use crate::model::topologies::TopologyConfig;
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings = [self.traps(), self.timeout_warnings()].concat();
+        let mut warnings = [self.replaced.clone(), self.traps(), self.timeout_warnings()].concat();
         warnings.extend(self.notes_on_ignored_settings());
         let min_timeout = self.detector_silence().map(|silence| silence.min);
         if let Some(timeout) =
@@ -80,7 +80,8 @@ impl Scenario {
         let cases = [
             (
                 matches!(&self.topology, TopologyConfig::Swim(swim) if swim.has_two_timeouts()),
-                "`timeout` replaces the time of a suspicion that `suspicion_mult` gives; --set 'detector={}' removes it",
+                "`timeout` replaces the time of a suspicion that `suspicion_mult` gives; --set \
+                 'detector={}' removes it",
             ),
             (
                 self.members.heartbeats_by.is_kernel()

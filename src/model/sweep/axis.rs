@@ -6,6 +6,7 @@ use super::cases::NamedCase;
 use crate::base::config::{Value, ValueKind, kind_first};
 use crate::base::error::SourceLocation;
 use crate::base::units::time::Span;
+use crate::model::scenario::with_kind;
 
 /// A path in the scenario and its values.
 #[derive(Clone, Debug)]
@@ -100,6 +101,15 @@ impl SweepAxis {
                     .collect()
             }
         }
+    }
+
+    /// The different words that it sets at a path.
+    pub(super) fn words_at(&self, path: &str) -> BTreeSet<String> {
+        let settings = (0..self.values.len()).flat_map(|index| self.settings(index));
+        settings
+            .filter(|setting| with_kind(setting.steps.to_vec(), setting.value).join(".") == path)
+            .map(|setting| cell_text(&setting.value.kind))
+            .collect()
     }
 
     /// Whether it changes only failure detection. Then all its values share the same traffic,

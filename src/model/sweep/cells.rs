@@ -124,7 +124,7 @@ impl Sweep {
         if let Some(seen) = &mut seen {
             seen.add_document(&self.filters, document.root());
         }
-        let read = || Scenario::read(&document, input_files.clone());
+        let read = || self.read(document.clone(), input_files);
         let results: Vec<_> =
             self.filters.iter().map(|condition| condition.matches(document.root())).collect();
         if results.contains(&Ok(Some(false))) {

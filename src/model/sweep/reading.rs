@@ -7,7 +7,7 @@ use super::{Sweep, cases, ranges};
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
 use crate::base::error::{Diagnostics, SourceLocation, printable};
-use crate::model::scenario::full_path;
+use crate::model::scenario::{DETECTOR_KIND, TOPOLOGY_KIND, TriedKinds, full_path, with_kind};
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
@@ -78,7 +78,9 @@ pub(super) fn extract_sweep(
     report_overlaps(&axes, diagnostics);
     let axes = with_cases(named_cases, axes, diagnostics);
     let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
-    Some(Sweep { axes, filters, combinations })
+    let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
+        .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
+    Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors } })
 }
 
 /// Adds the axis of named cases before the others.
@@ -242,8 +244,9 @@ impl RawAxis {
     /// Returns false after it has reported that the name is ambiguous.
     fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
         let steps = full_path(document, &self.steps.join(".")).and_then(|path| parse_path(&path));
+        let first = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
         steps
-            .map(|steps| self.steps = steps)
+            .map(|steps| self.steps = with_kind(steps, first))
             .map_err(|reason| diagnostics.add(&self.key, reason, None))
             .is_ok()
     }

@@ -19,7 +19,7 @@ fn an_error_in_an_argument_names_the_argument() {
         ("--set", "faults.7.at=1m", "there is no item `7`: the list has 1 items"),
         ("--set", "faults.first.at=1m", "counted from 0"),
         ("--set", "detector={ kind =", "is not a TOML value"),
-        ("--set", "detector=misses", "[detector] must be a table"),
+        ("--set", "detector=3", "[detector] must be a table"),
         ("--set", "network.loss=2", "expected a number from 0 to 1"),
         ("--set", "network.latency=5ms", "expected a latency distribution"),
         ("--set", "cluster.nodes=1e3", "expected a whole number"),

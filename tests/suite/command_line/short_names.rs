@@ -28,7 +28,7 @@ fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_
     for (line, words) in [
         ("run first --set kind=pull", "write topology.kind or detector.kind"),
         ("sweep first --sweep kind=pull,peers", "write topology.kind or detector.kind"),
-        ("sweep swim --sweep timeout=3s,4s", "this scenario has no detector with `timeout`"),
+        ("sweep first --sweep timeout=3s,4s", "set detector.kind to \"timeout\""),
         (
             "run game --set clients.rate=1/s --set timeout=9s",
             "write detector.timeout or clients.timeout",

@@ -83,8 +83,6 @@ fn the_headline_names_only_clear_winners_and_losers() {
         "among the worst at fault tolerance",
         "With gossip and swim, a node counts as dead when most others agree.",
         "worst at extra nodes",
-        "6 regions",
-        "left out: [detector]",
     ] {
         assert!(text.contains(words), "{words}\n{text}");
     }
@@ -121,20 +119,20 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
     let two_nodes =
         ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
     for (arguments, words) in [
-        (&two_nodes[..], "1 region"),
+        (&two_nodes[..], "c-0-0"),
         (
             &["--set", "topology={kind='gossip',fanout=2}", "--topologies", "pull"],
-            "left out: topology.fanout",
+            "dropped topology.fanout",
         ),
-        (&["--set", "topology.monitors=2", "--topologies", "pull"], "interval=\"1s\",monitors=2}"),
+        (&["--set", "topology.monitors=2", "--topologies", "pull"], "--set topology.monitors=2"),
         (
             &["--set", "detector={kind='misses',misses=5}", "--topologies", "pull"],
-            "a plain timeout as the detector",
+            "chose detector.kind=timeout",
         ),
-        (&["--set", "clients.rate=10/s", "--topologies", "pull"], "left out: [clients]"),
+        (&["--set", "clients.rate=10/s", "--topologies", "pull"], "--set clients.rate=10/s"),
         (&["--set", "cluster={regions={eu=20,us=20}}", "--topologies", "hierarchical"], " c-"),
         (&["--set", "timeout=2m", "--topologies", "pull"], "no false positives"),
-        (&["--topologies", "peers"], "topology.quorum=2"),
+        (&["--set", "quorum=2", "--topologies", "pull,peers"], "dropped topology.quorum"),
         (&["--topologies", "leader"], "topology.election_timeout="),
     ] {
         let text = sentences(&compare(arguments));
@@ -159,7 +157,7 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
     let compare = ["compare", "kafka-broker-kraft", "--topologies", "centralized"];
     let rows = CsvTable::parse(&hbsim_ok(&[&compare[..], &changes, &as_table].concat()).stdout);
     let command = rows.first().text("command").replacen("hbsim", env!("CARGO_BIN_EXE_hbsim"), 1);
-    assert!(command.contains("interval=\"500ms\""), "{command}");
+    assert!(command.contains("broker.heartbeat.interval.ms=500"), "{command}");
     if cfg!(unix) {
         let alone =
             run(Command::new("sh").args(["-c", &format!("{command} {}", as_table.join(" "))]));

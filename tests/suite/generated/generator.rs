@@ -287,7 +287,8 @@ const LASTING_TIMINGS: &[&str] = &[
 
 /// Settings with which false positives are too rare for a few runs, and networks that cause some.
 const FOR_LONG_TERM: &[&str] = &[
-    "only_for = 'centralized pull peers pairs gossip hierarchical leader lease'\ndetector.timeout = <'4500ms'|'6500ms'>",
+    "only_for = 'centralized pull peers pairs gossip hierarchical leader lease'\n\
+     detector.timeout = <'4500ms'|'6500ms'>",
     "detector.misses = <4|6>",
     "detector.acceptable_pause = '3s'",
     "cluster.nodes = <3|6|16>",

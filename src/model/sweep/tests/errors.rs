@@ -90,8 +90,10 @@ fn an_error_in_an_argument_shows_the_argument() {
 
 #[test]
 fn arguments_without_effect_are_rejected() {
-    let text =
-        format!("{}[sweep]\n'topology.interval' = ['1s', '2s']\ndetector = '1..2'", super::SMALL);
+    let text = format!(
+        "{}[sweep]\n'topology.interval' = ['1s', '2s']\ndetector = [{{ kind = 'phi' }}]",
+        super::SMALL
+    );
     for (set, words) in [
         (
             "topology.interval=3s",
@@ -134,7 +136,7 @@ fn an_error_in_a_cell_points_to_the_axis() {
         ),
         (
             "[sweep]\n'detector.kind' = ['phi', 'fi']",
-            &["a.toml:3:", "`misses` is not a key of detector kind"],
+            &["a.toml:5:27: \"fi\" is not a detector kind"],
         ),
         ("[sweep]\n'cluster.nodes.many' = [3]", &["a.toml:5:1: `many` cannot be set inside 4"]),
         ("[sweep]\nreplications = [0]", &["a.toml:5:17: expected a whole number from 1"]),
