@@ -67,7 +67,17 @@ impl TopologiesCommand {
                 rough_duration(seconds)
             )
         });
-        self.reference.warnings().into_iter().chain(long).collect()
+        let mut warnings = self.reference.warnings();
+        for scenario in self.variants.iter().map(|variant| &variant.settings.current) {
+            // The report says what was replaced.
+            for note in scenario.notes() {
+                if !warnings.contains(&note) && !scenario.replaced.contains(&note) {
+                    warnings.push(note);
+                }
+            }
+        }
+        warnings.extend(long);
+        warnings
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {

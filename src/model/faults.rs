@@ -107,6 +107,22 @@ impl FaultConfig {
         matches!(self, FaultConfig::Partition(_) | FaultConfig::Degrade(_))
     }
 
+    /// The senders and the receivers of the messages that it can affect; `None` if it does more
+    /// than that.
+    pub(crate) fn affected_links(&self, cluster: Cluster) -> Option<Vec<[Vec<Range<u32>>; 2]>> {
+        let everybody = std::iter::once(0..cluster.nodes()).collect();
+        match self {
+            FaultConfig::Partition(partition) => Some(partition.blocked_links(cluster)),
+            FaultConfig::Degrade(Degrade { links: Some(links), .. }) => {
+                Some(vec![[links.from.ranges(), links.to.ranges()]])
+            }
+            FaultConfig::Slow(slow) => {
+                Some(vec![[everybody, slow.schedule.nodes.candidates(cluster)]])
+            }
+            _ => None,
+        }
+    }
+
     /// Whether it replays an event of this kind.
     pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
         let FaultConfig::Replay(replay) = self else { return false };

@@ -17,6 +17,7 @@ mod short_names;
 mod steady_state;
 mod time_scale;
 mod traffic;
+mod unused_links;
 mod warnings;
 
 use std::path::Path;

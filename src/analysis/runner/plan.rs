@@ -26,7 +26,7 @@ pub(crate) struct Plan {
     grouped_cells: Vec<u32>,
     files: Vec<InputFile>,
     by_second: bool,
-    /// What options have replaced in any cell.
+    /// The different [`Scenario::notes`] of all cells.
     pub notes: BTreeSet<String>,
 }
 
@@ -310,7 +310,7 @@ impl CellSummary {
             cost: RunCost::with_detector_cost(scenario, by_second),
             sampling: SamplingCost::of(scenario),
             files: scenario.files.clone(),
-            notes: scenario.replaced.clone(),
+            notes: scenario.notes(),
         }
     }
 }

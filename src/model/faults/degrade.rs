@@ -18,7 +18,7 @@ crate::table! {
         /// The nodes whose links are affected, in both directions.
         pub(super) nodes: Option<Target> = optional().such_as("n3"),
         /// The affected links in one direction.
-        links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
+        pub(super) links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.
         loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
         /// The factor by which the latency grows.

@@ -78,6 +78,25 @@ impl Partition {
         self.groups().iter().map(NodeSet::as_target).chain(&self.isolate)
     }
 
+    /// The senders and the receivers between which it can block messages.
+    pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<[Vec<Range<u32>>; 2]> {
+        let mut sides = Vec::from_iter(self.targets().map(|side| side.candidates(cluster)));
+        if self.isolate.is_some() {
+            sides.push(std::iter::once(0..cluster.nodes()).collect());
+        }
+        let mut links = Vec::new();
+        for (number, side) in sides.iter().enumerate() {
+            let later = sides[number + 1..].concat();
+            if self.direction != BlockedDirection::In {
+                links.push([side.clone(), later.clone()]);
+            }
+            if self.direction != BlockedDirection::Out {
+                links.push([later, side.clone()]);
+            }
+        }
+        links
+    }
+
     /// Whether no side has more than half of the members.
     pub(crate) fn leaves_no_majority(&self, members: u32) -> bool {
         let members_in = |side: &[Range<u32>]| -> u32 {

@@ -189,6 +189,12 @@ impl Target {
         }
     }
 
+    /// All nodes that it can choose.
+    pub(super) fn candidates(&self, cluster: Cluster) -> Vec<Range<u32>> {
+        let end = if self.includes_observer(&cluster) { cluster.nodes() } else { cluster.members };
+        self.set().map_or_else(|| std::iter::once(0..end).collect(), <[_]>::to_vec)
+    }
+
     /// Whether both are fixed sets with a node in common.
     pub(super) fn overlaps(&self, other: &Target) -> bool {
         let (Some(first), Some(second)) = (self.set(), other.set()) else { return false };

@@ -6,7 +6,7 @@ use crate::base::config::{
     Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
     required,
 };
-use crate::base::error::{Error, SourceLocation};
+use crate::base::error::{Error, SourceLocation, printable};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
 use crate::model::faults::{FaultConfig, FaultReadContext};
@@ -114,9 +114,24 @@ pub(crate) fn use_conditions_file(
 
 fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), Error> {
     let origin = SourceLocation::Argument(format!("--in {name}").into());
+    let mut replaced = Vec::new();
     for path in ["network.latency", "network.loss", "network.bursts"] {
-        document.remove(path);
+        replaced
+            .extend(document.remove(path).map(|entry| format!("{path} = {}", entry.value.kind)));
     }
+    // Presets only name quiet conditions because they know no better ones.
+    let own = document.text_at("conditions").or(document.text_at("conditions.name"));
+    if let Some(own) = own.filter(|own| ![name, "quiet"].contains(own)) {
+        replaced.push(format!("the conditions {}", printable(own)));
+    }
+    if !replaced.is_empty() {
+        document.notes.push(format!(
+            "the conditions {} replace {}",
+            printable(name),
+            replaced.join(", and ")
+        ));
+    }
+
     document
         .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
         .map_err(Error::invalid)

@@ -73,9 +73,9 @@ crate::table! {
     /// `[network]`.
     pub struct LinkConfig(context: NetworkReadContext<'_>) {
         /// The senders.
-        from: NodeSet = required("n3"),
+        pub(super) from: NodeSet = required("n3"),
         /// The receivers.
-        to: NodeSet = required("m0"),
+        pub(super) to: NodeSet = required("m0"),
         #[serde(flatten)]
         delivery: DeliveryConfig,
     }

@@ -14,7 +14,7 @@ use crate::model::topologies::TopologyConfig;
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings = [self.replaced.clone(), self.traps(), self.timeout_warnings()].concat();
+        let mut warnings = [self.notes(), self.traps(), self.timeout_warnings()].concat();
         warnings.extend(self.notes_on_ignored_settings());
         let min_timeout = self.detector_silence().map(|silence| silence.min);
         if let Some(timeout) =
@@ -27,12 +27,29 @@ impl Scenario {
             ));
         }
         warnings.extend(self.pause_guard_warning());
-        warnings.extend(self.warnings_without_effect());
-        warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
+        if self.stall_noticed_after().is_none()
+            && self.clients.is_none()
+            && self.own_faults().iter().any(|fault| matches!(fault, FaultConfig::Hang(_)))
+        {
+            warnings.push("a hang is never detected here, because the rest of the process keeps sending heartbeats; to change that, write cluster.heartbeats_by = \"application\"".to_owned());
+        }
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
         }
         warnings
+    }
+
+    /// The warnings that something which is written does not apply. Sweeps and comparisons show
+    /// them, too.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        let of_faults = self.faults.iter().filter_map(|fault| self.fault_warning(fault)).collect();
+        [
+            self.replaced.clone(),
+            self.warnings_without_effect(),
+            of_faults,
+            self.unused_link_warnings(),
+        ]
+        .concat()
     }
 
     /// The warnings about timeouts that expire although nothing is wrong.
@@ -325,6 +342,36 @@ mod tests {
     }
 
     #[test]
+    fn a_link_or_fault_that_no_message_meets_causes_a_warning() {
+        const CRASH: &str = "kind = 'crash'\nnodes = 'n0'";
+        const OUTWARDS: &str =
+            "network.links = [{ from = 'region:eu', to = 'region:us', loss = 1 }]";
+        const INWARDS: &str =
+            "network.links = [{ from = 'region:us', to = 'region:eu', loss = 1 }]";
+        const DEAF: &str = "kind = 'partition'\nisolate = 'n0'\ndirection = 'in'";
+        const AMONG_MEMBERS: &str =
+            "kind = 'degrade'\nloss = 1\nlinks = { from = 'all', to = 'all' }";
+        const SLOW: &str = "kind = 'slow'\nnodes = 'each'\nadded_delay = '1s'";
+        for (kind, line, fault, is_expected) in [
+            ("centralized", OUTWARDS, CRASH, true),
+            ("centralized", INWARDS, CRASH, false),
+            ("pull", OUTWARDS, CRASH, false),
+            ("hierarchical", INWARDS, CRASH, false),
+            ("centralized", "", DEAF, true),
+            ("centralized", "network.transport = 'tcp'", DEAF, false),
+            ("pull", "", DEAF, false),
+            ("pull", "", AMONG_MEMBERS, true),
+            ("lease", "", AMONG_MEMBERS, true),
+            ("gossip", "", AMONG_MEMBERS, false),
+            ("centralized", "", SLOW, true),
+            ("gossip", "", SLOW, false),
+        ] {
+            let warnings = warnings_with(line, &format!("kind = '{kind}'"), fault).concat();
+            assert_eq!(warnings.contains("sends no message"), is_expected, "{kind} {line} {fault}");
+        }
+    }
+
+    #[test]
     fn an_observer_outside_all_partition_groups_causes_a_warning() {
         let groups = |groups: &str| format!("kind = 'partition'\ngroups = {groups}");
         let (eu, us) = ("\"n0..n3\"", "\"n4..n9\"");
@@ -358,7 +405,9 @@ mod tests {
             ("kind = 'peers'", groups("['n0', 'n1']"), None),
             ("kind = 'centralized'", "kind = 'partition'\nisolate = 'n3'".to_owned(), None),
         ] {
-            let warnings_found = warnings(topology, &fault);
+            let mut warnings_found = warnings(topology, &fault);
+            // Without the observers, a partition may also separate nobody who talks.
+            warnings_found.retain(|warning| ungrouped.is_none() || !warning.contains("no effect"));
             let Some((who, help)) = ungrouped else {
                 assert!(warnings_found.is_empty(), "{topology}, {fault}: {warnings_found:?}");
                 continue;
