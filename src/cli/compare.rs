@@ -30,25 +30,30 @@ pub(super) struct CompareArguments {
 }
 
 pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
-    let (sources, overrides) = (&arguments.scenarios, &arguments.overrides);
+    let CompareArguments { scenarios, topologies, overrides, options } = arguments;
+    let Some(topologies) = topologies.clone() else {
+        return side_by_side(scenarios, overrides, options);
+    };
+    let [source] = &scenarios[..] else {
+        let help = "name one scenario first, and separate topologies by commas: my.toml --topologies gossip,swim";
+        return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
+    };
+    let scenario = read_scenario(source, overrides.read()?)?;
+    let job = Job::prepare(Request::CompareTopologies { scenario, topologies })?;
+    options.execute_with(&job, Vec::new(), &mut |_| Ok(()))
+}
+
+pub(super) fn side_by_side(
+    sources: &[String],
+    overrides: &Overrides,
+    options: &ExperimentOptions,
+) -> Result<Status, Error> {
     if sources.iter().filter(|name| *name == "-").count() > 1 {
         return Err(Error::invalid(
             "standard input can be used only once; write one of the scenarios to a file",
         ));
     }
     let changes = overrides.read()?;
-    if let Some(topologies) = arguments.topologies.clone() {
-        let [source] = &sources[..] else {
-            let help = "name one scenario first, and separate topologies by commas: my.toml \
-                --topologies gossip,swim";
-            return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
-        };
-        let job = Job::prepare(Request::CompareTopologies {
-            scenario: read_scenario(source, changes)?,
-            topologies,
-        })?;
-        return arguments.options.execute_with(&job, Vec::new(), &mut |_| Ok(()));
-    }
     let (mut scenarios, mut stored) = (Vec::new(), Vec::new());
     for source in sources {
         if ResultsFolder::contains_results(Path::new(source)) {
@@ -63,10 +68,10 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
             }
         }
     }
-    let job = Job::prepare(Request::Compare { scenarios, sources: sources.clone() })?;
+    let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() })?;
     let folders =
         sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
-    arguments.options.execute_with(&job, folders.collect(), &mut |workspace| {
+    options.execute_with(&job, folders.collect(), &mut |workspace| {
         stored
             .iter_mut()
             .try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))

@@ -22,9 +22,9 @@ const MAX_LOG_BYTES: u64 = 512 << 20;
 #[derive(Debug, Args)]
 pub(super) struct ScenarioArguments {
     /// A scenario file, the name of a built-in scenario, or - for standard input
-    scenario: String,
+    pub(super) scenario: String,
     #[command(flatten)]
-    overrides: Overrides,
+    pub(super) overrides: Overrides,
 }
 
 /// Changes to a scenario.

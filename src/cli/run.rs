@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::compare::side_by_side;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
@@ -15,6 +16,9 @@ use crate::commands::{Job, Request};
 pub(super) struct RunArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
+    /// Further scenarios, to compare them with the first
+    #[arg(value_name = "MORE", conflicts_with_all = ["trace", "traffic"])]
+    more: Vec<String>,
     #[command(flatten)]
     options: ExperimentOptions,
     /// Also write traffic.csv: messages by kind for each simulated second
@@ -28,6 +32,12 @@ pub(super) struct RunArguments {
 }
 
 pub(super) fn run(arguments: &RunArguments) -> Result<Status, Error> {
+    if !arguments.more.is_empty() {
+        let ScenarioArguments { scenario, overrides } = &arguments.scenario;
+        let sources = [std::slice::from_ref(scenario), &arguments.more].concat();
+        return side_by_side(&sources, overrides, &arguments.options);
+    }
+
     let scenario = arguments.scenario.read()?;
     if let Some(file) = &arguments.trace {
         return trace(file, scenario, &arguments.trace_options, &arguments.options);

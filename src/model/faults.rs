@@ -26,6 +26,7 @@ use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 pub(crate) use crash::CrashProfile;
+pub(crate) use duration::FaultDuration;
 pub(crate) use experiments::Failure;
 pub(crate) use monitor_lease::apply_monitor_lease;
 pub(crate) use recurrence::Recurrence;

@@ -270,6 +270,7 @@ pub(crate) struct Key<T> {
     pub(super) example: Option<&'static str>,
     needs: Option<&'static str>,
     pub(super) wrong_name: Option<&'static str>,
+    pub(super) synonym: Option<&'static str>,
 }
 
 /// A key that must be given. The error message shows the example, which is TOML; a text needs no
@@ -302,6 +303,7 @@ impl<T> Key<T> {
             example: None,
             needs: None,
             wrong_name: None,
+            synonym: None,
         }
     }
 
@@ -348,6 +350,11 @@ impl<T> Key<T> {
     /// A common wrong name of this key.
     pub(crate) fn misnamed(self, wrong_name: &'static str) -> Key<T> {
         Key { wrong_name: Some(wrong_name), ..self }
+    }
+
+    /// Another name that is accepted, because it can mean nothing else.
+    pub(crate) fn also_named(self, synonym: &'static str) -> Key<T> {
+        Key { synonym: Some(synonym), ..self }
     }
 
     /// Adds the key to a declaration.

@@ -408,12 +408,18 @@ impl ValueKind {
             .find(|number: &f64| number.is_finite())
     }
 
-    /// The number of a percentage: 5 for `5` and for `"5%"`.
+    /// The share that a text such as `"5%"` stands for.
+    pub(crate) fn as_share(&self) -> Option<f64> {
+        // A division could differ in its last bit from the same number in the file.
+        format!("{}e-2", self.number_with_unit(&["%"])?).parse().ok()
+    }
+
+    /// The number of a percentage: 5 for `5`.
     pub(super) fn percent(&self) -> Option<f64> {
         let percent = match self {
             ValueKind::Integer(Some(number @ 2..)) => *number as f64,
             ValueKind::Float(number) if *number >= 2.0 => *number,
-            other => other.number_with_unit(&["%"])?,
+            _ => return None,
         };
         (0.0..=100.0).contains(&percent).then_some(percent)
     }

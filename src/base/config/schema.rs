@@ -12,7 +12,7 @@ use std::ops::Bound;
 use serde_json::{Map, Value, json};
 
 use super::declaration::{DefaultValue, KeyDeclaration, KeySets, TableDeclaration};
-use super::value_type::{Bounds, ValueType};
+use super::value_type::{Bounds, ValueType, is_share};
 
 /// A number in a duration, and one that is not zero.
 const NUMBER_PATTERN: &str = r"([0-9]+(\.[0-9]*)?|\.[0-9]+)";
@@ -199,6 +199,11 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
             json!({ "type": "string", "pattern": pattern })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
+        ValueType::Number(bounds) if is_share(*bounds) => {
+            let percent =
+                json!({ "type": "string", "pattern": format!(r"^\s*{NUMBER_PATTERN}\s*%\s*$") });
+            json!({ "anyOf": [bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]), percent] })
+        }
         ValueType::Number(bounds) => {
             bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"])
         }

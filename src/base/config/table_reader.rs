@@ -37,6 +37,7 @@ struct KnownKey {
     name: &'static str,
     example: Option<&'static str>,
     wrong_name: Option<&'static str>,
+    synonym: Option<&'static str>,
 }
 
 /// An error about a missing key, or about several of which one is missing.
@@ -51,7 +52,7 @@ struct MissingKeys {
 pub(crate) struct ValuePosition<'a> {
     table: &'a str,
     key: &'a str,
-    bounds: Bounds,
+    pub(super) bounds: Bounds,
     example: Option<&'static str>,
     diagnostics: &'a Diagnostics,
 }
@@ -130,7 +131,7 @@ pub(crate) fn defaults<C, T: Table<C>>(context: &C) -> Option<T> {
 impl<'a> TableReader<'a> {
     /// Whether `key` is present, even with an invalid value.
     pub(crate) fn has(&self, key: &str) -> bool {
-        self.entries.contains_key(key)
+        self.value(key).is_some()
     }
 
     /// Does not report the keys that are not read.
@@ -145,12 +146,19 @@ impl<'a> TableReader<'a> {
 
     /// The value of `key` as TOML.
     pub(super) fn value(&self, key: &str) -> Option<&'a Value> {
-        self.entries.get(key).map(|entry| &entry.value)
+        self.entries.get(self.as_written(key)).map(|entry| &entry.value)
+    }
+
+    /// The other name of a key, unless the table has its usual one.
+    fn as_written<'k>(&self, key: &'k str) -> &'k str {
+        let synonym =
+            self.keys.iter().find(|known| known.name == key).and_then(|known| known.synonym);
+        if self.entries.contains_key(key) { key } else { synonym.unwrap_or(key) }
     }
 
     /// The key and its value as TOML, for code that reads it in its own way.
     pub(crate) fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
-        self.keys.push(KnownKey { name, example: None, wrong_name: None });
+        self.keys.push(KnownKey { name, example: None, wrong_name: None, synonym: None });
         self.entries.get(name)
     }
 
@@ -165,7 +173,12 @@ impl<'a> TableReader<'a> {
     }
 
     pub(super) fn add_key<T>(&mut self, name: &'static str, key: &Key<T>) {
-        self.keys.push(KnownKey { name, example: key.example, wrong_name: key.wrong_name });
+        self.keys.push(KnownKey {
+            name,
+            example: key.example,
+            wrong_name: key.wrong_name,
+            synonym: key.synonym,
+        });
     }
 
     /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by
@@ -322,7 +335,11 @@ impl<'a> TableReader<'a> {
     /// Reports the keys that are missing, and those that were not read. If one is probably the
     /// other with a spelling mistake, there is only one error.
     fn report_missing_and_unknown_keys(&self) {
-        let is_known = |key: &str| self.keys.iter().any(|known| known.name == key);
+        let is_known = |key: &str| {
+            self.keys.iter().any(|known| {
+                known.name == key || known.synonym.is_some() && self.as_written(known.name) == key
+            })
+        };
         let unknown =
             self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
         let mut suggestions = Vec::new();

@@ -55,6 +55,11 @@ pub(crate) type Bounds = (Bound<f64>, Bound<f64>);
 /// Any number.
 pub(crate) const UNBOUNDED: Bounds = (Bound::Unbounded, Bound::Unbounded);
 
+/// Whether a number with these bounds can be written in percent.
+pub(super) fn is_share((_, high): Bounds) -> bool {
+    high == Bound::Included(1.0)
+}
+
 impl ValueType {
     /// Any string.
     pub(crate) const TEXT: ValueType = ValueType::Text { noun: "text", pattern: None };
@@ -112,7 +117,7 @@ impl ValueType {
             (ValueType::Rate, _) => {
                 format!("write a number per unit of time in quotes: {key} = \"6/m\"")
             }
-            (ValueType::Number((_, Bound::Included(1.0))), _) if found.percent().is_some() => {
+            (ValueType::Number(bounds), _) if is_share(*bounds) && found.percent().is_some() => {
                 let percent = found.percent()?;
                 format!("write {key} = {} for {percent} %", percent / 100.0)
             }

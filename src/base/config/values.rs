@@ -8,7 +8,7 @@ use serde::de::{Deserializer, IntoDeserializer, Visitor};
 
 use super::document::{Value, ValueKind};
 use super::table_reader::ValuePosition;
-use super::value_type::{Bounds, UNBOUNDED, ValueType};
+use super::value_type::{Bounds, UNBOUNDED, ValueType, is_share};
 use crate::base::error::printable;
 use crate::base::units::frequency::Frequency;
 use crate::base::units::range::MinMax;
@@ -82,6 +82,9 @@ impl<C> FromValue<C> for f64 {
         match value.kind {
             ValueKind::Float(number) if number.is_finite() => Some(number),
             ValueKind::Integer(Some(number)) => Some(number as f64),
+            ValueKind::Text(_) if is_share(position.bounds) && value.kind.as_share().is_some() => {
+                value.kind.as_share()
+            }
             _ => position.mismatch(value, <f64 as FromValue<C>>::value_type()),
         }
     }

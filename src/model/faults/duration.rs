@@ -1,4 +1,4 @@
-//! The duration of a fault: fixed, or random.
+//! The duration of a fault, or a latency: fixed, or random.
 
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use crate::model::latencies::LatencyDistribution;
 /// A duration as the scenario gives it.
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
-pub(super) enum FaultDuration {
+pub(crate) enum FaultDuration {
     Fixed(Span),
     Random(LatencyDistribution),
 }
@@ -45,7 +45,7 @@ impl FaultDuration {
     }
 
     /// The distribution of the duration.
-    pub(super) fn distribution(&self) -> LatencyDistribution {
+    pub(crate) fn distribution(&self) -> LatencyDistribution {
         match self {
             FaultDuration::Fixed(duration) => LatencyDistribution::constant(*duration),
             FaultDuration::Random(distribution) => distribution.clone(),

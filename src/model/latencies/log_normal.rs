@@ -32,8 +32,8 @@ crate::table! {
         sigma: Option<f64> = optional().between(MIN_SPREAD, MAX_SPREAD).such_as("0.4"),
         /// The mean.
         mean: Option<Span> = optional().above(0).such_as("5ms"),
-        /// The standard deviation.
-        deviation: Option<Span> = optional().above(0).such_as("2ms"),
+        /// The standard deviation. `stddev` means the same.
+        deviation: Option<Span> = optional().above(0).such_as("2ms").also_named("stddev"),
         /// Mean and standard deviation of the logarithm of the latency in seconds.
         #[serde(skip)]
         logarithm: (f64, f64) => match (median, mean, deviation) {

@@ -22,8 +22,8 @@ crate::table! {
     pub struct Normal {
         /// The mean.
         mean: Span = required("50ms"),
-        /// The standard deviation.
-        deviation: Span = required("10ms").above(0),
+        /// The standard deviation. `stddev` means the same.
+        deviation: Span = required("10ms").above(0).also_named("stddev"),
         #[serde(skip)]
         mean_seconds: f64 => mean.seconds(),
         #[serde(skip)]

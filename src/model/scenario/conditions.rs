@@ -9,7 +9,7 @@ use crate::base::config::{
 use crate::base::error::{Error, SourceLocation, printable};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
-use crate::model::faults::{FaultConfig, FaultReadContext};
+use crate::model::faults::{FaultConfig, FaultDuration, FaultReadContext};
 use crate::model::latencies::LatencyDistribution;
 
 crate::table! {
@@ -231,7 +231,7 @@ impl Scenario {
 
 impl FromValue<FaultReadContext<'_>> for LatencyDistribution {
     fn value_type() -> ValueType {
-        <LatencyDistribution as FromValue<FileLoader>>::value_type()
+        FaultDuration::value_type()
     }
 
     fn from_value(
@@ -239,6 +239,6 @@ impl FromValue<FaultReadContext<'_>> for LatencyDistribution {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Self> {
-        position.read(value, context.loader)
+        position.read(value, context).as_ref().map(FaultDuration::distribution)
     }
 }

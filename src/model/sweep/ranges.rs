@@ -76,7 +76,8 @@ pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
 /// Parses a number or a duration in the range `range`.
 fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
     let text = text.trim();
-    if let Some(number) = parse_decimal(text) {
+    let share = text.strip_suffix('%').map(|percent| format!("{}e-2", percent.trim_end()));
+    if let Some(number) = parse_decimal(share.as_deref().unwrap_or(text)) {
         return Ok(number);
     }
     if text.is_empty() {

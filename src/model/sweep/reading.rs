@@ -185,7 +185,15 @@ fn add_argument(
 
 /// The values in an argument: a TOML list, a range, or plain values with commas between them.
 fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
-    let value = Value::from_argument(text, origin)?;
+    // Tables with commas between them only lack the brackets of a list.
+    let as_list = |error| {
+        if text.starts_with('{') {
+            Value::from_argument(&format!("[{text}]"), origin)
+        } else {
+            Err(error)
+        }
+    };
+    let value = Value::from_argument(text, origin).or_else(as_list)?;
     let listed = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
     match &value.kind {
         ValueKind::List(_) => Ok(value),
@@ -259,7 +267,7 @@ impl RawAxis {
             diagnostics.add(origin, reason, Some(help));
             None
         };
-        let values = match value.kind {
+        let mut values = match value.kind {
             ValueKind::List(items) => items,
             ValueKind::Text(text) => match ranges::range_values(&text) {
                 Ok(kinds) => {
@@ -272,6 +280,12 @@ impl RawAxis {
                 return fail(&origin, reason, VALUES_EXAMPLE.to_owned());
             }
         };
+        // Tables and charts need numbers.
+        for value in &mut values {
+            if let Some(share) = value.kind.as_share() {
+                value.kind = ValueKind::Float(share);
+            }
+        }
         if values.is_empty() {
             return fail(
                 &origin,

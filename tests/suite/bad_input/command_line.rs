@@ -21,7 +21,7 @@ fn an_error_in_an_argument_names_the_argument() {
         ("--set", "detector={ kind =", "is not a TOML value"),
         ("--set", "detector=3", "[detector] must be a table"),
         ("--set", "network.loss=2", "expected a number from 0 to 1"),
-        ("--set", "network.latency=5ms", "expected a latency distribution"),
+        ("--set", "network.latency=5", "expected a duration"),
         ("--set", "cluster.nodes=1e3", "expected a whole number"),
         ("--set", "name=\u{1b}[2J", "control characters"),
         ("--set", "a.b.c=1", "`a` is not a key of the scenario"),

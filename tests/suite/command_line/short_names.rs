@@ -24,6 +24,33 @@ fn a_short_name_does_the_same_as_its_path() {
 }
 
 #[test]
+fn a_natural_guess_does_the_same_as_what_it_stands_for() {
+    for (command, guess, meant) in [
+        ("run first --set ?", "latency=90ms", "latency={kind='constant',value='90ms'}"),
+        ("run first --set ?", "loss=5%", "loss=0.05"),
+        ("run first --set latency={kind='normal',mean='9ms',?='2ms'}", "stddev", "deviation"),
+        ("run first --set ?", "topology=pull", "topology.kind=pull"),
+        ("run first --set ?", "regions={a=1,b=2}", "cluster={regions={a=1,b=2}}"),
+        ("sweep first --sweep ?", "loss=0.7%,5%", "loss=0.007,0.05"),
+        ("sweep first --sweep ?", "loss=1%..2%step1%", "loss=0.01,0.02"),
+        ("sweep first --sweep ?=timeout,phi", "detector", "detector.kind"),
+        (
+            "sweep first --sweep detector=?",
+            "{kind='phi'},{kind='misses'}",
+            "[{kind='phi'},{kind='misses'}]",
+        ),
+        ("? first pull", "run", "compare"),
+    ] {
+        let [guessed, expected] = [guess, meant].map(|words| {
+            let line = command.replace('?', words)
+                + " --nodes 50 --replications 1 --format csv --all-columns";
+            hbsim_ok(&line.split(' ').collect::<Vec<_>>()).stdout
+        });
+        assert_eq!(guessed, expected, "{guess}");
+    }
+}
+
+#[test]
 fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_write() {
     for (line, words) in [
         ("run first --set kind=pull", "write topology.kind or detector.kind"),

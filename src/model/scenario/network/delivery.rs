@@ -9,6 +9,7 @@ use crate::base::config::{
 };
 use crate::base::units::time::Span;
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
+use crate::model::faults::FaultReadContext;
 use crate::model::latencies::LatencyDistribution;
 
 crate::table! {
@@ -98,7 +99,7 @@ impl DeliveryConfig {
 
 impl FromValue<NetworkReadContext<'_>> for LatencyDistribution {
     fn value_type() -> ValueType {
-        <LatencyDistribution as FromValue<FileLoader>>::value_type()
+        <LatencyDistribution as FromValue<FaultReadContext<'_>>>::value_type()
     }
 
     fn from_value(
@@ -106,11 +107,6 @@ impl FromValue<NetworkReadContext<'_>> for LatencyDistribution {
         position: &ValuePosition<'_>,
         context: &NetworkReadContext<'_>,
     ) -> Option<LatencyDistribution> {
-        if let ValueKind::Table(_) = value.kind {
-            return position.read(value, context.nodes.loader);
-        }
-        let reason = format!("expected a latency distribution, found {}", value.kind.describe());
-        let help = "write latency = { kind = \"constant\", value = \"5ms\" }, or use another kind";
-        position.report_with_help(value, reason, help)
+        position.read(value, context.nodes)
     }
 }
