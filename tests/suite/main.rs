@@ -14,6 +14,7 @@ mod determinism;
 mod documents;
 mod fast_path;
 mod fault_sampling;
+mod features;
 mod followed_nodes;
 mod generated;
 mod golden;

@@ -198,6 +198,8 @@ impl Topology for Hierarchical {
             authority: Authority::Protocol,
             reacts_to_verdicts: true,
             relays_opinions: true,
+            // Otherwise members also receive messages from coordinators.
+            supports_channels: self.failover.is_none(),
             has_exchanges: self.failover.is_none(),
             leave_takes: Some(Span::ZERO),
             ..self.heartbeat_schedule.properties()

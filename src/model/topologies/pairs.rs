@@ -33,6 +33,7 @@ impl Topology for Pairs {
         Properties {
             watches: Watches::Some(1),
             has_exchanges: true,
+            supports_channels: true,
             ..self.heartbeat_schedule.properties()
         }
     }

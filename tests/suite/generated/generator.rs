@@ -153,7 +153,7 @@ const SETTINGS: &[&str] = &[
     "network = { transport = 'tcp', on_disconnect = <'ignore'|'suspect'|'probe'> }",
     "network.links = [{ from = <'n0'|'n0..n1'>, to = <'all'|'m0'>, LINK }]",
     "network.links = [{ from = 'all', to = 'n1', LINK }]",
-    "network = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK \
+    "only_for = 'centralized peers'\nnetwork = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK \
      }, { name = 'c' }] }",
     "conditions = <'quiet'|'rack'|'zone'|'busy'|'wan'><||\ncluster.one_host = true>",
     "conditions = { name = 'mine', loss = 0.01, latency = LATENCY, faults = [{ name = 'own', FAULT \
