@@ -35,7 +35,8 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
         return side_by_side(scenarios, overrides, options);
     };
     let [source] = &scenarios[..] else {
-        let help = "name one scenario first, and separate topologies by commas: my.toml --topologies gossip,swim";
+        let help = "name one scenario first, and separate topologies by commas: my.toml \
+            --topologies gossip,swim";
         return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
     };
     let scenario = read_scenario(source, overrides.read()?)?;

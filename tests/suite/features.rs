@@ -27,7 +27,8 @@ const RANDOM_PARTNERS: &str =
 const NEEDS_PROCESS: &str = "Only a process can write the messages of this protocol.";
 const HOLDER_ONLY: &str = "A lease only ends when it expires, and only its holder is watched.";
 
-const CRASH_OVER_TCP: &str = "network.transport = 'tcp'\nfaults = [{ kind = 'crash', nodes = 'n0..n2', at = '20s', for = '20s', connections = 'refused' }]";
+const CRASH_OVER_TCP: &str = "network.transport = 'tcp'\nfaults = [{ kind = 'crash', nodes = \
+    'n0..n2', at = '20s', for = '20s', connections = 'refused' }]";
 const HANG: &str = "faults = [{ kind = 'hang', nodes = 'n0..n2', at = '20s' }]";
 const PAUSE: &str = "faults = [{ kind = 'pause', nodes = 'n0..n2', at = '20s', for = '20s' }]";
 
@@ -102,7 +103,9 @@ const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "heartbeats behind a backlog",
-        situation: "cluster.heartbeats_by = 'application'\nclients.target = 'all'\nclients.rate = '70/s'\nclients.capacity = '10/s'\nfaults = [{ kind = 'crash', nodes = 'n0..n2', at = '9s' }]",
+        situation: "cluster.heartbeats_by = 'application'\nclients.target = 'all'\n\
+            clients.rate = '70/s'\nclients.capacity = '10/s'\n\
+            faults = [{ kind = 'crash', nodes = 'n0..n2', at = '9s' }]",
         lines: &["clients.backlog = 1000"],
         holes: &[(
             "centralized peers pairs gossip swim hierarchical leader lease",
@@ -153,7 +156,8 @@ fn simulate(kind: &str, lines: &str) -> Option<EngineOutput> {
         "detector = { kind = 'timeout', timeout = '5s' }"
     };
     let text = format!(
-        "duration = '1m'\ncluster.regions = {{ a = 3, b = 5 }}\ntopology.kind = '{kind}'\n{detector}\n{lines}"
+        "duration = '1m'\ncluster.regions = {{ a = 3, b = 5 }}\ntopology.kind = '{kind}'\n\
+         {detector}\n{lines}"
     );
     let scenario =
         Scenario::read(&Document::parse(kind, &text).expect("it is TOML"), project()).ok()?;

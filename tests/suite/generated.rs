@@ -10,6 +10,7 @@ mod keys;
 mod presets;
 mod promises;
 mod rates;
+mod regions;
 mod shortcuts;
 mod theory;
 mod topologies;

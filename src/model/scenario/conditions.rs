@@ -3,8 +3,7 @@
 use super::built_in::{self, BuiltIn, CONDITIONS};
 use super::{DeliveryConfig, Description, Scenario};
 use crate::base::config::{
-    Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
-    required,
+    Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
 };
 use crate::base::error::{Error, SourceLocation, printable};
 use crate::base::units::time::Span;

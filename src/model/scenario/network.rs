@@ -251,7 +251,9 @@ impl NetworkConfig {
                 "this topology (\"{kind}\") does not support channels, which can only carry \
                  heartbeats without a reply"
             );
-            let help = "use kind = \"centralized\" or \"hierarchical\" without acknowledge and standbys, \"pairs\", or \"peers\" with direction = \"push\"; or delete [[network.channels]]";
+            let help = "use kind = \"centralized\" or \"hierarchical\" without acknowledge and \
+                standbys, \"pairs\", or \"peers\" with direction = \"push\"; or delete \
+                [[network.channels]]";
             table.report("channels", reason, help);
         }
     }

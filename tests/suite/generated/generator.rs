@@ -153,8 +153,8 @@ const SETTINGS: &[&str] = &[
     "network = { transport = 'tcp', on_disconnect = <'ignore'|'suspect'|'probe'> }",
     "network.links = [{ from = <'n0'|'n0..n1'>, to = <'all'|'m0'>, LINK }]",
     "network.links = [{ from = 'all', to = 'n1', LINK }]",
-    "only_for = 'centralized peers'\nnetwork = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK \
-     }, { name = 'c' }] }",
+    "only_for = 'centralized peers'\nnetwork = { required_channels = <1|2>, channels = [{ name = \
+     'a', LINK }, { name = 'b', LINK }, { name = 'c' }] }",
     "conditions = <'quiet'|'rack'|'zone'|'busy'|'wan'><||\ncluster.one_host = true>",
     "conditions = { name = 'mine', loss = 0.01, latency = LATENCY, faults = [{ name = 'own', FAULT \
      }] }",
@@ -190,6 +190,20 @@ const OF_OPERATIONS: &[&str] = &[
      cluster.heartbeats_by = 'application'\nonly_for = 'pull'>",
 ];
 const CHANCE_OF_OPERATIONS: f64 = 0.2;
+
+/// The machines and their places, which every topology has.
+const OF_MACHINES: &[&str] = &[
+    "cluster.monitors_in = <'west'|['west', 'east', 'east']>",
+    "cluster.heartbeats_by = 'application'",
+    "cluster.capacity = { per_message = <'1ms'|'30ms'|'80ms'><|, queue = 8> }",
+    "network.between_regions = { LINK }",
+    "network.channels = [{ name = 'a', LINK }, { name = 'b' }]",
+    "topology.silent_region = <'keep'|'dead'|'dead'>",
+    "only_for = 'swim'\ndetector = { kind = 'timeout', timeout = <'700ms'|'5s'> }",
+    "faults = [{ <kind = 'crash', nodes|kind = 'partition', isolate|kind = 'leave', nodes> = \
+     <'region:east'|'region:west'>, TIMING }]",
+];
+const CHANCE_OF_MACHINES: f64 = 0.4;
 
 const WORDS: &[(&str, &[&str])] = &[
     (
@@ -304,6 +318,7 @@ const MAX_LASTING_FAULTS: u32 = 3;
 /// The lower streams choose other detectors.
 const LONG_TERM_STREAM: u64 = 1000;
 const OPERATIONS_STREAM: u64 = 1001;
+const MACHINES_STREAM: u64 = 1002;
 
 /// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not
 /// hide the common ones.
@@ -343,6 +358,30 @@ impl Generated {
             CHANCE_OF_OPERATIONS,
         );
         generated
+    }
+
+    /// A scenario in the regions `east` and `west`.
+    pub(crate) fn in_regions(seed: u64) -> Generated {
+        let plain = Generated::new(seed);
+        let members = plain.scenario.cluster().members;
+        let regions = format!(
+            "cluster.regions = {{ east = {}, west = {} }}",
+            members.div_ceil(2),
+            members / 2
+        );
+        let mut generated =
+            plain.changed(&["cluster.nodes"], &regions).expect("it has the same nodes");
+        Choices::new(seed, MACHINES_STREAM).add_some(
+            &mut generated,
+            OF_MACHINES,
+            CHANCE_OF_MACHINES,
+        );
+        generated
+    }
+
+    /// The scenario of [`Generated::new`], or for a third of the seeds that in regions.
+    pub(crate) fn anywhere(seed: u64) -> Generated {
+        if seed.is_multiple_of(3) { Generated::in_regions(seed) } else { Generated::new(seed) }
     }
 
     /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of

@@ -37,7 +37,7 @@ fn all_invariants_hold_in_many_more_scenarios() {
 }
 
 fn check(seeds: impl IntoIterator<Item = u64>) {
-    let were_counted = for_each_scenario(seeds, Generated::new, check_scenario);
+    let were_counted = for_each_scenario(seeds, Generated::anywhere, check_scenario);
     assert!(
         2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len()
     );

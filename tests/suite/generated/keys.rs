@@ -35,7 +35,8 @@ const WITHOUT_EFFECT: [&str; 16] = [
 const FILE_FORMATS: [&str; 2] = ["format", "unit"];
 
 /// Tables that have the keys of another one. It is enough to set such a key in either.
-const SAME_KEYS: [(&str, &str); 4] = [
+const SAME_KEYS: [(&str, &str); 5] = [
+    ("DeliveryConfig", "NetworkConfig"),
     ("NamedFault", "FaultConfig"),
     ("Part", "LatencyDistribution"),
     ("LinkConfig", "NetworkConfig"),
@@ -119,7 +120,7 @@ fn the_generator_sets_every_key_that_affects_the_simulation() {
     declared.add_keys("Scenario", &schema, None);
     assert!(declared.found.len() > 300, "{:#?}", declared.found);
     for seed in 0..SEEDS {
-        set.add_keys("Scenario", &schema, Some(&Generated::new(seed).table.into()));
+        set.add_keys("Scenario", &schema, Some(&Generated::anywhere(seed).table.into()));
         if set.found.is_superset(&declared.found) {
             return;
         }

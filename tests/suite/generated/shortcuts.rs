@@ -50,7 +50,7 @@ struct Work {
 }
 
 fn compare_exact_shortcuts(seeds: impl IntoIterator<Item = u64>) {
-    let results = for_each_scenario(seeds, Generated::new, |generated| {
+    let results = for_each_scenario(seeds, Generated::anywhere, |generated| {
         let mut output = compare_both_ways(&generated.scenario, "the fast path");
         // A slow start turns the fast path off, but the rest of the scenario should be tried with
         // it.

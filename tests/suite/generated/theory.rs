@@ -23,6 +23,14 @@ fn theory_agrees_in_many_more_scenarios() {
     check(90..900);
 }
 
+/// Most formulas do not apply there, and must say so.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn theory_agrees_in_regions() {
+    let generate = |seed| add_crashes(&Generated::in_regions(seed), seed);
+    for_each_scenario(0..90, generate, |one| agreeing_claims([one.text()]));
+}
+
 /// Refusing is no way to agree. So the formulas must decide more than one claim for each plain
 /// scenario, and some for the others.
 fn check(seeds: Range<u64>) {
@@ -41,9 +49,13 @@ fn plain(seed: u64) -> Generated {
 }
 
 fn with_crashes(seed: u64) -> Generated {
+    add_crashes(&Generated::new(seed), seed)
+}
+
+fn add_crashes(generated: &Generated, seed: u64) -> Generated {
     let nodes = CRASHING[seed as usize % CRASHING.len()];
     let crash =
         format!("{{ kind = 'crash', nodes = '{nodes}', at = {{ between = ['40s', '100s'] }} }}");
     let keys = format!("warmup = '20s'\nreplications = 30\nfaults = [{crash}]");
-    Generated::new(seed).changed(&ONLY_CRASHES, &keys).expect("every cluster has two nodes")
+    generated.changed(&ONLY_CRASHES, &keys).expect("every cluster has two nodes")
 }

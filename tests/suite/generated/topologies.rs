@@ -1,4 +1,5 @@
-//! A comparison of topologies either says why it is impossible, or has rows that plain runs repeat.
+//! A comparison of topologies either says why it is impossible, or has rows that plain runs and
+//! sweeps repeat.
 
 use super::{Generated, for_each_scenario};
 use crate::csv_table::CsvTable;
@@ -10,7 +11,7 @@ const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row() {
-    assert_many_were_compared(&for_each_scenario(0..20, Generated::new, compare));
+    assert_many_were_compared(&for_each_scenario(0..20, Generated::anywhere, compare));
 }
 
 /// The search for timeouts began at zero, and never ended.
@@ -23,7 +24,7 @@ fn swim_without_suspicion_can_be_compared() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
-    let were_compared = for_each_scenario(slice(30, 20..200), Generated::new, compare);
+    let were_compared = for_each_scenario(slice(30, 20..200), Generated::anywhere, compare);
     assert!(were_compared.contains(&true));
     if is_exhaustive() {
         assert_many_were_compared(&were_compared);
@@ -60,8 +61,26 @@ fn compare(generated: &Generated) -> bool {
             row.text("digest"),
             "{arguments:?}"
         );
+
+        let axes = [
+            format!("topology={}", row.text("scenario")),
+            "detector=timeout".to_owned(),
+            format!("detector.timeout={}", timeout_in(&words)),
+        ];
+        let mut sweep = vec!["sweep", "-"];
+        sweep.extend(axes.iter().flat_map(|axis| ["--sweep", axis]).chain(AS_TABLE));
+        let swept = hbsim_with_input(&text, &sweep);
+        assert_eq!(
+            CsvTable::parse(&swept.stdout).first().text("digest"),
+            row.text("digest"),
+            "{sweep:?}"
+        );
     }
     true
+}
+
+fn timeout_in(words: &[String]) -> &str {
+    words.iter().find_map(|word| word.strip_prefix("detector.timeout=")).expect("each row has one")
 }
 
 /// Splits a command at the spaces outside of single quotes.

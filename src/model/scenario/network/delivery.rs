@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::NetworkReadContext;
 use crate::base::config::{
-    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType,
-    optional,
+    FromValue, Keyword, TableReader, Value, ValuePosition, ValueType, optional,
 };
 use crate::base::units::time::Span;
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
