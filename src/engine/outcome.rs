@@ -112,6 +112,8 @@ pub(crate) struct Scorer {
     declaring_observers: NodeMap<()>,
     /// Which nodes are down.
     down: Vec<bool>,
+    /// The nodes whose protocol hangs with their application. They are up, but notice nothing.
+    frozen: BTreeSet<NodeId>,
     /// When nodes that had crashed last restarted.
     restarted: BTreeMap<NodeId, Time>,
     subjects_up: u32,
@@ -182,6 +184,7 @@ impl Scorer {
             subjects: NodeMap::table(),
             declaring_observers: NodeMap::default(),
             down: vec![false; cluster.nodes() as usize],
+            frozen: BTreeSet::new(),
             restarted: BTreeMap::new(),
             subjects_up: counted_nodes,
             pairs_up: pairs.unwrap_or(0),

@@ -32,7 +32,10 @@ impl Scorer {
         let Some(opinions) = self.subjects.get(subject) else { return };
         let needed = match self.authority {
             Authority::Majority => {
-                (self.subjects_up - u32::from(!self.down[subject.index()])) / 2 + 1
+                let cannot_vote =
+                    |node: &&NodeId| **node != subject && !opinions.declared_by.contains(**node);
+                let others_up = self.subjects_up - u32::from(!self.down[subject.index()]);
+                (others_up - self.frozen.iter().filter(cannot_vote).count() as u32) / 2 + 1
             }
             Authority::FirstObserver | Authority::Protocol => 1,
         };
@@ -43,7 +46,16 @@ impl Scorer {
         }
     }
 
-    /// A member has crashed or restarted, which changes how many are a majority.
+    /// The whole protocol of a node hangs, or works again.
+    pub(crate) fn set_frozen(&mut self, node: NodeId, is_frozen: bool, now: Time) {
+        let has_changed =
+            if is_frozen { self.frozen.insert(node) } else { self.frozen.remove(&node) };
+        if has_changed {
+            self.recount_majorities(now);
+        }
+    }
+
+    /// A member has failed or works again, which changes how many are a majority.
     pub(super) fn recount_majorities(&mut self, now: Time) {
         if self.authority == Authority::Majority {
             self.subjects

@@ -75,6 +75,7 @@ impl Scorer {
         self.add_time_until(now);
         self.leave_split_brain(node, now);
         self.down[node.index()] = true;
+        self.frozen.remove(&node);
         self.subjects_up -= u32::from(self.counts(node));
         self.pairs_up -= pairs + self.watched_pairs_of(node);
         for subject in self.subjects_of(node) {
@@ -260,7 +261,9 @@ impl Scorer {
         let detected = with_opinion
             .map(|observer| detection(&observer))
             .filter(|(_, detection)| detection.at.is_some());
-        let up = observers.iter().filter(|observer| !self.down[observer.index()]).map(detection);
+        let works =
+            |observer: &&NodeId| !self.down[observer.index()] && !self.frozen.contains(observer);
+        let up = observers.iter().filter(works).map(detection);
         let mut detections: BTreeMap<_, _> = detected.chain(up).collect();
         detections.extend(&crash.forgotten);
         detections

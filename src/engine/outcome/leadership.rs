@@ -23,6 +23,8 @@ pub(crate) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
+    /// Those that led when they began to hang.
+    frozen: BTreeMap<NodeId, Time>,
     had_leader: bool,
     counted_until: Time,
     outcome: Leadership,
@@ -31,7 +33,14 @@ pub(crate) struct Leaders {
 impl Leaders {
     pub(crate) fn new(count_from: Time) -> Leaders {
         let (leaders, outcome) = (BTreeMap::new(), Leadership::default());
-        Leaders { count_from, leaders, had_leader: false, counted_until: Time::ZERO, outcome }
+        Leaders {
+            count_from,
+            leaders,
+            frozen: BTreeMap::new(),
+            had_leader: false,
+            counted_until: Time::ZERO,
+            outcome,
+        }
     }
 
     /// The node that became leader last.
@@ -61,6 +70,18 @@ impl Leaders {
     pub(crate) fn node_crashed(&mut self, node: NodeId, now: Time) {
         self.count_time(now);
         self.leaders.remove(&node);
+        self.frozen.remove(&node);
+    }
+
+    /// A leader that hangs does not lead. Afterwards it does again, until it hears of its
+    /// successor.
+    pub(crate) fn set_frozen(&mut self, node: NodeId, is_frozen: bool, now: Time) {
+        self.count_time(now);
+        if is_frozen {
+            self.frozen.extend(self.leaders.remove_entry(&node));
+        } else {
+            self.leaders.extend(self.frozen.remove_entry(&node));
+        }
     }
 
     pub(crate) fn finish(mut self, end: Time) -> Leadership {

@@ -93,6 +93,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.scorer.node_failed(node, state.now);
                 }
+                state.set_frozen(node, true);
             }
             (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, node_index))) => {
                 self.absence_started(node, node_index)
@@ -175,6 +176,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                         state.now,
                     );
                 }
+                state.set_frozen(node, false);
                 if let Some(paused_node) = paused_node {
                     self.resume(node_index, PauseScope::Application, paused_node);
                 }
@@ -539,6 +541,19 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
         hangs.insert(fault_id);
         hangs.len() == 1
+    }
+
+    /// A hang begins or ends. It stops the protocol of a member if the application runs that.
+    fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
+        if !self.properties.application_sends || !self.setup.cluster.is_member(node) {
+            return;
+        }
+        if let Some(leaders) = &mut self.leaders {
+            leaders.set_frozen(node, is_frozen, self.now);
+        }
+        for detector in &mut self.detectors {
+            detector.scorer.set_frozen(node, is_frozen, self.now);
+        }
     }
 
     /// A paused node delays or skips something that it should do now.

@@ -316,11 +316,19 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     pub(super) fn sum_wait_times(&mut self) {
+        let cluster = self.setup.cluster;
+        // The idle queues of members would hide an overloaded monitor in the mean.
+        let may_be_left_out = |index| {
+            self.properties.capacity.is_some()
+                && cluster.members < cluster.nodes()
+                && cluster.is_member(self.node_order.node_at(index))
+        };
         let wait_times = self
             .transit
             .receive_queues
-            .values()
-            .map(|receive_queue| receive_queue.wait_times)
+            .iter()
+            .filter(|(index, queue)| queue.wait_times.waited > 0 || !may_be_left_out(**index))
+            .map(|(_, queue)| queue.wait_times)
             .chain(self.counters.past_wait_times);
         for of_queue in wait_times {
             self.counters.traffic.wait_times.get_or_insert_default().add(of_queue);
