@@ -325,11 +325,7 @@ impl Scenario {
         {
             let reason =
                 "a `limit` counts all suspected nodes, but only a sample of them is followed";
-            table.report(
-                "verdict",
-                reason,
-                "add follow = \"all\" to [topology], or delete the limit",
-            );
+            table.report("verdict", reason, "set topology.follow to \"all\", or delete the limit");
         }
         let known = if topology.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
         let regions = members.as_ref().map(|members| members.place(known));
@@ -568,7 +564,7 @@ fn read_actions_and_clients(
             table.report(
                 name,
                 reason,
-                format!("add follow = \"all\" to [topology], or delete [{name}]"),
+                format!("set topology.follow to \"all\", or delete [{name}]"),
             );
         }
     }

@@ -174,7 +174,7 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
 fn a_limit_for_verdicts_needs_all_nodes() {
     let output = hbsim(&["check", "benches/large.toml", "--set", "verdict.limit={rate='6/m'}"]);
     assert!(
-        output.code == Some(2) && output.stderr.contains("add follow = \"all\""),
+        output.code == Some(2) && output.stderr.contains("set topology.follow to \"all\""),
         "{}",
         output.stderr
     );

@@ -21,7 +21,7 @@ pub(crate) const DETECTOR_KIND: &str = "detector.kind";
 /// later ones. Nodes and faults never change.
 const DEPENDENT_TABLES: [&str; 5] = ["topology", "detector", "verdict", "network", "clients"];
 
-/// With another topology, a preset no longer is its real system.
+/// With another kind, a preset no longer is its real system.
 const OF_REAL_SYSTEM: [&str; 4] = ["parameters", "rules", "not_simulated", "evidence"];
 
 /// Both keys count the machines that decide for the cluster.
@@ -154,18 +154,34 @@ impl Request<'_> {
         self.document.text_at(kind) != self.file.text_at(kind)
     }
 
+    /// Whether topologies get a timeout that the detector of the file does not have. SWIM always
+    /// takes it, so the others must, too.
+    fn needs_timeout_detector(&self) -> bool {
+        let lacks_timeout =
+            |kind| DETECTORS.keys_of_kind(kind).iter().all(|key| key.name != "timeout");
+        self.document.is_given(TOPOLOGY_KIND)
+            && self.document.is_given("detector.timeout")
+            && !self.document.is_given(DETECTOR_KIND)
+            && self.document.text_at(DETECTOR_KIND).is_some_and(lacks_timeout)
+    }
+
     /// Drops and chooses keys until they fit. `is_spare` says whether a given key may be dropped.
     fn fit(&self, is_spare: &dyn Fn(&str) -> bool) -> Result<KindChange, Error> {
         let mut change = KindChange::of(self.document.clone());
-        if self.changes(TOPOLOGY_KIND) {
+        // An option that replaces a whole table says all that the user wants there.
+        let has_new_detector = self.changes(DETECTOR_KIND) && !self.document.is_given("detector")
+            || self.needs_timeout_detector();
+        if self.changes(TOPOLOGY_KIND) || has_new_detector {
             change.document = parameters::resolve(self.document)?.into_owned();
             for key in OF_REAL_SYSTEM {
                 change.drop_key(key);
             }
-            // A table that replaces the whole topology says all that the user wants.
-            if !self.document.is_given("topology") {
-                self.complete_topology(&mut change);
-            }
+        }
+        if self.changes(TOPOLOGY_KIND) && !self.document.is_given("topology") {
+            self.complete_topology(&mut change);
+        }
+        if self.needs_timeout_detector() {
+            change.choose(DETECTOR_KIND, "timeout");
         }
 
         loop {
@@ -174,8 +190,7 @@ impl Request<'_> {
                 _ if change.has_chosen(path) => false,
                 true => path != DETECTOR_KIND && is_spare(path),
                 false => {
-                    self.changes(TOPOLOGY_KIND)
-                        || self.changes(DETECTOR_KIND) && path.starts_with("detector.")
+                    self.changes(TOPOLOGY_KIND) || has_new_detector && path.starts_with("detector.")
                 }
             };
             match first_misfit(&change.document, self.files, &may_drop) {
@@ -210,8 +225,11 @@ impl Request<'_> {
 
     /// The interval and the timeout that the new kinds should have.
     fn timing(&self) -> Option<(Span, Span)> {
-        let interval = self.own?.heartbeat_timing().interval;
-        let timeout = rounded_up(Span::from_seconds(self.own?.time_scale().timeout));
+        let own = self.own?;
+        let interval = own.heartbeat_timing().interval;
+        // The wait for a confirmation has a key of its own.
+        let confirmation = own.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+        let timeout = rounded_up(Span::from_seconds(own.time_scale().timeout - confirmation));
         Some((interval, timeout.max(interval)))
     }
 
@@ -255,7 +273,8 @@ impl Request<'_> {
         }
         let [old, new] = [self.file, &change.document]
             .map(|document| document.text_at(DETECTOR_KIND).unwrap_or_default().to_owned());
-        if old == new {
+
+        if old == new && change.dropped.is_empty() {
             return;
         }
 
@@ -266,7 +285,8 @@ impl Request<'_> {
             let has_other_type = DETECTORS.keys_of_kind(&old).iter().any(|other| {
                 other.name == key.name && other.value_type.to_string() != key.value_type.to_string()
             });
-            if (has_other_type || own.detector.counts_late_replies())
+            if old != new
+                && (has_other_type || own.detector.counts_late_replies())
                 && !self.document.is_given(&path)
                 && !change.has_chosen(&path)
             {

@@ -3,7 +3,7 @@
 
 use super::Scenario;
 use super::cluster_size::{NODES_KEY, set_cluster_size};
-use crate::base::config::{Document, Table, TableDeclaration, Value, ValueKind};
+use crate::base::config::{Document, TableDeclaration, Value, ValueKind};
 use crate::base::error::SourceLocation;
 
 /// Every scenario has the keys of these tables, even if it does not write them. Those of other

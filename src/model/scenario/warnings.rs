@@ -63,8 +63,10 @@ impl Scenario {
                 self.as_written(silence.max)
             ));
         }
+        let usual_links = [&self.network.default].into_iter().chain(&self.network.between_regions);
+        let latency = usual_links.map(|link| link.latency.quantile(0.5)).fold(0.0, f64::max);
         if let Some(timeout) = self.heartbeat_timing().probe_timeout
-            && 2.0 * self.network.default.latency.quantile(0.5) > timeout.seconds()
+            && 2.0 * latency > timeout.seconds()
             && !self.detector.counts_late_replies()
         {
             warnings.push(format!(
@@ -97,8 +99,7 @@ impl Scenario {
         let cases = [
             (
                 matches!(&self.topology, TopologyConfig::Swim(swim) if swim.has_two_timeouts()),
-                "`timeout` replaces the time of a suspicion that `suspicion_mult` gives; --set \
-                 'detector={}' removes it",
+                "`timeout` replaces the shortest time of a suspicion that `suspicion_mult` gives",
             ),
             (
                 self.members.heartbeats_by.is_kernel()

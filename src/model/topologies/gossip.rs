@@ -154,7 +154,11 @@ impl Gossip {
         if fanout >= members {
             let reason =
                 format!("a fanout of {fanout} needs more than the {} other nodes", members - 1);
-            table.report("fanout", reason, "make fanout smaller than the number of nodes");
+            table.report(
+                "fanout",
+                reason,
+                "make fanout smaller than the number of nodes, or add nodes",
+            );
         }
         if seeds > members {
             let reason = format!("there are {seeds} seeds, but only {members} nodes");

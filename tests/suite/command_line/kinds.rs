@@ -68,7 +68,7 @@ fn a_key_must_fit_the_kind_of_its_file_or_one_of_the_new_kinds() {
 #[test]
 fn one_sweep_covers_five_topologies_and_each_detects_a_hung_node_after_its_timeout() {
     let line = format!(
-        "sweep - --set detector=timeout --sweep topology={USUAL} --sweep timeout=8s,16s --format \
+        "sweep - --sweep topology={USUAL} --sweep timeout=8s,16s --format \
          csv"
     );
     let table = CsvTable::parse(&hbsim(CLUSTER, &line).stdout);
@@ -78,14 +78,34 @@ fn one_sweep_covers_five_topologies_and_each_detects_a_hung_node_after_its_timeo
 }
 
 #[test]
+fn a_node_that_hangs_neither_votes_nor_leads() {
+    for (changes, column, expected) in [
+        ("topology=swim --set faults.0.nodes=n0..n11", "undetected", 0.0..0.5),
+        ("topology=leader --set faults.0.nodes=leader", "two_leaders_s", 0.0..0.5),
+        ("topology=leader --set faults.0.nodes=leader", "leaderless_s", 10.0..30.0),
+    ] {
+        let output = hbsim(
+            CLUSTER,
+            &format!("run - --format csv --all-columns --set duration=5m --set {changes}"),
+        );
+        let found = CsvTable::parse(&output.stdout).first().number(column).expect(column);
+        assert!(expected.contains(&found), "{changes}: {column} is {found}");
+    }
+}
+
+#[test]
 fn every_built_in_scenario_can_have_each_usual_topology_unless_it_names_a_missing_role() {
     const MISSING_ROLES: [&str; 3] =
         ["this topology has no", "there is no node `m", "there is no node `g"];
     let mut failures = String::new();
     for name in built_in::all_scenarios().map(|built_in| built_in.name()) {
         for kind in USUAL.split(',') {
-            let scenario =
+            let mut scenario =
                 ScenarioInput::built_in(name).expect("it is built in").set("topology", kind);
+            // Its only node would have nobody to gossip with.
+            if name == "fencing" {
+                scenario = scenario.set("nodes", "3");
+            }
             let Err(error) = Session::new().answer(&Request::Check { scenario }) else { continue };
             let names_role = error.diagnostics().iter().all(|one| {
                 one.help.is_some() && MISSING_ROLES.iter().any(|words| one.reason.contains(words))

@@ -6,7 +6,7 @@ import { counted, formatCount, formatRoughly } from "../../parts/words";
 import { choice, duration, type Figure, type Run, runOf, scenarioFile, slider, withSettings } from "../figure";
 import { regionsOf } from "./topologies";
 
-/** As in the comparison: √N regions share the load best, but a picture has room for no more than these. */
+/** √N regions share the load best, but a picture has room for no more than these. */
 const MAX_REGIONS = 20;
 
 /** The changes that give the scenario each topology. */
