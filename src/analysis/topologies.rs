@@ -89,7 +89,8 @@ pub(crate) fn compare_topologies(
 ) -> Result<TopologyComparison, Error> {
     let runs = simulator.runs(vec![reference.clone()], true)?.concat();
     if runs.iter().all(|run| run.outcome.crashes.is_empty()) {
-        let help = "add faults = [{ kind = \"crash\", nodes = \"random:1\", at = \"1m\" }]";
+        let help = "add faults = [{ kind = \"crash\", nodes = \"random:1\", at = \"1m\" }], or use \
+            sweep --sweep topology=centralized,gossip";
         return Err(Error::invalid(
             "without a crash of a node, there is no detection time to compare",
         )

@@ -10,7 +10,7 @@ use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::NodeRole;
 use crate::model::detectors::DetectorKind;
 use crate::model::scenario::Scenario;
-use crate::model::topologies::DetectionModel;
+use crate::model::topologies::{DetectionModel, TopologyConfig};
 
 /// Who sends what to whom, and when a node is declared dead.
 pub(super) fn cluster_text(scenario: &Scenario) -> String {
@@ -75,6 +75,7 @@ pub(super) fn places_text(scenario: &Scenario) -> Option<String> {
             _ => places.push(format!("{} are in {}", list_text(&names), region.name)),
         }
     }
+    places.sort();
     (regions.len() > 1 && !places.is_empty()).then(|| places.join(", "))
 }
 
@@ -144,6 +145,14 @@ fn rule_text(scenario: &Scenario) -> String {
         scenario.detector.check
     {
         when += &format!(" (checked every {})", span_text(interval));
+    }
+    if let TopologyConfig::Hierarchical(hierarchy) = &scenario.topology
+        && let Some(timeout) = hierarchy.region_timeout()
+    {
+        when += &format!(
+            ", or after {} without a report of its region (topology.uplink.detector)",
+            span_text(timeout)
+        );
     }
     match scenario
         .verdict

@@ -118,12 +118,14 @@ impl Subject {
     }
 
     /// Most wrong opinions of single nodes do no harm, so one that the majority shared comes first.
+    /// The longest is taken, because a short one may only have coincided with the verdict.
     fn preferring_verdicts(self, outcome: &Outcome, history: Option<&History>) -> Subject {
         let (Subject::First, Some(history)) = (self, history) else { return self };
-        let shared = outcome.wrong_opinions.iter().position(|opinion| {
+        let shared = outcome.wrong_opinions.iter().zip(1..).filter(|(opinion, _)| {
             opinion.cause != Cause::ReportedByOther && history.agrees_with(opinion)
         });
-        shared.map_or(self, |position| Subject::WrongOpinion(position + 1))
+        let longest = shared.max_by_key(|(opinion, _)| opinion.end - opinion.start);
+        longest.map_or(self, |(_, number)| Subject::WrongOpinion(number))
     }
 
     /// The incident and its number.

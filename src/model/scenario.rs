@@ -613,7 +613,12 @@ fn read_only_timeout(
         let reason = format!(
             "topology kind \"{topology}\" has its own failure detector, which only takes a timeout"
         );
-        table.report("kind", reason, "write kind = \"timeout\", or delete [detector]");
+        table.report(
+            "kind",
+            reason,
+            "write kind = \"timeout\", or delete [detector]; sweep other \
+            detectors without this topology",
+        );
         table.ignore_unknown_keys();
         return None;
     }

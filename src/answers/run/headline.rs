@@ -115,6 +115,7 @@ impl RunReport<'_> {
             self.unwatched_sentence().filter(|_| question != Question::Undetected),
             self.no_majority_sentence(),
             self.stuck_sentence(),
+            self.overload_sentence(),
             self.silence_sentence(),
         ];
         sentences.splice(..0, alarms.into_iter().flatten());
@@ -168,6 +169,14 @@ impl RunReport<'_> {
         Some(format!("{nodes} marked down most of the time."))
     }
 
+    /// A queue that holds more than an interval of messages delays every detection.
+    fn overload_sentence(&self) -> Option<String> {
+        let wait = self.scenario.members.capacity.and(self.value(Metric::QueueWaitMean))?;
+        (wait > self.scenario.heartbeat_timing().interval.seconds()).then(|| {
+            format!("Messages wait {} on average in an overloaded machine.", short_duration(wait))
+        })
+    }
+
     fn no_majority_sentence(&self) -> Option<String> {
         let members = self.scenario.cluster().members;
         let splits_evenly = |fault: &FaultConfig| match fault {
@@ -176,10 +185,12 @@ impl RunReport<'_> {
         };
         // Links that lose everything are no fault. But a majority would keep its own nodes up.
         let are_most_stuck = 2.0 * self.total(Metric::StuckDown) / self.runs() > f64::from(members);
-        let has_none = are_most_stuck && self.scenario.network.has_special_links()
+        let has_none = are_most_stuck
+            && self.scenario.network.deliveries().any(|link| link.loss >= 1.0)
             || self.scenario.faults.iter().any(splits_evenly);
-        (has_none && self.is_by_majority() && self.total(Metric::SplitBrain) > 0.0)
-            .then(|| "The cluster is split, and no side has a majority.".to_owned())
+        (has_none && self.is_by_majority() && self.total(Metric::SplitBrain) > 0.0).then(|| {
+            "The cluster is split, and no side has a majority: the others outvote each.".to_owned()
+        })
     }
 
     /// What sentences call the failures of this scenario.
@@ -196,6 +207,8 @@ impl RunReport<'_> {
         } else if detected == 0.0 {
             return (undetected > 0.0)
                 .then(|| format!("No {crash} is detected (0 of {}).", format_number(undetected)));
+        } else if self.total(Metric::AlreadyDead) == detected + undetected {
+            return Some("Each node that fails is already marked down.".to_owned());
         }
         let crashes = counted(detected + undetected, crash);
         let longest = self.value(Metric::DetectedMax)?;

@@ -22,6 +22,13 @@ impl RunReport<'_> {
     /// A silence in each run decides the results, so it belongs to the answer.
     pub(super) fn silence_sentence(&self) -> Option<String> {
         let reaction = match self.reaction_to_silence()? {
+            // A group that misses a few reports is of no consequence.
+            SilentRegion::Keep
+                if self.scenario.members.regions.is_empty()
+                    && self.total(Metric::Undetected) == 0.0 =>
+            {
+                return None;
+            }
             SilentRegion::Keep => "keeps its nodes marked up",
             SilentRegion::Dead => "declares its nodes dead",
         };

@@ -13,7 +13,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::observers::Authority;
 use crate::engine::protocol::{FaultEffect, Opinion};
 use crate::model::scenario::Scenario;
@@ -201,9 +201,15 @@ impl CrashExplanation<'_, '_> {
             && let Some(down) = self.context.last_fault(Some(observer), Time::NEVER, is_crash)
             && down.until > crash.at
         {
+            let remedy = match scenario.cluster().role(observer) {
+                NodeRole::Coordinator => {
+                    "A standby would help. If a whole region crashes, only \
+                     topology.silent_region = \"dead\" does."
+                }
+                _ => "Another observer, such as a standby monitor, would help.",
+            };
             return format!(
-                "Its observer {} crashed at {}. Another observer, such as a standby monitor, would \
-                 help.",
+                "Its observer {} crashed at {}. {remedy}",
                 self.context.name(observer),
                 format_time(down.from)
             );

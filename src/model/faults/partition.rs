@@ -15,7 +15,7 @@ use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::cluster::{Cluster, NodeId, Region};
 use crate::engine::protocol::{
     BlockedDirection, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
 };
@@ -113,12 +113,22 @@ impl Partition {
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
-    pub(crate) fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn observers_in_no_group(
+        &self,
+        cluster: &Cluster,
+        regions: &[Region],
+    ) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();
         let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
         let named =
             |node: u32| groups.iter().flat_map(NodeSet::ranges).any(|range| range.contains(&node));
-        (first..cluster.nodes()).filter(move |node| !named(*node)).map(NodeId)
+        // If the groups are regions, the others are left out on purpose.
+        let is_undivided = |region: &Region| {
+            let mut machines = region.machines.iter().cloned().flatten();
+            machines.clone().all(named) || !machines.any(named)
+        };
+        let are_regions = !regions.is_empty() && regions.iter().all(is_undivided);
+        (first..cluster.nodes()).filter(move |node| !are_regions && !named(*node)).map(NodeId)
     }
 
     /// The value for `groups` with `others` added to the first group.

@@ -24,7 +24,7 @@ crate::table! {
         /// The regions of the monitors, global monitors or stores. They are taken in turn.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         monitors_in: Vec<String> = optional::<RegionNames>().needs("regions")
-            .or("all regions, as they are written")
+            .or("all regions, as they are written").misnamed("monitor_region")
             => monitors_in.map_or(Vec::new(), |names| names.0),
         /// Whether the nodes and their monitors run on the same machine. They then share its
         /// faults, and the network of the conditions does not affect them.
@@ -38,7 +38,7 @@ crate::table! {
         /// stall or a hang stops them.
         pub heartbeats_by: NodePart = default(NodePart::Process),
         /// How fast each machine processes messages.
-        pub capacity: Option<Capacity> = optional(),
+        pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
         /// The members that share their coordinators in a hierarchy.
         #[serde(skip)]
         pub groups: Vec<(String, Range<u32>)>

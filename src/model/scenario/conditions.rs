@@ -131,6 +131,13 @@ fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> R
         ));
     }
 
+    if document.at("network.between_regions").is_some() {
+        document.notes.push(format!(
+            "the conditions {} apply within each region; `between_regions` stays",
+            printable(name)
+        ));
+    }
+
     document
         .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
         .map_err(Error::invalid)

@@ -44,7 +44,7 @@ pub(crate) struct TriedKinds {
 /// A document whose keys fit its kinds.
 pub(crate) struct KindChange {
     pub document: Document,
-    /// The paths of the keys that no longer apply.
+    /// What no longer applies, mostly as paths of keys.
     pub dropped: Vec<String>,
     /// The values that the new kinds need.
     pub chosen: Vec<Assignment>,
@@ -173,8 +173,8 @@ impl Request<'_> {
             || self.needs_timeout_detector();
         if self.changes(TOPOLOGY_KIND) || has_new_detector {
             change.document = parameters::resolve(self.document)?.into_owned();
-            for key in OF_REAL_SYSTEM {
-                change.drop_key(key);
+            if OF_REAL_SYSTEM.map(|key| change.document.remove(key).is_some()).contains(&true) {
+                change.dropped.push("the names and rules of the real system".to_owned());
             }
         }
         if self.changes(TOPOLOGY_KIND) && !self.document.is_given("topology") {
@@ -295,6 +295,9 @@ impl Request<'_> {
 
             match (key.name, &key.default) {
                 ("timeout", DefaultValue::Required) => change.choose_if_missing(&path, timeout),
+                ("misses", _) if old != new && !self.document.is_given("detector") => {
+                    change.choose_if_missing(&path, timeout.nanos().div_ceil(interval.nanos()))
+                }
                 ("margin", DefaultValue::Required) => {
                     change.choose_if_missing(&path, (timeout - interval).max(interval))
                 }

@@ -71,7 +71,7 @@ impl Scenario {
         {
             warnings.push(format!(
                 "the probe_timeout of {timeout} is shorter than most round trips: living nodes \
-                 will be declared dead"
+                 will be suspected"
             ));
         }
         warnings.extend(self.lease_warning());
@@ -226,8 +226,9 @@ impl Scenario {
                     .to_owned(),
             ),
             FaultConfig::Partition(partition) => {
-                let ungrouped =
-                    self.group_by_role(partition.observers_in_no_group(&self.cluster()));
+                let ungrouped = self.group_by_role(
+                    partition.observers_in_no_group(&self.cluster(), &self.network.regions),
+                );
                 let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
                 let names: Vec<String> =
                     ungrouped.iter().map(|range| self.selector_for(range)).collect();

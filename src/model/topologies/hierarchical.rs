@@ -151,6 +151,11 @@ impl Hierarchical {
         }
     }
 
+    /// After which silence of a region its nodes are declared dead, if they are.
+    pub(crate) fn region_timeout(&self) -> Option<Span> {
+        (self.silent_region == SilentRegion::Dead).then(|| self.uplink.report_timeout())
+    }
+
     /// The region of a coordinator.
     fn region_number(&self, cluster: Cluster, coordinator: NodeId) -> usize {
         (cluster.number(coordinator) / self.coordinators) as usize

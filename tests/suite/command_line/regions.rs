@@ -70,6 +70,16 @@ fn the_answer_says_where_the_monitors_are_and_who_decides() {
         ("run", CUT, "", "g0 is in us-east"),
         ("run", CRASH, "", "notices a silent region after 15 s, and keeps its nodes marked up"),
         ("run", CUT, "silent_region=dead", "after 15 s, and declares its nodes dead"),
+        ("run", CUT, "silent_region=dead", "or after 15 s without a report of its region"),
+        ("why", CRASH, "", "only topology.silent_region"),
+        ("why", CUT, GOSSIP, "A partition separated"),
+        ("run", NO_FAULTS, "cluster.capacity.per_message=20ms", "in an overloaded machine"),
+        (
+            "run",
+            CRASH,
+            "topology=centralized network.between_regions.loss=1",
+            "Each node that fails is already marked down",
+        ),
         ("why", CUT, "silent_region=dead", "because its region was silent"),
         (
             "run",
