@@ -32,6 +32,7 @@ fn one_pause_takes_down_a_healthy_cluster_unless_it_has_one_of_the_cures() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_short_backlog_loses_only_the_excess_and_a_long_one_loses_everything() {
     const OVERLOAD: &str = "failed_requests_overload";
     compare(&[
@@ -84,6 +85,7 @@ fn retries_add_load() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn answers_name_the_collapse_and_tune_warns_of_it() {
     const WARNING: &str = "one false positive can start a cascade";
     let without_backlog = "tune cascade --set clients={rate='270/s',capacity='100/s'}";

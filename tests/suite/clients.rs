@@ -51,6 +51,7 @@ pub(crate) fn compare(rows: &[Row]) {
 /// Five nodes get 10 writes/s for two minutes. Each fault starts after 10 s, and clients wait for
 /// 1 s.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn an_elected_leader_needs_a_majority_for_its_writes() {
     const WRITES: &str = "clients={rate='10/s'}";
     const LOCAL: &str = "clients={rate='10/s',local_share=1}";

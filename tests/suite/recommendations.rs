@@ -76,6 +76,7 @@ fn texts(list: &Value) -> Vec<&str> {
 /// The quickest questions whose answers are to keep the settings, to change them, and that there
 /// are none.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_themselves() {
     check_answers(|system| ["zookeeper-session", "haproxy", "bfd"].contains(&system));
 }
@@ -124,6 +125,7 @@ fn check_answers(is_asked: fn(&str) -> bool) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_upper_limits_of_vrrp_are_close_to_counted_false_positives_and_never_lower() {
     check_upper_limits(|system| system == "vrrp");
 }

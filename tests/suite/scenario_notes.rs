@@ -130,6 +130,7 @@ fn detectors_differ_widely_with_the_same_heartbeats() {
 
 /// The documentation corrects other numbers that are often quoted for these systems.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn detection_times_and_message_counts_of_well_known_systems() {
     let cassandra = ["cluster.nodes=3", "detector.threshold=10"];
     let [detection] = measure("cassandra", &cassandra, ["detection_first_s_mean"]);

@@ -26,6 +26,7 @@ fn read_sweep(name: &str) -> (Document, Sweep) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn each_combination_is_a_valid_scenario_with_its_own_label() {
     let files = fs::read_dir(project().join("tests/data/sweeps")).expect("the folder can be read");
     assert_eq!(files.count(), SWEEPS.len(), "SWEEPS contains all files");

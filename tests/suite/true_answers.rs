@@ -103,6 +103,7 @@ fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn tune_meets_no_goal_if_some_failures_are_never_detected() {
     let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\n\
         detector = { kind = 'timeout', timeout = '5s' }";
@@ -192,6 +193,7 @@ fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
 /// The followers notice that the leader was gone only when it is back. The fault hits the leader in
 /// a third of the runs.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detection_time() {
     let scenario = "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '4500ms' }\n\
         topology = { kind = 'leader', interval = '1s', election_timeout = ['3s', '6s'], pre_vote = \

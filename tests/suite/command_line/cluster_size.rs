@@ -11,6 +11,7 @@ fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_answer_says_where_overload_begins_and_where_it_cannot() {
     let (slow, mixed) = ("centralized at 2 ms", "centralized at 2 ms,hierarchical at 2 ms,swim");
     for (nodes, cases, expected, unexpected) in [

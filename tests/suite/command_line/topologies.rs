@@ -141,6 +141,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_settings_of_a_real_system_carry_over_into_the_commands() {
     let faults = "faults=[{kind='crash',nodes='n1',at='2m'},{kind='partition',isolate='n0',at='1m',for='8s'}]";
     let changes = [

@@ -297,6 +297,7 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
     let result = result(
         "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s --keep \
@@ -411,6 +412,7 @@ fn the_current_setting_counts_undetected_crashes() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn the_recommended_scenario_can_be_run() {
     let out = scratch("tune-out").join("found");
     let output = hbsim_ok(&[
@@ -518,6 +520,7 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
 
 /// Each log has a silence of 12 s or more.
 #[test]
+#[ignore = "long: run by .ci/all"]
 fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
     let reply =
         |number: u32| format!("64 bytes from 10.0.0.2: icmp_seq={number} ttl=62 time=0.4 ms\n");
