@@ -166,8 +166,9 @@ impl<'a> Timeline<'a> {
         };
         let clause = |(observers, subjects): (BTreeSet<String>, Vec<String>)| {
             let verb = if observers.len() == 1 { "declares" } else { "declare" };
+            let article = if self.majority.is_some() { "The " } else { "" };
             format!(
-                "{} {verb} {} dead",
+                "{article}{} {verb} {} dead",
                 names(Vec::from_iter(observers), "observers"),
                 names(subjects, "of these nodes")
             )
@@ -367,7 +368,7 @@ impl<'a> Timeline<'a> {
         let of_majority =
             self.majority.iter().flat_map(move |history| history.marked_down(node)).map(|period| {
                 let (from, until) = (period.start.seconds(), period.end.seconds().min(self.end));
-                ("The majority".to_owned(), TimeRange { from, until }, true)
+                ("majority".to_owned(), TimeRange { from, until }, true)
             });
 
         let shown = of_majority
