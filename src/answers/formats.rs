@@ -12,7 +12,7 @@ mod text;
 mod text_chart;
 
 pub(crate) use csv_and_json::{
-    DataColumn, DataFormat, DataTable, DataWriter, column_name, serialize_precisely,
+    DataColumn, DataFormat, DataTable, DataWriter, Presence, column_name, serialize_precisely,
 };
 pub(crate) use text::{WIDTH, push_wrapped, wrap_text};
 

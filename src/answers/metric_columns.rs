@@ -1,14 +1,15 @@
-//! The rows of `summary.csv` and `runs.csv`.
+//! The one table of results that `run`, `sweep` and `compare` write: `summary.csv`.
 
+use std::sync::LazyLock;
+
+use self::ResultColumn::{Calculated, Hash, High, Low, Mark, Replications, Value};
 use super::long_term::RateBasis;
-use std::io;
-
-use crate::analysis::theory::{self, wrong_opinions_per_pair_day};
-use crate::answers::formats::{DataColumn, DataFormat, DataTable};
-use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::numbers::precise_number;
+use super::problem::{Problem, is_overloaded};
+use crate::analysis::theory::wrong_opinions_per_pair_day;
+use crate::answers::formats::{DataColumn, DataTable, Presence};
+use crate::base::statistics::Estimate;
+use crate::base::units::numbers::{exact_seconds, precise_number};
 use crate::engine::outcome::digest::Digest;
-use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric, RunRecord};
 use crate::model::scenario::Scenario;
 
@@ -17,8 +18,8 @@ use crate::model::scenario::Scenario;
 pub struct Summary {
     /// The name of the scenario.
     pub(crate) name: String,
-    /// The seed of the scenario.
-    pub(crate) seed: u64,
+    /// Its cells in [`SETTING_COLUMNS`].
+    pub(crate) setting: [String; SETTING_COLUMNS.len()],
     /// The number of runs.
     pub(crate) replications: u32,
     /// The estimates.
@@ -32,6 +33,8 @@ pub struct Summary {
     pub(crate) has_too_short_timeout: bool,
     /// Whether some node gets more messages than it can handle.
     pub(crate) is_overloaded: bool,
+    /// Why the setting does not work.
+    pub(crate) problem: Option<&'static Problem>,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -54,7 +57,8 @@ impl Summary {
         let estimates = Estimates::of(records);
         Summary {
             name: scenario.name.clone(),
-            seed: scenario.seed,
+            setting: setting_cells(scenario),
+            problem: Problem::of(scenario, &estimates),
             replications: records.len() as u32,
             is_overloaded: is_overloaded(scenario, &estimates),
             estimates,
@@ -65,204 +69,168 @@ impl Summary {
         }
     }
 
-    /// A table with all columns and a row for each summary.
+    /// A table with a row for each summary.
     pub(crate) fn table<'a>(summaries: impl IntoIterator<Item = &'a Summary>) -> DataTable {
-        let rows: Vec<Vec<String>> = summaries.into_iter().map(Summary::cells).collect();
-        let mut columns = CsvColumns::new(Summary::columns());
-        rows.iter().for_each(|row| columns.inspect(row));
-        DataTable { rows, ..columns.into_table() }
+        let mut table = Summary::empty_table(&[]);
+        summaries.into_iter().for_each(|summary| table.push(summary.cells()));
+        table
     }
 
-    /// The names of the columns of `summary.csv`.
-    pub(crate) fn columns() -> Vec<String> {
-        let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replications".to_owned()];
-        for metric in Metric::ALL {
-            columns.push(metric.name().to_owned());
-            if metric.formula().is_estimate() {
-                columns.push(format!("{}_low", metric.name()));
-                columns.push(format!("{}_high", metric.name()));
-            }
-        }
-        columns.push("wrong_opinions_per_pair_day_calculated".to_owned());
-        columns.push("digest".to_owned());
-        columns
+    /// The columns of `summary.csv`, after those of the swept keys.
+    pub(crate) fn empty_table(keys: &[String]) -> DataTable {
+        let names = keys.iter().map(String::as_str).chain(SETTING_COLUMNS);
+        let mut columns = Vec::from_iter(names.map(|name| DataColumn::new(name, Presence::Always)));
+        columns.extend(
+            RESULT_COLUMNS
+                .iter()
+                .map(|(column, presence)| DataColumn::new(&column.name(), *presence)),
+        );
+        DataTable { columns, rows: Vec::new() }
     }
 
-    /// The row of `summary.csv`.
+    /// The row of `summary.csv`, without the swept keys.
     pub(crate) fn cells(&self) -> Vec<String> {
-        let mut cells =
-            vec![self.name.clone(), self.seed.to_string(), self.replications.to_string()];
-        for metric in Metric::ALL {
-            let estimate = self.estimate(*metric);
-            cells.push(value_cell(estimate));
-            if metric.formula().is_estimate() {
-                let interval = estimate.and_then(|estimate| estimate.interval);
-                let Interval { low, high } =
-                    interval.unwrap_or(Interval { low: f64::NAN, high: f64::NAN });
-                cells.push(precise_number(low));
-                cells.push(precise_number(high));
-            }
-        }
-        cells.push(self.calculated.map_or(String::new(), precise_number));
-        cells.push(self.digest.to_string());
+        let interval = |metric| self.estimate(metric)?.interval;
+        let mut cells = self.setting.to_vec();
+        cells.extend(RESULT_COLUMNS.iter().map(|(column, _)| match *column {
+            Replications => self.replications.to_string(),
+            Value(metric) => value_cell(self.estimate(metric)),
+            Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
+            High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
+            Mark => self.problem.map_or("", |problem| problem.mark).to_owned(),
+            Calculated => number_cell(self.calculated),
+            Hash => self.digest(),
+        }));
         cells
     }
 }
 
-/// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts.
-/// It leaves out slow nodes, which show in the runs: most messages wait, and for long. But a
-/// pause has that effect, too.
-fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
-    let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
-    let interval = scenario.heartbeat_timing().interval.seconds();
-    let has_backlog = is_above(Metric::QueuedShare, 0.5)
-        && (is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0));
-    let has_pauses = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Pause(_)));
-    theory::is_overloaded(scenario) || has_backlog && !has_pauses
+/// What was simulated. `summary.csv`, `runs.csv` and `detections.csv` have these columns after the
+/// swept keys.
+pub(super) const SETTING_COLUMNS: [&str; 6] =
+    ["scenario", "topology", "nodes", "interval_s", "timeout_s", "seed"];
+
+pub(super) fn setting_cells(scenario: &Scenario) -> [String; SETTING_COLUMNS.len()] {
+    [
+        scenario.name.clone(),
+        scenario.topology.kind().to_owned(),
+        scenario.cluster().members.to_string(),
+        exact_seconds(scenario.heartbeat_timing().interval),
+        scenario.fixed_timeout().map_or(String::new(), exact_seconds),
+        scenario.seed.to_string(),
+    ]
 }
 
-/// The names of the columns of `runs.csv`.
-fn run_columns() -> Vec<String> {
-    let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "run".to_owned()];
-    columns.extend(Metric::ALL.iter().map(|metric| metric.name().to_owned()));
-    columns.push("digest".to_owned());
-    columns
+/// A column of `summary.csv` that comes from the runs.
+#[derive(Clone, Copy, PartialEq)]
+enum ResultColumn {
+    Replications,
+    Value(Metric),
+    /// The ends of the 95 % interval.
+    Low(Metric),
+    High(Metric),
+    Mark,
+    Calculated,
+    Hash,
 }
 
-/// The row of one run in `runs.csv`.
-fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
-    let mut cells =
-        vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
-    let estimates = Estimates::of(&[RunRecord { long_term: None, ..record.clone() }]);
-    cells.extend(Metric::ALL.iter().map(|metric| value_cell(estimates.get(*metric))));
-    cells.push(record.digest.to_string());
-    cells
+impl ResultColumn {
+    fn name(self) -> String {
+        match self {
+            Replications => "replications".to_owned(),
+            Value(metric) => metric.name().to_owned(),
+            Low(metric) => format!("{}_low", metric.name()),
+            High(metric) => format!("{}_high", metric.name()),
+            Mark => "problem".to_owned(),
+            Calculated => "wrong_opinions_per_pair_day_calculated".to_owned(),
+            Hash => "digest".to_owned(),
+        }
+    }
 }
 
-fn value_cell(estimate: Option<Estimate>) -> String {
+/// Every summary has these columns in this order, so that one script can plot all.
+const CORE_COLUMNS: &[ResultColumn] = &[
+    Replications,
+    Value(Metric::Crashes),
+    Value(Metric::Undetected),
+    Value(Metric::DetectionMean),
+    Low(Metric::DetectionMean),
+    High(Metric::DetectionMean),
+    Value(Metric::DetectionP50),
+    Value(Metric::DetectionP99),
+    Value(Metric::DetectedMean),
+    Value(Metric::FalsePositives),
+    Value(Metric::FalsePositivesPerRun),
+    Low(Metric::FalsePositivesPerRun),
+    High(Metric::FalsePositivesPerRun),
+    Value(Metric::FalsePositivesPerNodeDay),
+    Low(Metric::FalsePositivesPerNodeDay),
+    High(Metric::FalsePositivesPerNodeDay),
+    Value(Metric::MessagesSent),
+    Value(Metric::MessagesPerSecond),
+    Value(Metric::BytesPerSecond),
+    Value(Metric::BusiestNodeMessagesPerSecond),
+    Value(Metric::BusiestNodeBytesPerSecond),
+    Mark,
+];
+
+/// These follow in scenarios that have such things as rare faults, regions, a leader or clients.
+const FURTHER_COLUMNS: &[ResultColumn] = &[
+    Value(Metric::FalsePositivesPerMonth),
+    Low(Metric::FalsePositivesPerMonth),
+    High(Metric::FalsePositivesPerMonth),
+    Value(Metric::MessagesBetweenRegionsPerSecond),
+    Value(Metric::BytesBetweenRegionsPerSecond),
+    Value(Metric::FollowedNodes),
+    Value(Metric::QueueWaitMean),
+    Value(Metric::Leaderless),
+    Value(Metric::TwoLeaders),
+    Value(Metric::Restarts),
+    Value(Metric::Leaves),
+    Value(Metric::UnnoticedLeaves),
+    Value(Metric::LeaveMean),
+    Value(Metric::JoinMean),
+    Value(Metric::FailoverMean),
+    Value(Metric::UnfinishedFailovers),
+    Value(Metric::FailedRequests),
+    Value(Metric::FailedRequestsPerMonth),
+    Value(Metric::Availability),
+    Value(Metric::ConflictingWrites),
+    Value(Metric::CollapsedRuns),
+    Value(Metric::UnrecoveredRuns),
+];
+
+/// `--all-columns` only adds columns at the end.
+static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|| {
+    let mut others = Vec::new();
+    for metric in Metric::ALL.iter().copied() {
+        others.push(Value(metric));
+        if metric.formula().is_estimate() {
+            others.extend([Low(metric), High(metric)]);
+        }
+    }
+    others.extend([Calculated, Hash]);
+    others.retain(|column| !CORE_COLUMNS.contains(column) && !FURTHER_COLUMNS.contains(column));
+
+    let mut all = Vec::new();
+    for (columns, presence) in [
+        (CORE_COLUMNS, Presence::Always),
+        (FURTHER_COLUMNS, Presence::WithValue),
+        (&others, Presence::OnRequest),
+    ] {
+        all.extend(columns.iter().map(|column| (*column, presence)));
+    }
+    all
+});
+
+fn number_cell(number: Option<f64>) -> String {
+    number.map_or(String::new(), precise_number)
+}
+
+pub(super) fn value_cell(estimate: Option<Estimate>) -> String {
     match estimate {
         Some(estimate) if estimate.value == f64::INFINITY => "inf".to_owned(),
         Some(estimate) => precise_number(estimate.value),
         None => String::new(),
     }
-}
-
-/// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 26] = [
-    Metric::Crashes,
-    Metric::Undetected,
-    Metric::DetectionMean,
-    Metric::DetectionP99,
-    Metric::FalsePositives,
-    Metric::FalsePositivesPerNodeDay,
-    Metric::FalsePositivesPerMonth,
-    Metric::MessagesPerSecond,
-    Metric::BytesPerSecond,
-    Metric::MessagesBetweenRegionsPerSecond,
-    Metric::BytesBetweenRegionsPerSecond,
-    Metric::FollowedNodes,
-    Metric::Restarts,
-    Metric::Leaves,
-    Metric::LeaveMean,
-    Metric::JoinMean,
-    Metric::FailoverMean,
-    Metric::FailedRequests,
-    Metric::Availability,
-    Metric::CollapsedRuns,
-    Metric::UnrecoveredRuns,
-    Metric::FailedRequestsPerMonth,
-    Metric::FailedRequestsPerMonthCrash,
-    Metric::FailedRequestsPerMonthPause,
-    Metric::FailedRequestsPerMonthFalsePositive,
-    Metric::FailedRequestsPerMonthOverload,
-];
-
-/// Columns that are added if a count is not zero, with this count. The main columns alone would
-/// mislead then.
-const CONDITIONAL_COLUMNS: [(Metric, Metric); 12] = [
-    (Metric::DetectedMean, Metric::Undetected),
-    (Metric::StuckDown, Metric::StuckDown),
-    (Metric::Leaderless, Metric::Leaderless),
-    (Metric::TwoLeaders, Metric::TwoLeaders),
-    (Metric::SplitBrain, Metric::SplitBrain),
-    (Metric::SilentRegions, Metric::SilentRegions),
-    (Metric::UnfinishedFailovers, Metric::UnfinishedFailovers),
-    (Metric::UnnoticedLeaves, Metric::UnnoticedLeaves),
-    (Metric::FailedRequestsPerMonthDeployment, Metric::FailedRequestsPerMonthDeployment),
-    (Metric::ConflictingWrites, Metric::ConflictingWrites),
-    (Metric::ConflictingWrites, Metric::RejectedWrites),
-    (Metric::RejectedWrites, Metric::RejectedWrites),
-];
-
-/// Chooses the columns that CSV has of a table of metrics. It must see all rows.
-pub(crate) struct CsvColumns(Vec<DataColumn>);
-
-impl CsvColumns {
-    /// The main columns are the main metrics, and those that name a row.
-    pub(crate) fn new(names: Vec<String>) -> CsvColumns {
-        let of_summary = Summary::columns();
-        let upper_limit = format!("{}_high", Metric::FalsePositivesPerNodeDay.name());
-        let [low, high] =
-            ["low", "high"].map(|end| format!("{}_{end}", Metric::FalsePositivesPerMonth.name()));
-        let main = [
-            &MAIN_METRICS.map(Metric::name)[..],
-            &["scenario", "replications", &upper_limit, &low, &high],
-        ]
-        .concat();
-        let column = |name: String| DataColumn {
-            is_main: main.contains(&name.as_str()) || !of_summary.contains(&name),
-            has_value: false,
-            name,
-        };
-        CsvColumns(names.into_iter().map(column).collect())
-    }
-
-    /// Makes this a main column, if it exists.
-    pub(crate) fn include(&mut self, name: &str) {
-        if let Some(position) = self.position(name) {
-            self.0[position].is_main = true;
-        }
-    }
-
-    fn position(&self, name: &str) -> Option<usize> {
-        self.0.iter().position(|column| column.name == name)
-    }
-
-    /// Notes which columns a row needs.
-    pub(crate) fn inspect(&mut self, row: &[String]) {
-        for (column, cell) in self.0.iter_mut().zip(row) {
-            column.has_value |= !cell.is_empty();
-        }
-        // Without a rate, tables show the false positives per run. In the row of a single run, that
-        // is their number.
-        let rate = self.position(Metric::FalsePositivesPerNodeDay.name());
-        if rate.is_some_and(|rate| row[rate].is_empty()) && self.position("replications").is_some()
-        {
-            self.include(Metric::FalsePositivesPerRun.name());
-        }
-        for (column, count) in CONDITIONAL_COLUMNS {
-            if self.position(count.name()).is_some_and(|position| row[position] != "0") {
-                self.include(column.name());
-            }
-        }
-    }
-
-    /// A table with these columns and no rows.
-    pub(crate) fn into_table(self) -> DataTable {
-        DataTable { columns: self.0, rows: Vec::new() }
-    }
-}
-
-/// Writes `runs.csv`.
-pub(crate) fn write_runs_csv(
-    scenario: &Scenario,
-    records: &[RunRecord],
-    format: DataFormat,
-    to: impl io::Write,
-) -> io::Result<()> {
-    let rows = || records.iter().map(|record| run_cells(scenario, record));
-    let mut columns = CsvColumns::new(run_columns());
-    columns.include(Metric::WrongOpinions.name()); // Shows the runs that `hbsim why` can explain.
-    rows().for_each(|row| columns.inspect(&row));
-    columns.into_table().writer(format, to)?.write_all(rows())
 }

@@ -10,17 +10,11 @@ pub(crate) use report::SweepReport;
 use super::Summary;
 use crate::answers::formats::column_name;
 use crate::base::units::numbers::exact_seconds;
-use crate::model::metrics::{Metric, RunRecord};
+use crate::model::metrics::RunRecord;
 use crate::model::scenario::Scenario;
 
-/// A sweep over the size of the cluster is about these metrics, so its CSV has them without
-/// `--all-columns`.
-pub(crate) const LOAD_METRICS: [Metric; 4] = [
-    Metric::BusiestNodeMessagesPerSecond,
-    Metric::BusiestNodeBytesPerSecond,
-    Metric::MessagesDropped,
-    Metric::QueueWaitMean,
-];
+/// The core columns of the same name have the values of these keys.
+const CORE_KEYS: [&str; 4] = ["cluster.nodes", "topology.interval", "detector.timeout", "seed"];
 
 /// The results of a cell.
 pub(crate) struct CellRow {
@@ -58,7 +52,7 @@ impl CellRow {
     }
 }
 
-/// The columns of the table of cells: the swept keys, then the summary.
+/// The columns of the swept keys, with which all tables of a sweep begin.
 pub(crate) struct CellColumns {
     swept: Vec<SweptColumn>,
 }
@@ -78,33 +72,40 @@ impl CellColumns {
         for (key, label) in labels.flat_map(|labels| labels.into_iter().enumerate()) {
             has_duration[key] |= seconds(&label).is_some();
         }
-        let of_summary = Summary::columns();
+
+        let taken = Summary::empty_table(&[]).names();
         let mut swept = Vec::new();
-        // A summary already has `seed` and `replications`.
-        for (key, path) in keys.iter().enumerate().filter(|(_, path)| !of_summary.contains(path)) {
+        for (key, path) in keys.iter().enumerate() {
             let is_unique =
                 keys.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
-            let name = column_name(if is_unique { short_name(path) } else { path });
+            let mut name = column_name(if is_unique { short_name(path) } else { path });
+            // A real system can mean something else by `timeout`.
+            if !CORE_KEYS.contains(&path.as_str())
+                && (taken.contains(&name) || taken.contains(&format!("{name}_s")))
+            {
+                name.insert_str(0, "swept_");
+            }
             swept.push(SweptColumn { name: name.clone(), key, in_seconds: false });
             if has_duration[key] {
                 swept.push(SweptColumn { name: name + "_s", key, in_seconds: true });
             }
         }
+        swept.retain(|column| !taken.contains(&column.name));
         CellColumns { swept }
     }
 
     /// The names of the columns.
     pub(crate) fn names(&self) -> Vec<String> {
-        self.swept.iter().map(|column| column.name.clone()).chain(Summary::columns()).collect()
+        self.swept.iter().map(|column| column.name.clone()).collect()
     }
 
     /// The cells of a row.
-    pub(crate) fn cells(&self, row: &CellRow) -> Vec<String> {
+    pub(crate) fn cells(&self, labels: &[String]) -> Vec<String> {
         let swept = self.swept.iter().map(|column| match column.in_seconds {
-            true => seconds(&row.labels[column.key]).unwrap_or_default(),
-            false => row.labels[column.key].clone(),
+            true => seconds(&labels[column.key]).unwrap_or_default(),
+            false => labels[column.key].clone(),
         });
-        swept.chain(row.summary.cells()).collect()
+        swept.collect()
     }
 }
 

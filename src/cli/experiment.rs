@@ -51,6 +51,9 @@ pub(super) struct OutputOptions {
     /// Write the result tables to this folder
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
+    /// Also write detections.csv, with a row for each crash
+    #[arg(long, requires = "out")]
+    pub(super) detections: bool,
     /// Replace the results of another experiment in DIR
     #[arg(long, requires = "out")]
     pub(super) replace: bool,
@@ -132,6 +135,7 @@ impl ExperimentOptions {
             control: workspace.control.with_fast_path(!self.no_fast_path),
             detail: self.output.detail(),
             csv: DataFormat::Csv { all_columns: self.output.all_columns },
+            lists_detections: self.output.detections,
             ..workspace
         }
     }

@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
 const OPTION_GROUPS: [(&str, &[&str]); 6] = [
     ("Network and pauses", &["conditions", "ping", "gc"]),
     ("Runs", &["replications", "seed"]),
-    ("Details of the output", &["all", "all_columns", "traffic", "replace", "quiet"]),
+    ("Details of the output", &["all", "all_columns", "detections", "traffic", "replace", "quiet"]),
     ("Limits of the search", &["keep", "over"]),
     ("Events of one run", &["trace", "traced_run", "from", "until", "of", "among", "max_events"]),
     ("Large simulations", &["dry_run", "resume", "threads", "memory", "shard", "no_fast_path"]),

@@ -17,7 +17,8 @@ use crate::model::sweep::split_axes;
     after_help = "Without goals, the current settings are reviewed. Without --in, they are judged \
         in a cloud zone.",
     mut_arg("all", |all| all.hide(true)),
-    mut_arg("all_columns", |all_columns| all_columns.hide(true))
+    mut_arg("all_columns", |all_columns| all_columns.hide(true)),
+    mut_arg("detections", |detections| detections.hide(true))
 )]
 pub(super) struct TuneArguments {
     #[command(flatten)]

@@ -20,7 +20,16 @@ impl CompareCommand {
         let read = |input: &mut ScenarioInput| {
             input.read().inspect(|read| input.files.clone_from(&read.files))
         };
-        Ok(CompareCommand { scenarios: inputs.iter_mut().map(read).collect::<Result<_, _>>()? })
+        let mut scenarios: Vec<Scenario> = inputs.iter_mut().map(read).collect::<Result<_, _>>()?;
+
+        // Only the name tells their rows apart.
+        let names = Vec::from_iter(scenarios.iter().map(|one| one.name.clone()));
+        for (number, scenario) in (1..).zip(&mut scenarios) {
+            if names.iter().filter(|name| **name == scenario.name).count() > 1 {
+                scenario.name += &format!(" #{number}");
+            }
+        }
+        Ok(CompareCommand { scenarios })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -35,18 +44,17 @@ impl CompareCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = Plan::of_scenarios(self.scenarios.clone(), false);
         workspace.simulate(Runner::new(&plan), &mut [])?;
-        let mut compared = Vec::new();
-        for cell in 0..plan.cells() {
-            let CellResult { scenario, records } = workspace.result(&plan, cell)?;
-            compared.push(ComparedScenario::of(&scenario, &records));
-        }
+        let results: Vec<CellResult> = (0..plan.cells())
+            .map(|cell| workspace.result(&plan, cell))
+            .collect::<Result<_, _>>()?;
 
+        let compared = Vec::from_iter(
+            results.iter().map(|one| ComparedScenario::of(&one.scenario, &one.records)),
+        );
         let report = comparison_report(&compared);
-        if let Some(folder) = &workspace.folder {
-            report.write_data(workspace.csv, folder.file("summary.csv")?)?;
-            let digests: Vec<String> = compared.iter().map(|one| one.summary.digest()).collect();
-            workspace.add_to_manifest("digests", digests);
-        }
+        workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
+        let digests: Vec<String> = compared.iter().map(|one| one.summary.digest()).collect();
+        workspace.add_to_manifest("digests", digests);
         Ok(report)
     }
 }

@@ -100,7 +100,9 @@ impl Job {
         to: impl Write,
     ) -> Result<(), Error> {
         match &self.command {
-            Command::Sweep(sweep) => sweep.write_rows(workspace, report.data.writer(format, to)?),
+            Command::Sweep(sweep) => {
+                sweep.write_rows(workspace, report.data.writer(format, to)?, None)
+            }
             _ => Ok(report.write_data(format, to)?),
         }
     }

@@ -2,13 +2,13 @@
 
 use super::{Detail, ScenarioInput, Workspace};
 use crate::analysis::cost::RunCost;
-use crate::analysis::runner::{Plan, Runner};
+use crate::analysis::runner::{CellResult, Plan, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
     ChartData, RateBasis, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation,
-    few_runs_remark, write_runs_csv, write_scenario,
+    few_runs_remark, write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
@@ -46,19 +46,19 @@ impl RunCommand {
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut chart_data = ChartData::of(&self.scenario);
-        let (records, mut remarks) = self.simulate(workspace, &mut chart_data)?;
-        let scenario = &self.scenario;
-        let summary = &Summary::of(scenario, &records);
+        let (result, mut remarks) = self.simulate(workspace, &mut chart_data)?;
+        let CellResult { scenario, records } = &result;
+        let summary = &Summary::of(scenario, records);
         let run = RunReport {
             assignments: &self.assignments,
             is_changed: self.is_changed,
             scenario,
             summary,
-            records: &records,
+            records,
             chart_data: &chart_data,
-            rate_changes: &rate_changes(scenario, &records, workspace)?,
+            rate_changes: &rate_changes(scenario, records, workspace)?,
         };
-        write_tables(&run, workspace)?;
+        write_files(&result, summary, workspace)?;
         remarks.extend(few_runs_remark(summary.replications));
         let mut report =
             Report { data: Summary::table([summary]), remarks, ..describe(&run, workspace)? };
@@ -78,7 +78,7 @@ impl RunCommand {
         &self,
         workspace: &mut Workspace,
         chart_data: &mut ChartData,
-    ) -> Result<(Vec<RunRecord>, Vec<Remark>), Error> {
+    ) -> Result<(CellResult, Vec<Remark>), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario.clone()], self.counts_by_second);
         let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
         let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
@@ -87,7 +87,6 @@ impl RunCommand {
         files.map_or(Ok(()), RunFiles::finish)?;
         workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
 
-        let records = workspace.result(&plan, 0)?.records;
         let mut remarks = Vec::new();
         if left_out > 0 {
             let why = match self.scenario.topology_properties().follows_sample {
@@ -99,7 +98,7 @@ impl RunCommand {
                  wrong_opinions.csv{why}"
             )));
         }
-        Ok((records, remarks))
+        Ok((workspace.result(&plan, 0)?, remarks))
     }
 }
 
@@ -136,13 +135,18 @@ fn rate_changes(
     ["zone", "busy"].into_iter().map(change_in).collect()
 }
 
-fn write_tables(run: &RunReport<'_>, workspace: &mut Workspace) -> Result<(), Error> {
-    let RunReport { scenario, summary, records, .. } = *run;
+fn write_files(
+    result: &CellResult,
+    summary: &Summary,
+    workspace: &mut Workspace,
+) -> Result<(), Error> {
+    let scenario = &result.scenario;
     let Some(folder) = &workspace.folder else { return Ok(()) };
-    Summary::table([summary]).write(workspace.csv, folder.file("summary.csv")?)?;
-    write_runs_csv(scenario, records, workspace.csv, folder.file("runs.csv")?)?;
+    // The crashes of a single scenario are few enough to list them unasked.
+    workspace.lists_detections = true;
+    workspace.write_tables(&Summary::table([summary]), [(Vec::new(), result)])?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
-    workspace.add_to_manifest("seed", summary.seed as i64);
+    workspace.add_to_manifest("seed", scenario.seed as i64);
     workspace.add_to_manifest("replications", summary.replications);
     workspace.add_to_manifest("digest", summary.digest());
     Ok(())

@@ -5,17 +5,16 @@ use std::collections::BTreeSet;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, ScenarioInput, Session, Workspace};
-use crate::analysis::runner::{Journal, Plan, Runner, Shard};
-use crate::answers::formats::{DataTable, DataWriter, Remark, Report};
+use crate::analysis::runner::{CellResult, Journal, Plan, Runner, Shard};
+use crate::answers::formats::{DataWriter, Remark, Report};
 use crate::answers::{
-    CellColumns, CellRow, CsvColumns, LOAD_METRICS, SweepReport, conditions_notes, few_runs_remark,
+    CellColumns, CellRow, DetailFiles, Summary, SweepReport, conditions_notes, few_runs_remark,
     write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
-use crate::model::scenario::NODES_KEY;
 use crate::model::sweep::Sweep;
 
 pub(crate) struct SweepCommand {
@@ -102,7 +101,9 @@ impl SweepCommand {
         let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.text);
         write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
         let writer = report.data.writer(workspace.csv, folder.file("summary.csv")?)?;
-        self.write_rows(workspace, writer)?;
+        let details =
+            DetailFiles::create(folder, &report.data, workspace.csv, workspace.lists_detections)?;
+        self.write_rows(workspace, writer, Some(details))?;
         workspace.add_to_manifest("cells", self.plan.cells());
         workspace.add_to_manifest("groups", self.plan.groups());
         workspace.add_to_manifest("runs", totals.runs as i64);
@@ -112,28 +113,29 @@ impl SweepCommand {
 
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let (plan, columns) = (&self.plan, self.columns());
-        let (mut report, mut csv) =
-            (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
-        plan.columns().iter().for_each(|key| csv.include(key));
-        if plan.axes().iter().any(|axis| axis.path == NODES_KEY) {
-            LOAD_METRICS.iter().for_each(|metric| csv.include(metric.name()));
-        }
-        let (mut rows, mut fewest_runs) = (Vec::new(), u32::MAX);
+        let mut report = SweepReport::new(plan.cells());
+        let mut data = Summary::empty_table(&columns.names());
+        let mut fewest_runs = u32::MAX;
         let keeps_rows = workspace.detail == Detail::Everything;
-        let totals = self.summarise_cells(workspace, &mut |row| {
-            let cells = columns.cells(row);
-            csv.inspect(&cells);
-            rows.extend(keeps_rows.then_some(cells));
+        let mut totals = SweepTotals::default();
+        for cell in 0..plan.cells() {
+            let result = workspace.result(plan, cell)?;
+            let row = CellRow::of(cell, plan.labels(cell), &result.scenario, &result.records);
+            totals.runs += result.records.len() as u64;
+            totals.digest.add_digest(row.summary.digest);
             fewest_runs = fewest_runs.min(row.summary.replications);
-            report.add(row);
-            Ok(())
-        })?;
+
+            let cells = [columns.cells(&row.labels), row.summary.cells()].concat();
+            data.note_values(&cells);
+            data.rows.extend(keeps_rows.then_some(cells));
+            report.add(&row);
+        }
 
         let scenario = plan.scenario(0)?;
         let mut report = report.finish(&scenario, self.is_changed, plan.axes());
         report.overview.extend(conditions_notes(&scenario));
         report.footer = totals.lines(plan);
-        report.data = DataTable { rows, ..csv.into_table() };
+        report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
         report.remarks.extend(few_runs_remark(fewest_runs));
         Ok((report, totals))
@@ -145,9 +147,18 @@ impl SweepCommand {
         &self,
         workspace: &mut Workspace,
         mut writer: DataWriter<'_>,
+        mut details: Option<DetailFiles>,
     ) -> Result<(), Error> {
         let columns = self.columns();
-        self.summarise_cells(workspace, &mut |row| Ok(writer.add(&columns.cells(row))?))?;
+        for cell in 0..self.plan.cells() {
+            let CellResult { scenario, records } = workspace.result(&self.plan, cell)?;
+            let keys = columns.cells(&self.plan.labels(cell));
+            if let Some(details) = &mut details {
+                details.add(&keys, &scenario, &records)?;
+            }
+            writer.add(&[keys, Summary::of(&scenario, &records).cells()].concat())?;
+        }
+        details.map_or(Ok(()), DetailFiles::finish)?;
         Ok(writer.finish()?)
     }
 
@@ -156,23 +167,6 @@ impl SweepCommand {
             &self.plan.columns(),
             (0..self.plan.cells()).map(|cell| self.plan.labels(cell)),
         )
-    }
-
-    /// Summarises the runs of each cell, in order.
-    fn summarise_cells(
-        &self,
-        workspace: &mut Workspace,
-        handle_row: &mut dyn FnMut(&CellRow) -> Result<(), Error>,
-    ) -> Result<SweepTotals, Error> {
-        let (plan, mut totals) = (&self.plan, SweepTotals::default());
-        for cell in 0..plan.cells() {
-            let result = workspace.result(plan, cell)?;
-            let row = CellRow::of(cell, plan.labels(cell), &result.scenario, &result.records);
-            totals.runs += result.records.len() as u64;
-            totals.digest.add_digest(row.summary.digest);
-            handle_row(&row)?;
-        }
-        Ok(totals)
     }
 }
 

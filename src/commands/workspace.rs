@@ -6,7 +6,8 @@ use serde::de::DeserializeOwned;
 
 use super::Session;
 use crate::analysis::runner::{CellResult, Journal, Plan, RunId, Runner, missing_runs};
-use crate::answers::formats::DataFormat;
+use crate::answers::DetailFiles;
+use crate::answers::formats::{DataFormat, DataTable};
 use crate::base::error::{Error, ErrorKind, printable};
 use crate::base::files::{Manifest, ResultsFolder};
 use crate::engine::control::RunControl;
@@ -25,6 +26,8 @@ pub(crate) struct Workspace {
     /// The folder for the tables, and their format.
     pub folder: Option<ResultsFolder>,
     pub csv: DataFormat,
+    /// Whether the folder gets `detections.csv`.
+    pub lists_detections: bool,
     /// What the command has to say for the manifest of this folder.
     pub manifest: Manifest,
     /// The largest number of threads that were used.
@@ -55,6 +58,7 @@ impl Workspace {
             detail: Detail::Everything,
             folder: None,
             csv: DataFormat::Csv { all_columns: false },
+            lists_detections: false,
             manifest: Manifest::new(),
             threads: 1,
         }
@@ -103,6 +107,22 @@ impl Workspace {
     pub(super) fn result(&mut self, plan: &Plan, cell: u32) -> Result<CellResult, Error> {
         self.check_interrupted()?;
         CellResult::read(plan, cell, &mut self.journal)
+    }
+
+    /// Writes `summary.csv` and its details, if there is a folder. Each setting has its cells in
+    /// the columns of the swept keys.
+    pub(super) fn write_tables<'a>(
+        &self,
+        summary: &DataTable,
+        settings: impl IntoIterator<Item = (Vec<String>, &'a CellResult)>,
+    ) -> Result<(), Error> {
+        let Some(folder) = &self.folder else { return Ok(()) };
+        summary.write(self.csv, folder.file("summary.csv")?)?;
+        let mut details = DetailFiles::create(folder, summary, self.csv, self.lists_detections)?;
+        for (keys, CellResult { scenario, records }) in settings {
+            details.add(&keys, scenario, records)?;
+        }
+        Ok(details.finish()?)
     }
 
     /// Returns an error if the user has cancelled the request. It says where the finished runs are.

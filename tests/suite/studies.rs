@@ -12,7 +12,7 @@ use crate::golden::{difference, is_rewriting};
 use crate::program::{hbsim_ok, project, scratch, utf8};
 
 /// Results that are not published, because they differ from run to run or are large.
-const UNPUBLISHED: [&str; 2] = ["manifest.toml", "records.part"];
+const UNPUBLISHED: [&str; 3] = ["manifest.toml", "records.part", "runs.csv"];
 
 /// Whether a file shows or explains the results, and so is not written by the command.
 fn is_presentation(name: &str) -> bool {

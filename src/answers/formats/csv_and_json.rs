@@ -21,10 +21,27 @@ pub struct DataTable {
 pub struct DataColumn {
     /// Its name.
     pub name: String,
-    /// Whether CSV has it without `--all-columns`.
-    pub is_main: bool,
-    /// Whether any row has a value. CSV leaves out empty columns.
+    /// When CSV has it. JSON has all columns.
+    pub presence: Presence,
+    /// Whether any row has a value.
     pub has_value: bool,
+}
+
+/// When CSV has a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    /// Even if it is empty.
+    Always,
+    /// If any row has a value.
+    WithValue,
+    /// The same, but only with `--all-columns`.
+    OnRequest,
+}
+
+impl DataColumn {
+    pub(crate) fn new(name: &str, presence: Presence) -> DataColumn {
+        DataColumn { name: name.to_owned(), presence, has_value: false }
+    }
 }
 
 /// The formats of a [`DataTable`].
@@ -44,10 +61,23 @@ impl DataTable {
     pub(crate) fn new(names: &[impl ToString], rows: Vec<Vec<String>>) -> DataTable {
         let column = |position: usize| DataColumn {
             name: names[position].to_string(),
-            is_main: true,
+            presence: Presence::WithValue,
             has_value: rows.is_empty() || rows.iter().any(|row| !row[position].is_empty()),
         };
         DataTable { columns: (0..names.len()).map(column).collect(), rows }
+    }
+
+    /// Adds a row.
+    pub(crate) fn push(&mut self, row: Vec<String>) {
+        self.note_values(&row);
+        self.rows.push(row);
+    }
+
+    /// Notes which columns a row needs, without keeping it.
+    pub(crate) fn note_values(&mut self, row: &[String]) {
+        for (column, cell) in self.columns.iter_mut().zip(row) {
+            column.has_value |= !cell.is_empty();
+        }
     }
 
     /// Writes the table.
@@ -64,12 +94,15 @@ impl DataTable {
         let DataFormat::Csv { all_columns } = format else {
             return DataWriter::json(self.names(), to);
         };
-        let kept =
-            self.columns.iter().map(|column| column.has_value && (column.is_main || all_columns));
+        let kept = self.columns.iter().map(|column| match column.presence {
+            Presence::Always => true,
+            Presence::WithValue => column.has_value,
+            Presence::OnRequest => column.has_value && all_columns,
+        });
         DataWriter::csv(&self.names(), kept.collect(), to)
     }
 
-    fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.columns.iter().map(|column| column.name.clone()).collect()
     }
 }

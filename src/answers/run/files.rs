@@ -2,17 +2,16 @@
 
 use std::io;
 
+use crate::answers::detail_files::time_cell;
 use crate::base::files::{ResultFile, ResultsFolder};
 use crate::base::units::numbers::{exact_seconds, precise_number};
-use crate::base::units::time::Time;
-use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord, WrongOpinion};
-use crate::model::metrics::{DetectedBy, RunRecord, RunSink};
+use crate::engine::outcome::run_outcome::WrongOpinion;
+use crate::model::metrics::{RunRecord, RunSink};
 use crate::model::scenario::Scenario;
 
 /// The CSV files with the details of each run.
 pub(crate) struct RunFiles<'a> {
     scenario: &'a Scenario,
-    detections: CsvTable,
     wrong_opinions: CsvTable,
     messages: CsvTable,
     traffic: Option<CsvTable>,
@@ -30,16 +29,6 @@ impl<'a> RunFiles<'a> {
         scenario: &'a Scenario,
         with_traffic: bool,
     ) -> io::Result<RunFiles<'a>> {
-        let detections = [
-            "run",
-            "node",
-            "crash_s",
-            "observers",
-            "outcome",
-            "detection_s",
-            "already_dead",
-            "restart_s",
-        ];
         let wrong_opinions = [
             "run",
             "observer",
@@ -69,7 +58,6 @@ impl<'a> RunFiles<'a> {
         traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
         Ok(RunFiles {
             scenario,
-            detections: table(folder, "detections.csv", &detections)?,
             wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
             messages: table(folder, "messages.csv", &messages)?,
             traffic: with_traffic.then(|| table(folder, "traffic.csv", &traffic)).transpose()?,
@@ -79,7 +67,7 @@ impl<'a> RunFiles<'a> {
 
     /// Writes buffered rows.
     pub(crate) fn finish(self) -> io::Result<()> {
-        let tables = [self.detections, self.wrong_opinions, self.messages];
+        let tables = [self.wrong_opinions, self.messages];
         tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
     }
 }
@@ -87,11 +75,6 @@ impl<'a> RunFiles<'a> {
 impl RunSink for RunFiles<'_> {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
         let (scenario, run) = (self.scenario, record.number.to_string());
-        for crash in &record.outcome.crashes {
-            for class in DetectedBy::ALL {
-                self.detections.write_record(detection_cells(scenario, &run, crash, class))?;
-            }
-        }
         for wrong_opinion in &record.outcome.wrong_opinions {
             self.wrong_opinions.write_record(wrong_opinion_cells(scenario, &run, wrong_opinion))?;
         }
@@ -116,30 +99,6 @@ fn table(folder: &ResultsFolder, name: &str, columns: &[impl AsRef<[u8]>]) -> io
     let mut table = csv::Writer::from_writer(folder.file(name)?);
     table.write_record(columns)?;
     Ok(table)
-}
-
-fn detection_cells(
-    scenario: &Scenario,
-    run: &str,
-    crash: &CrashRecord,
-    class: DetectedBy,
-) -> [String; 8] {
-    let declared = class.detection_time(crash);
-    let outcome = match crash.outcome(declared) {
-        CrashOutcome::Detected => "detected",
-        CrashOutcome::Missed => "missed",
-        CrashOutcome::Pending => "pending",
-    };
-    [
-        run.to_owned(),
-        scenario.node_name(crash.node),
-        time_cell(Some(crash.at)),
-        class.word().to_owned(),
-        outcome.to_owned(),
-        crash.detection(declared).map_or(String::new(), exact_seconds),
-        crash.already_declared.to_string(),
-        time_cell(crash.restarted),
-    ]
 }
 
 fn wrong_opinion_cells(
@@ -182,8 +141,4 @@ fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {
         count_if(record.can_drop_messages(), &traffic.dropped),
         precise_number(traffic.sent[kind] as f64 / (record.counted_s * record.nodes)),
     ]
-}
-
-fn time_cell(time: Option<Time>) -> String {
-    time.map_or(String::new(), |time| exact_seconds(time.since_start()))
 }

@@ -3,25 +3,15 @@
 use super::{Row, TopologiesReport, detection, unit_of};
 use crate::analysis::topologies::Point;
 use crate::answers::charts::{format_estimate, value_or_limit, with_margin};
-use crate::answers::formats::{Block, DataTable, ReportTable};
+use crate::answers::formats::{Block, DataColumn, DataTable, Presence, ReportTable};
 use crate::answers::setup::list_text;
-use crate::answers::{CsvColumns, RateBasis, Summary};
+use crate::answers::{RateBasis, Summary};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{
     byte_rate, percent, precise_number, short_duration, short_number,
 };
 use crate::engine::protocol::Authority;
 use crate::model::metrics::Metric;
-
-/// The comparison is about these metrics, so CSV has them without `--all-columns`.
-const SHOWN_METRICS: [Metric; 6] = [
-    Metric::DetectionFirstMean,
-    Metric::DetectionAllMean,
-    Metric::FalsePositivesPerRun,
-    Metric::WrongOpinions,
-    Metric::BusiestNodeMessagesPerSecond,
-    Metric::BusiestNodeBytesPerSecond,
-];
 
 fn cell(estimate: Option<Estimate>, text: impl Fn(Estimate) -> String) -> String {
     estimate.filter(|estimate| estimate.value.is_finite()).map_or("-".to_owned(), text)
@@ -170,22 +160,10 @@ fn data_table<'a>(
     further: &[&str],
     rows: impl Iterator<Item = (&'a Point, Vec<String>)>,
 ) -> DataTable {
-    let names = [
-        vec!["timeout_s".to_owned()],
-        Summary::columns(),
-        further.iter().map(ToString::to_string).collect(),
-    ];
-    let mut columns = CsvColumns::new(names.concat());
-    SHOWN_METRICS.iter().for_each(|metric| columns.include(metric.name()));
-    let row = |(point, further): (&Point, _)| {
-        [
-            vec![precise_number(point.timeout())],
-            Summary::of(&point.scenario, &point.runs).cells(),
-            further,
-        ]
-        .concat()
-    };
-    let rows: Vec<Vec<String>> = rows.map(row).collect();
-    rows.iter().for_each(|row| columns.inspect(row));
-    DataTable { rows, ..columns.into_table() }
+    let mut table = Summary::empty_table(&[]);
+    table.columns.extend(further.iter().map(|name| DataColumn::new(name, Presence::Always)));
+    for (point, further) in rows {
+        table.push([Summary::of(&point.scenario, &point.runs).cells(), further].concat());
+    }
+    table
 }

@@ -71,16 +71,6 @@ impl DetectedBy {
     pub(crate) const ALL: [DetectedBy; 4] =
         [DetectedBy::Authority, DetectedBy::First, DetectedBy::Majority, DetectedBy::All];
 
-    /// The name in tables.
-    pub(crate) const fn word(self) -> &'static str {
-        match self {
-            DetectedBy::Authority => "acting",
-            DetectedBy::First => "first",
-            DetectedBy::Majority => "majority",
-            DetectedBy::All => "all",
-        }
-    }
-
     /// When these observers declared the node dead.
     pub(crate) fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
         match self {

@@ -87,6 +87,19 @@ impl Scenario {
         }
     }
 
+    /// The key `detector.timeout`, or what other keys amount to. `None` if the detector learns it.
+    pub(crate) fn fixed_timeout(&self) -> Option<Span> {
+        let detector = self.protocol_timeout.as_ref().unwrap_or(&self.detector.kind);
+        let keys = toml::Value::try_from(detector).ok()?;
+        match keys.get("timeout").and_then(toml::Value::as_str) {
+            Some(timeout) if self.protocol_timeout.is_some() || !self.detector.is_disabled() => {
+                timeout.parse().ok()
+            }
+            _ if detector.implementation().learns() => None,
+            _ => Some(Span::from_seconds(self.time_scale().timeout)),
+        }
+    }
+
     fn stated_timeouts(&self) -> MinMax {
         let interval = self.heartbeat_timing().interval;
         let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);

@@ -1,6 +1,6 @@
 //! CSV tables can be plotted as they are.
 
-use crate::csv_table::CsvTable;
+use crate::csv_table::{CsvTable, Row};
 use crate::program::{hbsim_ok, scratch, utf8};
 
 const SMALL: [&str; 4] = ["--nodes", "50", "--replications", "2"];
@@ -11,30 +11,100 @@ fn table(command: &str) -> CsvTable {
     CsvTable::parse(&hbsim_ok(&arguments).stdout)
 }
 
+const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,replications,\
+    crashes,undetected,detection_s_mean,detection_s_mean_low,detection_s_mean_high,\
+    detection_s_p50,detection_s_p99,detected_s_mean,false_positives,false_positives_per_run,\
+    false_positives_per_run_low,false_positives_per_run_high,false_positives_per_node_day,\
+    false_positives_per_node_day_low,false_positives_per_node_day_high,messages_sent,\
+    messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,problem";
+
 #[test]
-fn tables_have_few_columns_unless_all_are_requested_and_none_is_empty() {
-    for command in [
-        "run first",
-        "run gc-pauses",
-        "compare first pull",
-        "sweep first --sweep detector.misses=2,3",
+fn all_commands_have_the_core_columns_after_the_swept_keys_and_others_only_at_the_end() {
+    for (command, keys, further) in [
+        ("run first", "", ""),
+        ("run gc-pauses", "", ""),
+        ("run split-brain", "", ""),
+        ("run first --set faults=[]", "", ""),
+        ("run leader", "", ",leaderless_s,two_leaders_s"),
+        ("compare first pull", "", ""),
+        ("sweep first --sweep detector.misses=2,3", "misses,", ""),
+        ("sweep first --sweep interval=2s,3s --sweep seed=1,2", "interval,", ""),
     ] {
         let [main, all] = [table(command), table(&format!("{command} --all-columns"))];
-        assert!(
-            main.columns.len() <= 12 && all.columns.len() > 60,
-            "{command}: {:?}",
-            main.columns
-        );
+        assert_eq!(main.columns.join(","), format!("{keys}{CORE_COLUMNS}{further}"), "{command}");
+        assert!(all.columns.starts_with(&main.columns) && all.columns.len() > 60, "{command}");
         for name in &main.columns {
             assert_eq!(main.column(name), all.column(name), "{command}: {name}");
         }
-        for name in &all.columns {
+        for name in &all.columns[main.columns.len()..] {
             assert!(
                 !name.contains('.') && !all.column(name).concat().is_empty(),
                 "{command}: {name}"
             );
         }
     }
+}
+
+#[test]
+fn the_timeout_is_that_of_the_detector_or_what_its_keys_amount_to() {
+    for (changes, timeout) in [
+        ("misses=3", "15"),
+        ("detector=timeout --set timeout=7s --set verdict.confirm_after=2s", "7"),
+        ("topology=swim --set detector.timeout=7s", "7"),
+        ("detector=phi", ""),
+    ] {
+        assert_eq!(table(&format!("run first --set {changes}")).column("timeout_s"), [timeout]);
+    }
+}
+
+#[test]
+fn means_of_runs_and_of_detections_equal_the_summary() {
+    for (command, keys) in [
+        ("run gossip", &[][..]),
+        ("run monitor-dies", &[]),
+        ("compare first first restarting-nodes", &["scenario"]),
+        ("sweep first --sweep topology=pull,gossip --sweep loss=0,0.2", &["topology_kind", "loss"]),
+    ] {
+        let out = scratch("csv-means").join("out");
+        hbsim_ok(&Vec::from_iter(command.split(' ').chain(SMALL).chain([
+            "--detections",
+            "--out",
+            utf8(&out),
+        ])));
+        let [summary, runs, crashes] =
+            ["summary.csv", "runs.csv", "detections.csv"].map(|name| CsvTable::read(&out, name));
+
+        for setting in summary.rows() {
+            let belongs = |row: &Row<'_>| keys.iter().all(|key| row.text(key) == setting.text(key));
+            assert_eq!(
+                Some(crashes.rows().filter(belongs).count() as f64),
+                setting.number("crashes"),
+                "{command}"
+            );
+            for (table, column, weight, of_summary) in [
+                (&crashes, "detection_s", None, "detected_s_mean"),
+                (&runs, "detected_s_mean", Some("detected"), "detected_s_mean"),
+                (&runs, "false_positives", None, "false_positives_per_run"),
+                (&runs, "messages_per_s", None, "messages_per_s"),
+            ] {
+                let found = mean(table.rows().filter(belongs), column, weight);
+                let expected = setting.number(of_summary).expect("a mean");
+                assert!((found - expected).abs() <= 1e-7 * expected, "{command}: {column} {found}");
+            }
+        }
+    }
+}
+
+/// The mean of the cells that are not empty.
+fn mean<'a>(rows: impl Iterator<Item = Row<'a>>, column: &str, weight: Option<&str>) -> f64 {
+    let (mut sum, mut weights) = (0.0, 0.0);
+    for row in rows {
+        let Some(value) = row.number(column) else { continue };
+        let weight = weight.and_then(|name| row.number(name)).unwrap_or(1.0);
+        sum += weight * value;
+        weights += weight;
+    }
+    sum / weights
 }
 
 #[test]
@@ -61,7 +131,7 @@ fn undetected_crashes_and_stuck_nodes_show_in_the_main_columns() {
     let undetected = table("run monitor-dies");
     assert_eq!(undetected.column("detection_s_mean"), ["inf"]);
     assert!(undetected.sum("undetected") > 0.0 && undetected.sum("detected_s_mean") < 15.1);
-    assert_eq!(table("run first --set network.loss=1.0").column("stuck_down"), ["50"]);
+    assert_eq!(table("run first --set network.loss=1.0").column("problem"), ["stuck down"]);
 }
 
 #[test]

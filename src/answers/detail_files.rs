@@ -1,0 +1,135 @@
+//! `runs.csv` and `detections.csv`. They are written setting by setting, so that they need not fit
+//! into memory.
+
+use std::io;
+
+use super::formats::{DataColumn, DataFormat, DataTable, DataWriter, Presence};
+use super::metric_columns::{setting_cells, value_cell};
+use crate::base::files::ResultsFolder;
+use crate::base::units::numbers::exact_seconds;
+use crate::base::units::time::Time;
+use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
+use crate::model::metrics::{DetectedBy, Estimates, Metric, RunRecord};
+use crate::model::scenario::Scenario;
+
+/// `runs.csv` always has these, too: the weight of its mean detection time, and what `hbsim why`
+/// can explain.
+const RUN_METRICS: [Metric; 2] = [Metric::Detected, Metric::WrongOpinions];
+
+const CRASH_COLUMNS: [&str; 9] = [
+    "node",
+    "crash_s",
+    "outcome",
+    "detection_s",
+    "detection_first_s",
+    "detection_majority_s",
+    "detection_all_s",
+    "already_dead",
+    "restart_s",
+];
+
+/// The tables with a row for each run, and for each crash.
+pub(crate) struct DetailFiles {
+    runs: DataWriter<'static>,
+    metrics: Vec<Metric>,
+    detections: Option<DataWriter<'static>>,
+}
+
+impl DetailFiles {
+    /// Creates the files. They have the swept keys, the setting and the metrics of `summary`.
+    pub(crate) fn create(
+        folder: &ResultsFolder,
+        summary: &DataTable,
+        format: DataFormat,
+        with_detections: bool,
+    ) -> io::Result<DetailFiles> {
+        let mut runs = DataTable::default();
+        runs.columns.extend(
+            summary.columns.iter().take_while(|column| column.name != "replications").cloned(),
+        );
+        runs.columns.push(DataColumn::new("run", Presence::Always));
+
+        let mut crashes = runs.clone();
+        crashes.columns.extend(CRASH_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)));
+
+        let mut metrics = RUN_METRICS.to_vec();
+        runs.columns
+            .extend(RUN_METRICS.map(|metric| DataColumn::new(metric.name(), Presence::Always)));
+        for column in &summary.columns {
+            // Fault sampling gives one rate for all runs.
+            if let Some(metric) = Metric::from_name(&column.name)
+                && !RUN_METRICS.contains(&metric)
+                && metric != Metric::FalsePositivesPerMonth
+            {
+                metrics.push(metric);
+                runs.columns.push(column.clone());
+            }
+        }
+        runs.columns
+            .push(DataColumn { has_value: true, ..DataColumn::new("digest", Presence::OnRequest) });
+
+        let detections =
+            with_detections.then(|| crashes.writer(format, folder.file("detections.csv")?));
+        Ok(DetailFiles {
+            runs: runs.writer(format, folder.file("runs.csv")?)?,
+            metrics,
+            detections: detections.transpose()?,
+        })
+    }
+
+    /// Adds the runs of a setting. `keys` are its cells in the columns of the swept keys.
+    pub(crate) fn add(
+        &mut self,
+        keys: &[String],
+        scenario: &Scenario,
+        records: &[RunRecord],
+    ) -> io::Result<()> {
+        let setting = setting_cells(scenario);
+        for record in records {
+            let mut row = [keys, &setting, &[record.number.to_string()]].concat();
+            if let Some(detections) = &mut self.detections {
+                for crash in &record.outcome.crashes {
+                    detections.add(&[&row[..], &crash_cells(scenario, crash)].concat())?;
+                }
+            }
+
+            let estimates = Estimates::of(&[RunRecord { long_term: None, ..record.clone() }]);
+            row.extend(self.metrics.iter().map(|metric| value_cell(estimates.get(*metric))));
+            row.push(record.digest.to_string());
+            self.runs.add(&row)?;
+        }
+        Ok(())
+    }
+
+    /// Writes buffered rows.
+    pub(crate) fn finish(self) -> io::Result<()> {
+        self.runs.finish()?;
+        self.detections.map_or(Ok(()), DataWriter::finish)
+    }
+}
+
+fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; CRASH_COLUMNS.len()] {
+    let outcome = match crash.outcome(crash.declared) {
+        CrashOutcome::Detected => "detected",
+        CrashOutcome::Missed => "missed",
+        CrashOutcome::Pending => "pending",
+    };
+    let [by_cluster, by_first, by_majority, by_all] = DetectedBy::ALL.map(|observers| {
+        crash.detection(observers.detection_time(crash)).map_or(String::new(), exact_seconds)
+    });
+    [
+        scenario.node_name(crash.node),
+        time_cell(Some(crash.at)),
+        outcome.to_owned(),
+        by_cluster,
+        by_first,
+        by_majority,
+        by_all,
+        crash.already_declared.to_string(),
+        time_cell(crash.restarted),
+    ]
+}
+
+pub(super) fn time_cell(time: Option<Time>) -> String {
+    time.map_or(String::new(), |time| exact_seconds(time.since_start()))
+}
