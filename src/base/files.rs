@@ -80,13 +80,34 @@ pub(crate) fn delete(path: &Path) {
 /// A file that appears when it is complete.
 pub(crate) struct OutputFile {
     partial: Partial,
-    signature: String,
+    replaces: Replaces,
+}
+
+/// Which existing file an [`OutputFile`] may replace.
+#[derive(Clone, Copy)]
+pub(crate) enum Replaces {
+    Nothing,
+    /// One with this text near its beginning, because then hbsim wrote it.
+    Signed(&'static str),
+    Anything,
+}
+
+impl Replaces {
+    /// Why this existing file must stay.
+    fn objection(self, path: &Path) -> io::Result<Option<&'static str>> {
+        Ok(match self {
+            Replaces::Nothing => Some("this file exists"),
+            Replaces::Signed(signature) if !starts_with(path, signature)? => {
+                Some("this file exists and was not written by hbsim as such a file")
+            }
+            Replaces::Signed(_) | Replaces::Anything => None,
+        })
+    }
 }
 
 impl OutputFile {
-    /// Prepares to write `path`. An existing file is replaced only if it contains `signature` near
-    /// its beginning, because then hbsim wrote it. `help` says what to use instead.
-    pub(crate) fn create(path: &Path, signature: &str, help: &str) -> io::Result<OutputFile> {
+    /// Prepares to write `path`. `help` says what to use instead.
+    pub(crate) fn create(path: &Path, replaces: Replaces, help: &str) -> io::Result<OutputFile> {
         let refuse = |reason: &str, help: &str| Err(refusal("", path, reason, help));
         if path.file_name().is_none() {
             return refuse("this is not the name of a file", help);
@@ -96,11 +117,10 @@ impl OutputFile {
             Ok(metadata) if !metadata.is_file() => {
                 return refuse("it exists and is not a file", help);
             }
-            Ok(_) if !starts_with(path, signature)? => {
-                return refuse(
-                    "this file exists and was not written by hbsim as such a file",
-                    help,
-                );
+            Ok(_) => {
+                if let Some(reason) = replaces.objection(path)? {
+                    return refuse(reason, help);
+                }
             }
             Err(_) if path.is_symlink() => return refuse("it is a link to a missing file", help),
             _ => {}
@@ -110,13 +130,29 @@ impl OutputFile {
         }
         let created = Partial::create(path, |partial| File::create_new(partial).map(Some));
         let partial = created.map_err(|error| file_error("write", path, &error))?;
-        Ok(OutputFile { partial, signature: signature.to_owned() })
+        Ok(OutputFile { partial, replaces })
     }
 
     /// Writes the whole text and puts the file in its place.
     pub(crate) fn write(self, text: &str) -> io::Result<()> {
+        let mut content = self.content()?;
+        content.write_all(text.as_bytes())?;
+        content.flush()?;
+        self.finish()
+    }
+
+    /// For content that is too large for memory. It must be flushed before [`OutputFile::finish`].
+    pub(crate) fn content(&self) -> io::Result<ResultFile> {
+        let Partial { shown, handle, .. } = &self.partial;
+        let file = handle.as_ref().expect("only folders have no handle").try_clone();
+        let file = file.map_err(|error| file_error("write", shown, &error))?;
+        Ok(ResultFile { file: BufWriter::new(file), shown: shown.clone() })
+    }
+
+    /// Puts the file in its place.
+    pub(crate) fn finish(self) -> io::Result<()> {
         let Partial { path, target, shown, handle } = &self.partial;
-        if target.exists() && !starts_with(target, &self.signature)? {
+        if target.exists() && self.replaces.objection(target)?.is_some() {
             return Err(refusal(
                 "",
                 shown,
@@ -124,8 +160,7 @@ impl OutputFile {
                 "use another name",
             ));
         }
-        let mut file = handle.as_ref().expect("only folders have no handle");
-        let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
+        let written = handle.iter().try_for_each(File::sync_all);
         let moved = written.and_then(|()| fs::rename(path, target));
         moved.map_err(|error| file_error("write", shown, &error))
     }
@@ -246,7 +281,7 @@ impl ResultsFolder {
     }
 }
 
-/// A file in a folder of results. Its errors name the file.
+/// A file that is being written. Its errors name the file.
 pub(crate) struct ResultFile {
     file: BufWriter<File>,
     shown: PathBuf,

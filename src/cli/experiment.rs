@@ -11,12 +11,13 @@ use clap::Args;
 use super::inputs::paths_of;
 use super::printing::{OutputFormat, Status, print, print_to_stderr, print_warnings, stdout};
 use super::session::{Resources, with_progress};
+use super::storage::is_single_table;
 use crate::analysis::runner::Shard;
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
-use crate::base::files::{OutputFile, shown};
+use crate::base::files::{OutputFile, Replaces, shown};
 use crate::cli::storage::Store;
-use crate::commands::{Detail, Job, Session, Workspace};
+use crate::commands::{Detail, Job, Request, Session, Workspace};
 
 /// Each HTML report contains this text.
 pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
@@ -48,13 +49,13 @@ pub(super) struct OutputOptions {
     /// Write all metrics and their 95 % intervals to CSV tables, not only the main ones
     #[arg(long)]
     pub(super) all_columns: bool,
-    /// Write the result tables to this folder
+    /// Write the result tables to this folder, or only the summary to a file that ends in .csv
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
     /// Also write detections.csv, with a row for each crash
     #[arg(long, requires = "out")]
     pub(super) detections: bool,
-    /// Replace the results of another experiment in DIR
+    /// Replace the results of another experiment in DIR, or an existing CSV file
     #[arg(long, requires = "out")]
     pub(super) replace: bool,
     /// Also write an HTML report to this file
@@ -89,9 +90,15 @@ impl ExperimentOptions {
             with_progress(self.resources.session(), self.output.quiet, |session| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session));
                 let page = self.output.create_page()?;
+                let table = self.output.create_table(job, &inputs)?;
                 store.iter().try_for_each(|store| store.open(&mut workspace, &inputs))?;
                 add_runs(&mut workspace)?;
                 let report = job.execute(&mut workspace)?;
+                if let Some(table) = table {
+                    let format = workspace.csv;
+                    job.write_data(&report, &mut workspace, format, table.content()?)?;
+                    table.finish()?;
+                }
                 store.iter().try_for_each(|store| store.finish(&mut workspace))?;
                 Ok::<_, Error>((report, page, workspace))
             })?;
@@ -104,6 +111,9 @@ impl ExperimentOptions {
 
     /// Only simulates one shard of a sweep, and stores its runs.
     pub(super) fn simulate_shard(&self, job: &Job, shard: Shard) -> Result<Status, Error> {
+        if self.output.out.as_deref().is_some_and(is_single_table) {
+            return Err(needs_folder("--shard"));
+        }
         with_progress(self.resources.session(), self.output.quiet, |session| {
             let mut workspace = self.workspace(session);
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
@@ -165,7 +175,31 @@ impl OutputOptions {
             return Err(Error::invalid("--report -: standard output already contains the result")
                 .with_help("name a file, or use hbsim report RESULTS -o -"));
         }
-        Ok(Some(OutputFile::create(path, REPORT_SIGNATURE, REPORT_HELP)?))
+        Ok(Some(OutputFile::create(path, Replaces::Signed(REPORT_SIGNATURE), REPORT_HELP)?))
+    }
+
+    /// Prepares the file of `--out`, if that names no folder.
+    fn create_table(&self, job: &Job, inputs: &[PathBuf]) -> Result<Option<OutputFile>, Error> {
+        let Some(path) = self.out.as_deref().filter(|out| is_single_table(out)) else {
+            return Ok(None);
+        };
+        if self.detections {
+            return Err(needs_folder("--detections"));
+        }
+        if let Request::Run { traffic: true, .. } = job.experiment.request {
+            return Err(needs_folder("--traffic"));
+        }
+
+        // A CSV file has no place for a signature, so even one of hbsim may have been edited.
+        let is_input = path.canonicalize().is_ok_and(|target| {
+            inputs.iter().any(|input| input.canonicalize().is_ok_and(|input| input == target))
+        });
+        let (replaces, help) = match self.replace {
+            _ if is_input => (Replaces::Nothing, "the scenario reads it, so use another name"),
+            true => (Replaces::Anything, "use another name"),
+            false => (Replaces::Nothing, "use another name, or --replace"),
+        };
+        Ok(Some(OutputFile::create(path, replaces, help)?))
     }
 
     fn print(
@@ -188,4 +222,9 @@ impl OutputOptions {
         }
         Ok(Status::of(report))
     }
+}
+
+fn needs_folder(option: &str) -> Error {
+    Error::invalid(format!("{option} needs a folder, but --out names a single CSV file"))
+        .with_help("write --out without .csv")
 }

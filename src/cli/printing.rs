@@ -8,7 +8,7 @@ use clap::ValueEnum;
 
 use crate::answers::formats::Report;
 use crate::base::error::Error;
-use crate::base::files::OutputFile;
+use crate::base::files::{OutputFile, Replaces};
 use crate::commands::CostEstimate;
 
 /// How a command has ended without an error.
@@ -71,11 +71,15 @@ pub(super) fn print_warnings(warnings: &[String], quiet: bool) {
 type WriteText = Box<dyn FnOnce(&str) -> Result<Status, Error>>;
 
 /// Prepares to write to a file, or to standard output if the path is `-`.
-pub(super) fn output_target(path: &Path, signature: &str, help: &str) -> Result<WriteText, Error> {
+pub(super) fn output_target(
+    path: &Path,
+    signature: &'static str,
+    help: &str,
+) -> Result<WriteText, Error> {
     if path == Path::new("-") {
         return Ok(Box::new(|text| print(text)));
     }
-    let file = OutputFile::create(path, signature, help)?;
+    let file = OutputFile::create(path, Replaces::Signed(signature), help)?;
     Ok(Box::new(|text| {
         file.write(text)?;
         Ok(Status::Success)

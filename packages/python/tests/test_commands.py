@@ -124,7 +124,7 @@ def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) 
 def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
     results = hbsim.run("small.toml")
     assert len(results.tables["runs"]) == 10
-    assert results.tables["detections"].query("observers == 'acting'").shape[0] == results.crashes.item()
+    assert results.tables["detections"].shape[0] == results.crashes.item()
     assert [file.name for file in folder.iterdir()] == ["small.toml"]
 
 

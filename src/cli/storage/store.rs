@@ -17,6 +17,11 @@ use crate::commands::{Experiment, Workspace};
 /// The time between two attempts to open a journal that another process is writing.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
+/// Whether `--out` names one file for the summary. Then only the journal is kept here.
+pub(crate) fn is_single_table(out: &Path) -> bool {
+    out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("csv"))
+}
+
 /// Where an experiment is stored.
 pub(crate) struct Store<'a> {
     pub experiment: &'a Experiment,
@@ -36,7 +41,9 @@ impl Store<'_> {
     pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
         let mut name = self.folder.file_name().unwrap_or_default().to_os_string();
         name.push(".journal");
-        workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
+        if !is_single_table(self.folder) {
+            workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
+        }
         self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
         match self.earlier_runs()? {
             // Finished results are not simulated again.
@@ -118,7 +125,10 @@ impl Store<'_> {
 
     /// Adds the runs and the manifest to the folder, and puts it in its place.
     pub(crate) fn finish(&self, workspace: &mut Workspace) -> Result<(), Error> {
-        let Some(folder) = workspace.folder.take() else { return Ok(()) };
+        let Some(folder) = workspace.folder.take() else {
+            workspace.journal.delete();
+            return Ok(());
+        };
         workspace.journal.write_in_order(self.experiment, &mut folder.file(RECORDS)?)?;
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
         workspace.add_to_manifest("version", self.experiment.version.as_str());

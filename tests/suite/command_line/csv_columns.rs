@@ -1,7 +1,9 @@
 //! CSV tables can be plotted as they are.
 
+use std::fs;
+
 use crate::csv_table::{CsvTable, Row};
-use crate::program::{hbsim_ok, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
 const SMALL: [&str; 4] = ["--nodes", "50", "--replications", "2"];
 
@@ -144,5 +146,41 @@ fn no_cell_is_a_formula_for_a_spreadsheet() {
         for file in ["summary.csv", "runs.csv"] {
             assert_eq!(CsvTable::read(&out, file).first().text("scenario"), cell, "{file}");
         }
+    }
+}
+
+#[test]
+fn out_with_the_name_of_a_csv_file_writes_only_that_and_replaces_it_only_on_request() {
+    for command in ["run first", "sweep first --sweep misses=2,3", "compare first pull"] {
+        let folder = scratch("csv-single-file");
+        let file = folder.join("results.csv");
+        let write = |more: &[&str]| {
+            hbsim(
+                &[
+                    &Vec::from_iter(command.split(' ')),
+                    &SMALL[..],
+                    &["--format", "csv", "--out", utf8(&file)],
+                    more,
+                ]
+                .concat(),
+            )
+        };
+        let content = || fs::read_to_string(&file).expect("the file exists");
+
+        let table = write(&[]).stdout;
+        assert_eq!(content(), table, "{command}");
+
+        fs::write(&file, "mine").expect("the file can be written");
+        for (options, error) in [
+            (&[][..], "or --replace"),
+            (&["--resume"], "or --replace"),
+            (&["--replace", "--detections"], "needs a folder"),
+        ] {
+            assert!(write(options).stderr.contains(error), "{command} {options:?}");
+            assert_eq!(content(), "mine", "{command} {options:?}");
+        }
+
+        assert_eq!((write(&["--replace"]).code, content()), (Some(0), table), "{command}");
+        assert_eq!(fs::read_dir(&folder).expect("a folder").count(), 1, "{command}");
     }
 }

@@ -43,6 +43,8 @@ class Options(ScenarioOptions, total=False):
     threads: int
     all_columns: bool
     """Whether the tables have all metrics with their 95 % intervals, instead of the main ones."""
+    detections: bool
+    """Whether a sweep or a comparison has `tables["detections"]`, with a row for each crash."""
     out: FileName
     """A folder for the CSV files. An interrupted call with the same folder continues where it has stopped."""
     replace: bool

@@ -175,15 +175,18 @@ def collect(arguments: list[str], options: Options, main_table: str = "summary")
     """Runs a command that writes a folder of results and a report, and reads both."""
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
         folder, report = results_folder(options, scratch), Path(scratch, "report.html")
-        columns = ["--all-columns"] if options.get("all_columns") else []
-        output = call([*arguments, *columns, f"--report={report}", *folder_arguments(folder, options)])
+        flags = [f"--{name.replace('_', '-')}" for name in ["all_columns", "detections"] if options.get(name)]
+        output = call([*arguments, *flags, f"--report={report}", *folder_arguments(folder, options)])
         text = ADVICE_ON_OPTIONS.sub("", output.text)
         page = Page(report.read_text(encoding="utf-8"))
         return read_results(folder, main_table, text=text, report=page, missed_goal=output.missed_goal)
 
 
 def results_folder(options: Options, scratch: str) -> Path:
-    return Path(options.get("out") or Path(scratch, "results")).expanduser()
+    folder = Path(options.get("out") or Path(scratch, "results")).expanduser()
+    if folder.suffix.lower() == ".csv":
+        raise ValueError(f"`out` names a folder. For a single file, write results.to_csv({str(folder)!r})")
+    return folder
 
 
 def folder_arguments(folder: Path, options: Options) -> list[str]:
