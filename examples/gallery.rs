@@ -109,6 +109,7 @@ fn drawings(
     let error_bars = (0..amount.error_bars).map(|number| {
         let value = 1.0 + 1000.0 * next();
         ErrorBar {
+            panel: String::new(),
             name: name(),
             group: name(),
             value: (number % 3 > 0).then_some(value),
@@ -139,7 +140,9 @@ fn drawings(
         is_bound: point % 7 == 0,
         group: name(),
         tooltip: name(),
-        on_front: point % 50 == 0,
+        panel: String::new(),
+        is_on_line: false,
+        has_problem: point % 50 == 0,
         label: if point % 100 == 0 { name() } else { String::new() },
     });
     let points = points.collect();
@@ -202,6 +205,8 @@ fn empty() -> Report {
         sections.extend(kinds.into_iter().map(|(kind, drawing)| section(kind, drawing)));
     }
     let odd = Curve {
+        panel: String::new(),
+        problems: Vec::new(),
         name: "not a number".into(),
         stepped: false,
         points: vec![[0.0, f64::NAN], [1.0, 0.0], [2.0, f64::INFINITY], [3.0, 1.0]],

@@ -50,6 +50,7 @@ pub(in crate::answers) fn error_bar(
     ErrorBar {
         name: name.into(),
         group: group.into(),
+        panel: String::new(),
         value: (!is_bound).then(|| round_for_chart(estimate.value)),
         low: low.filter(|_| !is_bound),
         high,

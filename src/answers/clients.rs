@@ -18,31 +18,31 @@ pub(super) struct CauseOfFailures {
 pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
     CauseOfFailures {
         name: "crashed or hung nodes",
-        heading: "#by crashed\nor hung\nnodes",
+        heading: "by crashed\nor hung\nnodes",
         total: Metric::FailedRequestsCrash,
         per_month: Metric::FailedRequestsPerMonthCrash,
     },
     CauseOfFailures {
         name: "pauses and outages",
-        heading: "#by pauses\nand\noutages",
+        heading: "by pauses\nand\noutages",
         total: Metric::FailedRequestsPause,
         per_month: Metric::FailedRequestsPerMonthPause,
     },
     CauseOfFailures {
         name: "false positives",
-        heading: "#by false\npositives",
+        heading: "by false\npositives",
         total: Metric::FailedRequestsFalsePositive,
         per_month: Metric::FailedRequestsPerMonthFalsePositive,
     },
     CauseOfFailures {
         name: "overload",
-        heading: "#by\noverload",
+        heading: "by\noverload",
         total: Metric::FailedRequestsOverload,
         per_month: Metric::FailedRequestsPerMonthOverload,
     },
     CauseOfFailures {
         name: "nodes that leave or start",
-        heading: "#by nodes\nthat leave\nor start",
+        heading: "by nodes\nthat leave\nor start",
         total: Metric::FailedRequestsDeployment,
         per_month: Metric::FailedRequestsPerMonthDeployment,
     },

@@ -1,66 +1,58 @@
-//! Compares several scenarios side by side.
+//! What a comparison of scenarios says.
 
-mod report;
-
-pub(crate) use report::comparison_report;
-
-use super::Summary;
-use crate::answers::formats::Block;
+use super::alternatives::{Alternative, Alternatives, Key};
+use super::formats::{Block, Remark, Report, Section};
+use super::{Summary, conditions_notes};
+use crate::analysis::runner::CellResult;
 use crate::base::units::numbers::counted;
-use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::Scenario;
+use crate::engine::outcome::digest::Digest;
 
-/// A scenario that is compared, with its results.
-pub(crate) struct ComparedScenario {
-    /// Its metrics over all runs.
-    pub summary: Summary,
-    /// The network and the faults in words.
-    conditions: String,
-    /// What its logs contain.
-    notes: Vec<Block>,
-    /// The crashes of each run.
-    crashes: Vec<Vec<(NodeId, Time)>>,
+/// The report of at least one scenario.
+pub(crate) fn comparison_report(results: &[CellResult]) -> Report {
+    let mut data = Summary::empty_table(&[]);
+    let (mut all, mut digests, mut digest) = (Vec::new(), Vec::new(), Digest::default());
+    for CellResult { scenario, records } in results {
+        let summary = Summary::of(scenario, records);
+        data.push(summary.cells());
+        all.push(Alternative::new(vec![scenario.name.clone()], scenario, &summary));
+        digests.push((scenario.name.clone(), format!("digest {}", summary.digest)));
+        digest.add_digest(summary.digest);
+    }
+
+    let mut report =
+        Alternatives { noun: "scenario", keys: vec![Key::new("scenario", 0, &all)], all }.report();
+    let crashes = remark_on_crashes(results);
+    report.overview.push(Block::Note(crashes.text.clone()));
+    report.overview.extend(conditions_notes(&results[0].scenario));
+    report.details.push(Section::new("Digests", [Block::Facts(digests)]));
+    report.remarks.insert(0, crashes);
+    Report {
+        title: "Comparison".to_owned(),
+        footer: vec![format!("digest {digest}")],
+        data,
+        ..report
+    }
 }
 
-impl ComparedScenario {
-    /// Summarises the runs of a scenario.
-    pub(crate) fn of(scenario: &Scenario, records: &[RunRecord]) -> ComparedScenario {
-        let crashes_of = |record: &RunRecord| {
-            record.outcome.crashes.iter().map(|crash| (crash.node, crash.at)).collect::<Vec<_>>()
-        };
-        ComparedScenario {
-            summary: Summary::of(scenario, records),
-            conditions: super::setup::conditions_text(scenario),
-            notes: super::conditions_notes(scenario).collect(),
-            crashes: records.iter().map(crashes_of).collect(),
+/// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole
+/// difference due to the scenarios.
+fn remark_on_crashes(results: &[CellResult]) -> Remark {
+    let crashes = |one: &CellResult| {
+        let all = one.records.iter().flat_map(|run| &run.outcome.crashes);
+        Vec::from_iter(all.map(|crash| (crash.node, crash.at)))
+    };
+    let first = crashes(&results[0]);
+    let different = results.iter().find(|other| crashes(other) != first);
+    let text = match different {
+        None if results.len() == 1 => {
+            "There is only one scenario, so there is nothing to compare.".to_owned()
         }
-    }
-
-    /// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole
-    /// difference due to the scenarios.
-    pub(crate) fn crashes_text(compared: &[ComparedScenario]) -> String {
-        let Some((first, others)) = compared.split_first() else { return String::new() };
-        let count: usize = first.crashes.iter().map(Vec::len).sum();
-        match ComparedScenario::first_with_other_crashes(compared) {
-            None if others.is_empty() => {
-                "There is only one scenario, so there is nothing to compare.".to_owned()
-            }
-            None if count == 0 => "There are no crashes to detect.".to_owned(),
-            None => format!("All scenarios have the same {}.", counted(count as f64, "crash")),
-            Some(other) => format!(
-                "The crashes of {} and {} differ, so part of the difference is random.",
-                other.summary.name, first.summary.name
-            ),
-        }
-    }
-
-    /// The first scenario whose crashes differ from those of `compared[0]`.
-    pub(crate) fn first_with_other_crashes(
-        compared: &[ComparedScenario],
-    ) -> Option<&ComparedScenario> {
-        let first = compared.first()?;
-        compared.iter().find(|other| other.crashes != first.crashes)
-    }
+        None if first.is_empty() => "There are no crashes to detect.".to_owned(),
+        None => format!("All scenarios have the same {}.", counted(first.len() as f64, "crash")),
+        Some(other) => format!(
+            "The crashes of {} and {} differ, so part of the difference is random.",
+            other.scenario.name, results[0].scenario.name
+        ),
+    };
+    Remark { is_important: different.is_some(), ..Remark::for_data(text) }
 }

@@ -204,7 +204,7 @@ pub struct TableColumn {
     pub name: String,
     /// Whether it contains numbers, which are aligned to the right.
     pub is_numeric: bool,
-    /// Whether a narrow screen leaves it out.
+    /// Whether it is left out on a narrow screen, and in text that would be too wide.
     pub is_minor: bool,
 }
 
@@ -220,6 +220,18 @@ impl ReportTable {
             columns: columns.iter().map(|name| column(name.as_ref())).collect(),
             rows,
             ..ReportTable::default()
+        }
+    }
+
+    /// Adds a column with a cell for each row, unless all are empty.
+    pub(crate) fn add_column(&mut self, name: &str, cells: impl Iterator<Item = String>) {
+        let cells = Vec::from_iter(cells.take(self.rows.len()));
+        if cells.iter().all(String::is_empty) {
+            return;
+        }
+        self.columns.extend(ReportTable::new(&[name], Vec::new()).columns);
+        for (row, cell) in self.rows.iter_mut().zip(cells) {
+            row.push(cell);
         }
     }
 

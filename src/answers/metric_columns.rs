@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use self::ResultColumn::{Calculated, Hash, High, Low, Mark, Replications, Value};
 use super::long_term::RateBasis;
-use super::problem::{Problem, is_overloaded};
+use super::problem::Problem;
 use crate::analysis::theory::wrong_opinions_per_pair_day;
 use crate::answers::formats::{DataColumn, DataTable, Presence};
 use crate::base::statistics::Estimate;
@@ -16,8 +16,6 @@ use crate::model::scenario::Scenario;
 /// The estimates of all metrics of a scenario.
 #[derive(Clone, Debug)]
 pub struct Summary {
-    /// The name of the scenario.
-    pub(crate) name: String,
     /// Its cells in [`SETTING_COLUMNS`].
     pub(crate) setting: [String; SETTING_COLUMNS.len()],
     /// The number of runs.
@@ -29,10 +27,6 @@ pub struct Summary {
     pub(crate) calculated: Option<f64>,
     /// Whether the rates of its faults are estimates.
     pub(crate) rate_basis: RateBasis,
-    /// Whether living nodes are declared dead between two heartbeats.
-    pub(crate) has_too_short_timeout: bool,
-    /// Whether some node gets more messages than it can handle.
-    pub(crate) is_overloaded: bool,
     /// Why the setting does not work.
     pub(crate) problem: Option<&'static Problem>,
     /// The digest of all runs.
@@ -56,23 +50,20 @@ impl Summary {
         records.iter().for_each(|record| digest.add_digest(record.digest));
         let estimates = Estimates::of(records);
         Summary {
-            name: scenario.name.clone(),
             setting: setting_cells(scenario),
             problem: Problem::of(scenario, &estimates),
             replications: records.len() as u32,
-            is_overloaded: is_overloaded(scenario, &estimates),
             estimates,
             calculated: wrong_opinions_per_pair_day(scenario),
             rate_basis: RateBasis::of(scenario),
-            has_too_short_timeout: scenario.has_too_short_timeout(),
             digest,
         }
     }
 
-    /// A table with a row for each summary.
-    pub(crate) fn table<'a>(summaries: impl IntoIterator<Item = &'a Summary>) -> DataTable {
+    /// A table with its row.
+    pub(crate) fn table(&self) -> DataTable {
         let mut table = Summary::empty_table(&[]);
-        summaries.into_iter().for_each(|summary| table.push(summary.cells()));
+        table.push(self.cells());
         table
     }
 

@@ -10,20 +10,43 @@ use crate::model::scenario::Scenario;
 pub(crate) struct Problem {
     /// What tables and the column `problem` say.
     pub mark: &'static str,
+    /// What a note below the table says.
+    pub meaning: &'static str,
     applies: fn(&Scenario, &Estimates) -> bool,
 }
 
 /// Causes come before their consequences, because a row only names its first problem.
 pub(super) static PROBLEMS: [Problem; 6] = [
-    Problem { mark: "overload", applies: is_overloaded },
-    Problem { mark: "too short", applies: |scenario, _| scenario.has_too_short_timeout() },
-    Problem { mark: "collapse", applies: |_, results| results.total(Metric::CollapsedRuns) > 0.0 },
+    Problem {
+        mark: "overload",
+        meaning: "a node gets more messages than it can handle",
+        applies: is_overloaded,
+    },
+    Problem {
+        mark: "too short",
+        meaning: "the timeout expires before the next heartbeat is known",
+        applies: |scenario, _| scenario.has_too_short_timeout(),
+    },
+    Problem {
+        mark: "collapse",
+        meaning: "most requests fail for a while in some runs",
+        applies: |_, results| results.total(Metric::CollapsedRuns) > 0.0,
+    },
     Problem {
         mark: "restart loop",
+        meaning: "nodes are restarted again before they are back",
         applies: |_, results| results.total(Metric::RepeatedRestarts) > 0.0,
     },
-    Problem { mark: "stuck down", applies: |_, results| results.total(Metric::StuckDown) > 0.0 },
-    Problem { mark: "undetected", applies: |_, results| results.total(Metric::Undetected) > 0.0 },
+    Problem {
+        mark: "stuck down",
+        meaning: "living nodes stay marked down",
+        applies: |_, results| results.total(Metric::StuckDown) > 0.0,
+    },
+    Problem {
+        mark: "undetected",
+        meaning: "some crashes are never detected",
+        applies: |_, results| results.total(Metric::Undetected) > 0.0,
+    },
 ];
 
 impl Problem {
@@ -35,7 +58,7 @@ impl Problem {
 /// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts.
 /// It leaves out slow nodes, which show in the runs: most messages wait, and for long. But a
 /// pause has that effect, too.
-pub(super) fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
+fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();
     let has_backlog = is_above(Metric::QueuedShare, 0.5)

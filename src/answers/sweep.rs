@@ -1,55 +1,58 @@
-//! The results of a sweep: a row for each cell, with a column for each swept key.
-
-mod charts;
-mod keys;
-mod report;
-mod size;
-
-pub(crate) use report::SweepReport;
+//! What a sweep says, and the columns of its keys.
 
 use super::Summary;
-use crate::answers::formats::column_name;
+use super::alternatives::{Alternative, Alternatives, Key};
+use super::conditions_notes;
+use super::formats::{Block, Report, column_name};
+use super::setup::{author_notes, places_text};
 use crate::base::units::numbers::exact_seconds;
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::Scenario;
+use crate::model::metrics::Metric;
+use crate::model::scenario::{NODES_KEY, Scenario};
+use crate::model::sweep::SweepAxis;
 
 /// The core columns of the same name have the values of these keys.
-const CORE_KEYS: [&str; 4] = ["cluster.nodes", "topology.interval", "detector.timeout", "seed"];
+const CORE_KEYS: [&str; 4] = [NODES_KEY, "topology.interval", "detector.timeout", "seed"];
 
-/// The results of a cell.
-pub(crate) struct CellRow {
-    /// The number of the cell, from 0.
-    pub cell: u32,
-    /// The values of the swept keys.
-    pub labels: Vec<String>,
-    /// The estimates of all metrics.
-    pub summary: Summary,
-    /// The network and the faults in words.
-    conditions: String,
-    /// The calculated rate of false positives per node and day, if theory knows it.
-    pub calculated_false_positives: Option<f64>,
-}
-
-impl CellRow {
-    /// Summarises the runs of a cell.
-    pub(crate) fn of(
-        cell: u32,
-        labels: Vec<String>,
-        scenario: &Scenario,
-        records: &[RunRecord],
-    ) -> CellRow {
-        let summary = Summary::of(scenario, records);
-        // With a single observer, the rate of a pair is also the rate of the node.
-        let has_single_observer = scenario.topology_model().has_single_observer;
-        let calculated_false_positives = summary.calculated.filter(|_| has_single_observer);
-        CellRow {
-            cell,
-            labels,
-            summary,
-            conditions: super::setup::conditions_text(scenario),
-            calculated_false_positives,
+/// The report of a sweep. Its cells have a label for each column of each axis. `first` is the
+/// scenario of the first, and `is_changed` says whether the request has changed the file.
+pub(crate) fn sweep_report(
+    mut cells: Vec<Alternative>,
+    axes: &[SweepAxis],
+    first: &Scenario,
+    is_changed: bool,
+) -> Report {
+    // A swept table has several columns, which become one label: `phi 8 normal`.
+    for cell in &mut cells {
+        let mut labels = std::mem::take(&mut cell.labels).into_iter();
+        for axis in axes {
+            let of_axis =
+                labels.by_ref().take(axis.column_count()).filter(|label| !label.is_empty());
+            cell.labels.push(Vec::from_iter(of_axis).join(" "));
         }
     }
+
+    let paths = Vec::from_iter(axes.iter().map(|axis| axis.path.clone()));
+    let mut keys = Vec::new();
+    for (position, path) in paths.iter().enumerate() {
+        keys.push(Key::new(unique_name(path, &paths).trim_end_matches(".kind"), position, &cells));
+    }
+    keys.retain(|key| key.values.len() > 1);
+
+    let settings = Alternatives { noun: "setting", keys, all: cells };
+    let mut report = settings.report();
+    if paths.iter().any(|path| path == NODES_KEY)
+        && settings.all.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
+    {
+        report.overview.push(Block::Note(
+            "Overload is not simulated, because there is no cluster.capacity.".to_owned(),
+        ));
+    }
+    report.overview.extend(
+        places_text(first).map(|places| Block::Note(format!("In the first setting, {places}."))),
+    );
+    report.overview.extend(conditions_notes(first));
+    report.details.insert(0, author_notes(first, is_changed));
+    Report { title: first.name.clone(), ..report }
 }
 
 /// The columns of the swept keys, with which all tables of a sweep begin.
@@ -76,9 +79,7 @@ impl CellColumns {
         let taken = Summary::empty_table(&[]).names();
         let mut swept = Vec::new();
         for (key, path) in keys.iter().enumerate() {
-            let is_unique =
-                keys.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
-            let mut name = column_name(if is_unique { short_name(path) } else { path });
+            let mut name = column_name(unique_name(path, keys));
             // A real system can mean something else by `timeout`.
             if !CORE_KEYS.contains(&path.as_str())
                 && (taken.contains(&name) || taken.contains(&format!("{name}_s")))
@@ -107,6 +108,12 @@ impl CellColumns {
         });
         swept.collect()
     }
+}
+
+/// The short name of a key, unless another key has the same.
+fn unique_name<'a>(path: &'a str, all: &[String]) -> &'a str {
+    let is_unique = all.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
+    if is_unique { short_name(path) } else { path }
 }
 
 /// A key without its table, where it is clear without it: `timeout` for `detector.timeout`.

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use super::*;
+use crate::analysis::runner::CellResult;
 use crate::analysis::single_run::run_alone;
-use crate::answers::formats::chart::Drawing;
+use crate::answers::formats::chart::{Chart, Drawing};
 use crate::answers::formats::{Block, Report};
 use crate::base::config::{Assignment, Document};
 use crate::engine::control::RunControl;
@@ -59,19 +60,18 @@ fn sweep(axes: &[&str]) -> Report {
     let axes: Vec<_> =
         axes.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
     let sweep = Sweep::extract(&mut base, &axes, &[]).unwrap_or_else(|error| panic!("{error}"));
-    let mut report = SweepReport::new(sweep.combinations() as u32);
-    for cell in 0..sweep.combinations() {
+    let cells = (0..sweep.combinations()).map(|cell| {
         let (scenario, records) = simulate(&sweep.document(&base, cell).expect("a document"));
-        report.add(&CellRow::of(cell as u32, sweep.labels(cell), &scenario, &records));
-    }
-    report.finish(&simulate(&base).0, false, sweep.axes())
+        Alternative::new(sweep.labels(cell), &scenario, &Summary::of(&scenario, &records))
+    });
+    sweep_report(cells.collect(), sweep.axes(), &simulate(&base).0, false)
 }
 
 /// Compares the small scenario with a changed one.
 fn compare(changes: &[&str]) -> Report {
     let compared = [&[], changes].map(|changes| {
         let (scenario, records) = simulate(&document(SMALL, changes));
-        ComparedScenario::of(&scenario, &records)
+        CellResult { scenario, records }
     });
     comparison_report(&compared)
 }
@@ -81,14 +81,6 @@ pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
         .overview
         .iter()
         .find_map(|block| if let Block::Chart(chart) = block { Some(&chart.drawing) } else { None })
-}
-
-/// The chart of a sweep that follows its main chart.
-fn chart_of_false_positives(report: &Report) -> Option<&Drawing> {
-    match &report.overview[..] {
-        [.., Block::Chart(_), Block::Chart(chart)] => Some(&chart.drawing),
-        _ => None,
-    }
 }
 
 /// The titles of all charts.
@@ -110,7 +102,9 @@ pub(super) fn words(text: &str) -> String {
 #[test]
 fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
     let report = sweep(&["topology.interval=2s,500ms,1s", "detector.timeout=2500ms,9s"]);
-    let Some(Drawing::Heatmap { y, cells, .. }) = chart_of_false_positives(&report) else {
+    let Some(Block::Chart(Chart { drawing: Drawing::Heatmap { y, cells, .. }, .. })) =
+        report.overview.last()
+    else {
         panic!("no heat map")
     };
     assert_eq!(y.categories, ["500ms", "1s", "2s"]);
@@ -121,43 +115,47 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
 }
 
 #[test]
-fn the_main_chart_has_a_line_for_each_interval_and_no_chart_repeats_the_interval_as_bytes() {
-    let (intervals, timeouts) = ("topology.interval=500ms,1s,2s", "detector.timeout=2100ms,9s");
-    for axes in [[intervals, timeouts], [timeouts, intervals]] {
-        let report = sweep(&axes);
+fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
+    let (kinds, losses) = ("topology.kind=pull,gossip", "network.loss=0,0.1");
+    let (intervals, timeouts) = ("topology.interval=500ms,1s", "detector.timeout=3s,9s");
+    for (axes, lines, last_name, last_panel) in [
+        (&[timeouts][..], 1, "", ""),
+        (&[intervals, timeouts], 2, "interval 1s", ""),
+        (&[timeouts, intervals], 2, "interval 1s", ""),
+        (&[timeouts, kinds], 2, "gossip", ""),
+        (&[intervals, timeouts, kinds], 4, "gossip", "interval 1s"),
+        (&[kinds, timeouts, intervals, losses], 8, "gossip", "interval 1s, loss 0.1"),
+    ] {
+        let report = sweep(axes);
         let Some(Drawing::Curves { x, curves, .. }) = main_chart(&report) else {
             panic!("no curves")
         };
-        assert_eq!(x.label, "timeout");
-        let names: Vec<&str> = curves.iter().map(|curve| &*curve.name).collect();
-        assert_eq!(names, ["interval 500ms", "interval 1s", "interval 2s"]);
-        assert!(!chart_titles(&report).iter().any(|title| title.starts_with("Bytes")));
+        let last = curves.last().expect("a curve");
+        assert_eq!(
+            (&*x.label, curves.len(), &*last.name, &*last.panel),
+            ("timeout", lines, last_name, last_panel),
+            "{axes:?}"
+        );
+        assert_eq!(
+            chart_titles(&report)[..4],
+            [
+                "False positives per node-day",
+                "Mean detection time",
+                "False positives against detection time",
+                "Messages per s"
+            ],
+            "{axes:?}"
+        );
     }
 }
 
 #[test]
-fn the_title_of_the_lines_names_only_a_trend_that_all_of_them_have() {
-    for (axes, title) in [
-        (
-            ["topology.interval=1s,2s", "detector.timeout=2100ms,9s"],
-            "There are fewer false positives as timeout grows",
-        ),
-        (
-            ["topology.interval=1s,2s", "network.loss=0.05,0.3"],
-            "There are more false positives as loss grows",
-        ),
-        (
-            ["topology.interval=100ms,2s", "detector.timeout=2100ms,9s"],
-            "No false positive was seen",
-        ),
-    ] {
-        let report = sweep(&axes);
-        assert!(
-            chart_titles(&report)[0].starts_with(title),
-            "{axes:?}: {:?}",
-            chart_titles(&report)
-        );
-    }
+fn swept_tables_have_the_colour_of_their_kind() {
+    let report = sweep(&[
+        "detector=[{kind='phi',threshold=4},{kind='phi',threshold=8},{kind='timeout',timeout='3s'}]",
+    ]);
+    let Some(Drawing::ErrorBars { bars, .. }) = main_chart(&report) else { panic!("no bars") };
+    assert_eq!(Vec::from_iter(bars.iter().map(|bar| &bar.group)), ["phi", "phi", "timeout"]);
 }
 
 #[test]
@@ -179,30 +177,12 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
 }
 
 #[test]
-fn upper_limits_are_not_part_of_a_curve_and_constant_traffic_is_not_drawn() {
+fn upper_limits_are_not_part_of_a_curve() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
-    let Some(Drawing::Curves { curves, .. }) = chart_of_false_positives(&report) else {
-        panic!("no curves")
-    };
+    let Some(Drawing::Curves { curves, .. }) = main_chart(&report) else { panic!("no curves") };
     let positions = |points: &[[f64; 2]]| points.iter().map(|[x, _]| *x).collect::<Vec<_>>();
     assert_eq!(positions(&curves[0].points), [1.5, 2.5]);
     assert_eq!(positions(&curves[0].upper_limits), [9.0, 12.0]);
-    assert!(matches!(main_chart(&report), Some(Drawing::Points { .. })));
-    assert!(!chart_titles(&report).iter().any(|title| title.starts_with("Bytes")));
-}
-
-#[test]
-fn the_answer_of_a_sweep_is_its_trade_off_in_at_most_four_numbers() {
-    for axes in [
-        &["detector.timeout=1500ms,2500ms,9s,12s"][..],
-        &["topology.interval=1s,2s", "detector.timeout=2500ms,9s"],
-    ] {
-        let answer = sweep(axes).answer;
-        let numbers =
-            answer.split(' ').filter(|word| word.starts_with(|first: char| first.is_ascii_digit()));
-        assert!(answer.starts_with("Faster detection costs more false positives. "), "{answer}");
-        assert!(answer.ends_with(" s, none was seen.") && numbers.count() <= 4, "{answer}");
-    }
 }
 
 #[test]
@@ -224,42 +204,36 @@ fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
     assert!(verdict > (until - from) / 4.0 && verdict < *until, "{from} {verdict} {until}");
 }
 
-#[test]
-fn a_large_sweep_has_twelve_rows_unless_all_are_requested() {
-    let report = sweep(&["detector.timeout='2s..9s step 1s'", "network.loss=0,0.1"]);
-    let rows = |all| {
-        report
-            .to_text(all)
-            .lines()
-            .filter(|line| line.starts_with(' ') && line.ends_with("B/s"))
-            .count()
-    };
-    assert_eq!([rows(false), rows(true)], [12, 12 + 16]);
-    assert!(report.to_text(false).contains("12 of 16 settings are shown."));
-    assert!(!report.answer.contains("fastest"), "a better network is not a better setting");
+fn first_table(report: &Report) -> &[Vec<String>] {
+    let Block::Table(table) = &report.overview[0] else { panic!("the table does not come first") };
+    assert!(report.answer.split(". ").count() <= 2 && report.setup.is_empty(), "{}", report.answer);
+    &table.rows
 }
 
 #[test]
-fn a_comparison_names_a_winner_only_beyond_the_uncertainty() {
-    for (change, has_winner) in [
-        ("seed=2", false),
-        ("detector.timeout=2501ms", false),
-        ("detector.timeout=2600ms", false),
-        ("detector.timeout=3500ms", true),
-    ] {
-        let report = compare(&["name='other'", change]);
-        assert_eq!(report.answer.contains("(small)"), has_winner, "{}", report.answer);
-        assert_eq!(main_chart(&report).is_some(), has_winner, "{change}");
+fn up_to_60_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
+    for (settings, rows) in [(2, 2), (60, 60), (61, 60)] {
+        let report = sweep(&[&format!("detector.timeout='1s..{settings}s step 1s'")]);
+        assert_eq!(first_table(&report).len(), rows);
+        assert_eq!(report.to_text(false).contains("--out FILE.csv writes all"), settings > rows);
     }
 }
 
 #[test]
-fn a_comparison_begins_with_what_the_means_would_hide() {
-    for (change, start) in [
-        ("faults.0.for=2s", "Some crashes are never detected (small #2)."),
-        ("network.loss=1.0", "Living nodes stay marked down (small #2)."),
+fn a_row_that_does_not_work_is_marked_and_the_answer_begins_with_it() {
+    for (change, mark) in [
+        ("faults.0.for=2s", "undetected"),
+        ("network.loss=1.0", "stuck down"),
+        ("detector.timeout=500ms", "too short"),
+        ("cluster.capacity.per_message=200ms", "overload"),
     ] {
-        let answer = compare(&[change]).answer;
-        assert!(answer.starts_with(start), "{answer}");
+        let report = compare(&[change]);
+        let marks = Vec::from_iter(first_table(&report).iter().filter_map(|row| row.last()));
+        assert_eq!(marks, ["", mark]);
+        assert!(
+            report.answer.starts_with(&format!("1 of 2 scenarios does not work ({mark}).")),
+            "{}",
+            report.answer
+        );
     }
 }

@@ -3,7 +3,7 @@
 use super::{ScenarioInput, Workspace};
 use crate::analysis::runner::{CellResult, Plan, Runner};
 use crate::answers::formats::Report;
-use crate::answers::{ComparedScenario, comparison_report};
+use crate::answers::{Summary, comparison_report};
 use crate::base::error::Error;
 use crate::model::scenario::Scenario;
 
@@ -48,12 +48,10 @@ impl CompareCommand {
             .map(|cell| workspace.result(&plan, cell))
             .collect::<Result<_, _>>()?;
 
-        let compared = Vec::from_iter(
-            results.iter().map(|one| ComparedScenario::of(&one.scenario, &one.records)),
-        );
-        let report = comparison_report(&compared);
+        let report = comparison_report(&results);
         workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
-        let digests: Vec<String> = compared.iter().map(|one| one.summary.digest()).collect();
+        let digests: Vec<String> =
+            results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();
         workspace.add_to_manifest("digests", digests);
         Ok(report)
     }

@@ -60,8 +60,7 @@ impl RunCommand {
         };
         write_files(&result, summary, workspace)?;
         remarks.extend(few_runs_remark(summary.replications));
-        let mut report =
-            Report { data: Summary::table([summary]), remarks, ..describe(&run, workspace)? };
+        let mut report = Report { data: summary.table(), remarks, ..describe(&run, workspace)? };
         for expectation in &scenario.expectations {
             let result = check_expectation(expectation, summary);
             report.missed_goal |= !result.met;
@@ -144,7 +143,7 @@ fn write_files(
     let Some(folder) = &workspace.folder else { return Ok(()) };
     // The crashes of a single scenario are few enough to list them unasked.
     workspace.lists_detections = true;
-    workspace.write_tables(&Summary::table([summary]), [(Vec::new(), result)])?;
+    workspace.write_tables(&summary.table(), [(Vec::new(), result)])?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
     workspace.add_to_manifest("seed", scenario.seed as i64);
     workspace.add_to_manifest("replications", summary.replications);

@@ -8,14 +8,16 @@ use super::{Detail, ScenarioInput, Session, Workspace};
 use crate::analysis::runner::{CellResult, Journal, Plan, Runner, Shard};
 use crate::answers::formats::{DataWriter, Remark, Report};
 use crate::answers::{
-    CellColumns, CellRow, DetailFiles, Summary, SweepReport, conditions_notes, few_runs_remark,
-    write_scenario,
+    Alternative, CellColumns, DetailFiles, Summary, sweep_report, write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
 use crate::model::sweep::Sweep;
+
+/// The report of a larger sweep would need too much memory. Its CSV has all cells.
+const MAX_SHOWN_CELLS: u32 = 10_000;
 
 pub(crate) struct SweepCommand {
     plan: Plan,
@@ -113,31 +115,32 @@ impl SweepCommand {
 
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let (plan, columns) = (&self.plan, self.columns());
-        let mut report = SweepReport::new(plan.cells());
+        let mut shown = Vec::new();
         let mut data = Summary::empty_table(&columns.names());
-        let mut fewest_runs = u32::MAX;
         let keeps_rows = workspace.detail == Detail::Everything;
         let mut totals = SweepTotals::default();
         for cell in 0..plan.cells() {
             let result = workspace.result(plan, cell)?;
-            let row = CellRow::of(cell, plan.labels(cell), &result.scenario, &result.records);
+            let (labels, summary) =
+                (plan.labels(cell), Summary::of(&result.scenario, &result.records));
             totals.runs += result.records.len() as u64;
-            totals.digest.add_digest(row.summary.digest);
-            fewest_runs = fewest_runs.min(row.summary.replications);
+            totals.digest.add_digest(summary.digest);
 
-            let cells = [columns.cells(&row.labels), row.summary.cells()].concat();
+            let cells = [columns.cells(&labels), summary.cells()].concat();
             data.note_values(&cells);
             data.rows.extend(keeps_rows.then_some(cells));
-            report.add(&row);
+            if cell < MAX_SHOWN_CELLS {
+                shown.push(Alternative::new(labels, &result.scenario, &summary));
+            }
         }
 
-        let scenario = plan.scenario(0)?;
-        let mut report = report.finish(&scenario, self.is_changed, plan.axes());
-        report.overview.extend(conditions_notes(&scenario));
+        let mut report = sweep_report(shown, plan.axes(), &plan.scenario(0)?, self.is_changed);
+        if plan.cells() > MAX_SHOWN_CELLS {
+            report.setup = format!("This only describes the first {MAX_SHOWN_CELLS} settings.");
+        }
         report.footer = totals.lines(plan);
         report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
-        report.remarks.extend(few_runs_remark(fewest_runs));
         Ok((report, totals))
     }
 

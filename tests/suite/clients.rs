@@ -396,7 +396,7 @@ fn each_scenario_answers_its_question_in_the_first_line() {
         ("run restart-loop", "A restart loop:"),
         (
             "sweep circuit-breaker --sweep clients.retries=0,1",
-            "The number of failed requests per run is 0 (retries 1) to 30.8",
+            "Clients have 0 to 30.8 failed requests per run",
         ),
         ("run circuit-breaker", "Requests succeed again 1.2 s after a fault"),
         ("run paused-lease-holder", "An old leader accepts 9"),
@@ -405,7 +405,7 @@ fn each_scenario_answers_its_question_in_the_first_line() {
             "No writes conflict: fencing tokens reject 9",
         ),
         ("run fencing", "No writes conflict"),
-        ("sweep failed-requests", "The fewest requests fail with timeout 12s"),
+        ("sweep failed-requests", "Clients have 923,000 to 3.98 million failed requests"),
         ("why hung-node --set cluster.heartbeats_by=application", "n0 began to hang at"),
     ] {
         let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;

@@ -112,7 +112,7 @@ fn report_of_a_sweep() {
         "network.loss=0,0.1",
     ];
     let page = report_of(&folder, &sweep);
-    assert_in_order(&page, &["of 12 settings", "<figure", "More charts", "All settings"]);
+    assert_in_order(&page, &["A crash is detected", "<figure", "<table", "with 95 % intervals"]);
     // A finished sweep can be reported again without simulating.
     let (out, again) = (folder.join("out"), folder.join("resumed.html"));
     let resume = ["--quiet", "--out", utf8(&out), "--resume", "--report", utf8(&again)];
@@ -143,12 +143,7 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &[
-            "A crash is detected on average after ",
-            "The 95 % intervals",
-            "<figure",
-            "All scenarios",
-        ],
+        &["A crash is detected after ", "<figure", "<table", "with 95 % intervals"],
     );
     assert!(page.contains(" s … ") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {

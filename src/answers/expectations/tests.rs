@@ -86,9 +86,6 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
         rate_basis: crate::answers::RateBasis::Known,
-        has_too_short_timeout: false,
-        is_overloaded: false,
-        name: "expectation".to_owned(),
         setting: Default::default(),
         problem: None,
         replications: records.len() as u32,

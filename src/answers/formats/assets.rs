@@ -16,7 +16,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "sxzMuB1om9qIPiWBKUuJGcOuTeapVTfwLydoFskJRq0=",
+    checksum: "aMPb+ZzVidStpG7WjP6z34yxfvaD/s93PzdvtQkO4h4=",
     licence: "",
 };
 
@@ -52,7 +52,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "JvjERccy5eesg9EJu+OorsrYy464MH+VzJhX25PM0lI=",
+        checksum: "Q+RqhDKTxTif9pRDAmI5l1fMscO/ym2vhc9xoJhduls=",
         licence: "",
     },
 ];

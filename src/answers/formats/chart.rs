@@ -7,7 +7,7 @@ use crate::base::units::range::MinMax;
 /// A chart.
 #[derive(Clone, Debug, Serialize)]
 pub struct Chart {
-    /// The finding.
+    /// What it shows.
     pub title: String,
     /// Describes the chart in a sentence, for readers who cannot see it.
     pub summary: String,
@@ -73,7 +73,7 @@ pub enum Drawing {
         /// The cells. Missing cells stay empty.
         cells: Vec<HeatmapCell>,
     },
-    /// A scatter plot with its Pareto front.
+    /// A scatter plot.
     Points {
         /// The horizontal axis.
         x: NumberAxis,
@@ -146,6 +146,10 @@ pub struct Curve {
     /// Points where nothing was observed, at their upper limit. They are arrows, and not part of
     /// the line.
     pub upper_limits: Vec<[f64; 2]>,
+    /// The points of settings that do not work.
+    pub problems: Vec<[f64; 2]>,
+    /// The title of its panel, if the chart has several. They have the same axes.
+    pub panel: String,
 }
 
 /// A vertical line that marks a value.
@@ -253,6 +257,8 @@ pub struct ErrorBar {
     pub name: String,
     /// The group. All values of a group have the same colour.
     pub group: String,
+    /// The title of its panel, if the chart has several. They have the same axes.
+    pub panel: String,
     /// The value; `None` if nothing was observed and only the upper limit `high` is known.
     pub value: Option<f64>,
     /// The lower end of the 95 % interval.
@@ -302,10 +308,14 @@ pub struct ScatterPoint {
     pub is_bound: bool,
     /// The group. All points of a group have the same colour and symbol.
     pub group: String,
+    /// The title of its panel, if the chart has several. They have the same axes.
+    pub panel: String,
     /// The text of the tooltip.
     pub tooltip: String,
-    /// Whether the point is on the Pareto front: no other point is better in both values.
-    pub on_front: bool,
+    /// Whether a line joins it with the other points of its group.
+    pub is_on_line: bool,
+    /// Whether its setting does not work.
+    pub has_problem: bool,
     /// The text next to the point, if any.
     pub label: String,
 }

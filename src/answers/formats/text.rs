@@ -5,6 +5,8 @@ use super::{Block, Report, ReportTable};
 
 /// The width of text output in characters.
 pub(crate) const WIDTH: usize = 80;
+/// Between the columns of a table.
+const GAP: &str = "  ";
 
 /// Formats the answer and the overview of a report, and with `all` also its details.
 pub(crate) fn to_text(report: &Report, all: bool) -> String {
@@ -72,6 +74,18 @@ impl ReportTable {
         let widths: Vec<usize> =
             (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
 
+        let is_too_wide =
+            widths.iter().map(|width| width + GAP.len()).sum::<usize>() > WIDTH + GAP.len();
+        if is_too_wide && let Some(minor) = self.columns.iter().rposition(|column| column.is_minor)
+        {
+            let mut narrower = self.clone();
+            narrower.columns.remove(minor);
+            for row in &mut narrower.rows {
+                row.remove(minor);
+            }
+            return narrower.to_text();
+        }
+
         let mut text = String::new();
         for line in lines() {
             let (line, sentences) = match line.split_last() {
@@ -83,9 +97,9 @@ impl ReportTable {
             let mut aligned = String::new();
             for ((cell, column), width) in line.iter().zip(&self.columns).zip(&widths) {
                 aligned += &if column.is_numeric {
-                    format!("{cell:>width$}  ")
+                    format!("{cell:>width$}{GAP}")
                 } else {
-                    format!("{cell:<width$}  ")
+                    format!("{cell:<width$}{GAP}")
                 };
             }
             match sentences {

@@ -59,7 +59,9 @@ fn point(
         is_bound,
         group: name.to_owned(),
         tooltip: format!("{name}: {}, {}.", short_duration(time), rate_text(tuning, rate.value)),
-        on_front: false,
+        panel: String::new(),
+        is_on_line: false,
+        has_problem: false,
         label,
     })
 }

@@ -30,7 +30,6 @@ function pointOf({ detection, false_positives: rate }: Setting, isEstimated: boo
     y: isEstimated ? Number(y.toPrecision(1)) : y,
     y_range: hasRange ? [rate.low, rate.high] : null,
     is_bound: isBound,
-    on_front: false,
   };
 }
 

@@ -5,7 +5,8 @@ const MIN_ROOM_FOR_NAME = 12;
 /** Half the height of a label, in pixels. */
 const PATH_STEP = 7;
 
-function drawCurves({x, y, curves, vertical_lines: lines}, width) {
+function drawCurves({x, y, curves, vertical_lines: lines}, width, panel) {
+  const names = [...new Set(curves.map((curve) => curve.name))];
   const shown = curves
     .map((curve) => ({
       ...curve,
@@ -44,17 +45,20 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
     tickDistance: 46,
     padding: 0.08,
   });
-  const styles = curveStyles(shown);
-  const curvesToDraw = shown.map((curve) => ({...curve, points: thinOut(curve.points, xScale.toPixel)}));
+  const curvesToDraw = shown
+    .filter((curve) => curve.panel === panel)
+    .map((curve) => ({...curve, points: thinOut(curve.points, xScale.toPixel)}));
+  const styles = curvesToDraw.map((curve) => curveStyle(curve, names));
   const haveSymbols = styles.some((style) => style.mark !== null);
   return {
     above: y.label,
     below: x.label,
     legend: legend([
-      ...(shown.length > 1 ? shown : []).map((curve, index) => [
-        lineSample(styles[index].stroke, styles[index].width, null, styles[index].mark),
-        curve.name,
-      ]),
+      ...d3.groups(names.length > 1 ? shown : [], (curve) => curve.name).map(([name, [curve]]) => {
+        const style = curveStyle(curve, names);
+        return [lineSample(style.stroke, style.width, null, style.mark), name];
+      }),
+      ...(shown.some((curve) => curve.problems?.length) ? [problemEntry()] : []),
       ...(shown.some((curve) => curve.limits.length) ? [upperLimitEntry()] : []),
     ]),
     chart: createPlot({width, height: height + labels.rows * 16, x: xScale.plot, y: yScale.plot}, [
@@ -68,14 +72,18 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
             y1: "1",
             y2: "2",
             fill: styles[index].stroke,
-            fillOpacity: Math.min(0.16, 0.5 / shown.length), // Bands add up where they overlap.
+            fillOpacity: Math.min(0.16, 0.5 / names.length), // Bands add up where they overlap.
             curve: curve.stepped ? "step-after" : "linear",
           }),
       ),
       ...verticalLineMarks(labels, yScale),
       ...curvesToDraw
-        .map((curve, index) => curveMarks(curve, styles[index], haveSymbols ? index / shown.length : 0))
+        .map((curve, index) => curveMarks(curve, styles[index], haveSymbols ? index / names.length : 0))
         .flat(),
+      problemRings(
+        curvesToDraw.flatMap((curve) => curve.problems ?? []),
+        {x: "0", y: "1"},
+      ),
       ...nameMarks(curvesToDraw, styles, xScale, yScale),
       ...curveTips(curvesToDraw, x, y),
       tooltips(
@@ -90,9 +98,14 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
 }
 
 /** Each curve has its own colour and, if there are several, its own symbol. The essay chooses the colours itself. */
-function curveStyles(curves) {
-  const mark = (number) => (curves.length > 1 ? symbol(number) : null);
-  return curves.map((curve, number) => ({stroke: curve.colour ?? colour(number), width: 2.4, mark: mark(number), number}));
+function curveStyle(curve, names) {
+  const number = names.indexOf(curve.name);
+  return {
+    number,
+    stroke: curve.colour ?? groupColours(names)[number],
+    width: lineWidth(number, curve.stepped || curve.colour ? 1 : names.length),
+    mark: names.length > 1 ? symbol(number) : null,
+  };
 }
 
 function curveMarks(curve, style, shift) {
@@ -115,7 +128,7 @@ function curveMarks(curve, style, shift) {
       Plot.dot(few, {
         x: "0",
         y: "1",
-        ...dotStyle(style.number, {r: 4, fill: style.stroke}),
+        ...dotStyle(style.number, {r: 2 + style.width, fill: style.stroke}),
       }),
     );
   else if (count <= 14 && !curve.stepped) marks.push(Plot.dot(curve.points, {x: "0", y: "1", r: 4, fill: style.stroke}));

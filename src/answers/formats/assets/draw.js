@@ -9,24 +9,33 @@ const DRAWINGS = {
   points: drawPoints,
 };
 
+/** A narrower panel has too few ticks. */
+const MIN_PANEL_WIDTH = 300;
+
 /** Replaces the content of `container` by the chart, its legend and the labels of its axes. */
 function drawChart(container, drawing, width) {
-  let drawn = null;
+  const marks = drawing.curves ?? drawing.points ?? drawing.bars ?? [{}];
+  const titles = [...new Set(marks.map((mark) => mark.panel))];
+  // Rows of equal length put panels with the same value of a key below each other.
+  const rows = Math.ceil(titles.length / Math.max(1, Math.floor(width / MIN_PANEL_WIDTH)));
+  const panelWidth = Math.floor(width / Math.ceil(titles.length / rows));
+  let panels = [];
   try {
-    drawn = DRAWINGS[drawing.kind](drawing, width);
+    panels = titles.map((title) => ({title, ...DRAWINGS[drawing.kind](drawing, panelWidth, title)}));
   } catch (error) {
     // Draw the other charts all the same.
     console.error(error);
   }
+  panels = panels.filter((panel) => panel.chart);
+  if (!panels.length) return container.replaceChildren(element("p", {class: "nothing"}, "No data."));
+
+  const [first] = panels;
   const axisLabel = (text, side) => (text ? [element("p", {class: `axis ${side}`}, text)] : []);
+  const withTitle = ({title, chart}) => element("div", {}, element("p", {}, title), chart);
   container.replaceChildren(
-    ...(drawn
-      ? [
-          ...(drawn.legend ? [drawn.legend] : []),
-          ...axisLabel(drawn.above, "over"),
-          drawn.chart,
-          ...axisLabel(drawn.below, "under"),
-        ]
-      : [element("p", {class: "nothing"}, "No data.")]),
+    ...(first.legend ? [first.legend] : []),
+    ...axisLabel(first.above, "over"),
+    first.title ? element("div", {class: "panels"}, ...panels.map(withTitle)) : first.chart,
+    ...axisLabel(first.below, "under"),
   );
 }

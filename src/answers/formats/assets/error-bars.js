@@ -1,7 +1,8 @@
 // Bars with their 95 % intervals, one below the other.
 
-function drawErrorBars({x, bars}, width) {
-  const rows = bars.map((bar, index) => ({
+function drawErrorBars({x, bars}, width, panel) {
+  const inPanel = bars.filter((bar) => bar.panel === panel);
+  const rows = inPanel.map((bar, index) => ({
     ...bar,
     index,
     shown: isShowable(x, bar.value) ? bar.value : null,
@@ -10,7 +11,8 @@ function drawErrorBars({x, bars}, width) {
   }));
   if (!rows.some((row) => row.shown !== null || row.high !== null)) return null;
   const narrow = width < 500;
-  const groups = [...new Set(rows.map((row) => row.group))];
+  const groups = [...new Set(bars.map((bar) => bar.group))];
+  const colours = groupColours(groups);
   const texts = rows.map((row) =>
     row.value !== null ? formatValue(x, row.value, 3) : row.high !== null ? `< ${formatValue(x, row.high, 3)}` : "",
   );
@@ -23,9 +25,7 @@ function drawErrorBars({x, bars}, width) {
     bottom: 28,
   };
   const height = margin.top + rows.length * step + margin.bottom;
-  const values = rows
-    .flatMap((row) => [row.shown, row.low || null, row.high])
-    .filter((value) => value !== null);
+  const values = bars.flatMap((bar) => [bar.value, bar.low, bar.high]).filter((value) => isShowable(x, value));
   const min = d3.min(values);
   const xScale = createScale(x, values, [margin.left, width - margin.right], {
     tickDistance: narrow ? 60 : 80,
@@ -39,7 +39,7 @@ function drawErrorBars({x, bars}, width) {
   return {
     above: null,
     below: x.label,
-    legend: errorBarsLegend(groups, bounded),
+    legend: errorBarsLegend(groups, bars),
     chart: createPlot({width, height, x: xScale.plot, y: rowScale(margin.top, rows.length * step)}, [
       ...axisX(xScale),
       Plot.ruleY(rows, {y: at, x1: () => start, x2: () => xScale.domain[1], stroke: "var(--grid)"}),
@@ -69,7 +69,7 @@ function drawErrorBars({x, bars}, width) {
             x2: "shown",
             y1: (row) => at(row) - 8,
             y2: (row) => at(row) + 8,
-            fill: {value: (row) => colour(groupOf(row)), scale: null},
+            fill: {value: (row) => colours[groupOf(row)], scale: null},
             fillOpacity: 0.4,
           },
         ),
@@ -80,7 +80,7 @@ function drawErrorBars({x, bars}, width) {
           x2: "high",
           y1: at,
           y2: at,
-          stroke: {value: (row) => colour(groupOf(row)), scale: null},
+          stroke: {value: (row) => colours[groupOf(row)], scale: null},
           strokeWidth: 2.5,
           strokeOpacity: 0.65,
         },
@@ -90,7 +90,7 @@ function drawErrorBars({x, bars}, width) {
         x2: "high",
         y1: at,
         y2: at,
-        stroke: {value: (row) => colour(groupOf(row)), scale: null},
+        stroke: {value: (row) => colours[groupOf(row)], scale: null},
         strokeWidth: 2,
         strokeDasharray: "2 4",
       }),
@@ -100,14 +100,14 @@ function drawErrorBars({x, bars}, width) {
         rotate: 270,
         length: 22,
         anchor: "start",
-        stroke: {value: (row) => colour(groupOf(row)), scale: null},
+        stroke: {value: (row) => colours[groupOf(row)], scale: null},
         strokeWidth: 2,
       }),
       Plot.text(bounded, {
         x: "high",
         y: at,
         text: () => "|",
-        fill: {value: (row) => colour(groupOf(row)), scale: null},
+        fill: {value: (row) => colours[groupOf(row)], scale: null},
         fontWeight: "bold",
       }),
       ...groups.map((group, number) =>
@@ -116,7 +116,7 @@ function drawErrorBars({x, bars}, width) {
           {
             x: "shown",
             y: at,
-            ...dotStyle(number, {r: 4.5}),
+            ...dotStyle(number, {r: 4.5, fill: colours[number]}),
           },
         ),
       ),
@@ -135,16 +135,10 @@ function errorBarTips(row, x, at) {
   return row.shown === null && row.high === null ? [] : [{x: row.shown ?? row.high, y: at(row), title: lines.join("\n")}];
 }
 
-function errorBarsLegend(groups, bounded) {
-  const entries = groups.length > 1 ? groups.map((group, number) => [errorBarSample(number), group]) : [];
-  if (bounded.length) entries.push([lineSample("var(--muted)", 2, "2 4"), "none observed: at most this (95 %)"]);
+function errorBarsLegend(groups, bars) {
+  const entry = (stroke, number) => [lineSample(stroke, 2.5, null, symbol(number)), groups[number]];
+  const entries = groups.length > 1 ? groupColours(groups).map(entry) : [];
+  if (bars.some((bar) => bar.value === null))
+    entries.push([lineSample("var(--muted)", 2, "2 4"), "none observed: at most this (95 %)"]);
   return legend(entries);
-}
-
-function errorBarSample(number) {
-  return sample(
-    28,
-    svgElement("path", {d: "M1 7H27", stroke: colour(number), "stroke-width": 2.5, "stroke-opacity": 0.65}),
-    symbolSample(symbol(number), colour(number), 14),
-  );
 }

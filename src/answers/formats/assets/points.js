@@ -1,24 +1,23 @@
-// A scatter plot with a line through the Pareto front.
+// A scatter plot in which a line can join the points of each group.
 
-/** With more points, only those on the front get error bars. */
+/** With more points, error bars would hide them. */
 const MAX_ERROR_BARS = 60;
 
 /** `goal` is an optional box from the origin to its `x` and `y`. */
-function drawPoints({x, y, points, goal}, width) {
-  const rows = points.flatMap((point) => {
+function drawPoints({x, y, points, goal}, width, panel) {
+  const all = points.flatMap((point) => {
     // A logarithmic axis has no zero. Draw the upper limit instead, if it is known.
     const shownY = y.logarithmic && !(point.y > 0) && point.y_range ? point.y_range[1] : point.y;
     const row = {...point, y: shownY, isBound: point.is_bound || shownY !== point.y};
     return isShowable(x, row.x) && isShowable(y, row.y) ? [row] : [];
   });
-  if (!rows.length) return null;
-  const groups = [...new Set(rows.map((row) => row.group))];
-  const withErrorBars = rows.length > MAX_ERROR_BARS ? rows.filter((row) => row.on_front) : rows;
-  const xValues = [...rows.map((row) => row.x), ...withErrorBars.flatMap((row) => row.x_range ?? [])];
-  const yValues = [
-    ...rows.map((row) => row.y),
-    ...withErrorBars.flatMap((row) => (row.isBound ? [] : (row.y_range ?? []))),
-  ];
+  if (!all.length) return null;
+  const rows = all.filter((row) => row.panel === panel);
+  const groups = [...new Set(all.map((row) => row.group))];
+  const colours = groupColours(groups);
+  const withErrorBars = rows.length > MAX_ERROR_BARS ? [] : rows;
+  const xValues = all.flatMap((row) => [row.x, ...(row.x_range ?? [])]);
+  const yValues = all.flatMap((row) => [row.y, ...(row.isBound ? [] : (row.y_range ?? []))]);
   if (goal?.x) xValues.push(goal.x);
   if (goal?.y) yValues.push(goal.y);
   const height = heightFor(width, 360);
@@ -36,7 +35,6 @@ function drawPoints({x, y, points, goal}, width) {
     padding: 0.05,
     ...fromZero(x, xValues),
   });
-  const front = rows.filter((row) => row.on_front && !row.isBound).sort((a, b) => a.x - b.x || b.y - a.y);
   const area = {left: margin.left, right: width - 4, top: 0, bottom: height - margin.bottom};
   const labels = placeLabels(
     rows
@@ -44,7 +42,7 @@ function drawPoints({x, y, points, goal}, width) {
       .map((row) => ({...row, text: shorten(row.label, 200), px: xScale.toPixel(row.x), py: yScale.toPixel(row.y)})),
     area,
     rows
-      .filter((row) => row.on_front || row.label)
+      .filter((row) => row.label)
       .map((row) => [
         xScale.toPixel(row.x) - 5,
         yScale.toPixel(row.y) - 5,
@@ -52,11 +50,11 @@ function drawPoints({x, y, points, goal}, width) {
         yScale.toPixel(row.y) + 5,
       ]),
   );
-  const colourOf = (row) => colour(groups.indexOf(row.group));
+  const colourOf = (row) => colours[groups.indexOf(row.group)];
   return {
     above: y.label,
     below: x.label,
-    legend: pointsLegend(rows, groups, front, goal),
+    legend: pointsLegend(all, groups, goal),
     chart: createPlot({width, height, x: xScale.plot, y: yScale.plot}, [
       ...axisY(yScale),
       ...axisX(xScale),
@@ -84,28 +82,22 @@ function drawPoints({x, y, points, goal}, width) {
         colourOf,
         false,
       ),
-      front.length > 1 && Plot.line(front, {x: "x", y: "y", stroke: "var(--ink)", strokeWidth: 1.4}),
       upperLimitArrows(
         rows.filter((row) => row.isBound),
         {x: "x", y: "y", stroke: {value: colourOf, scale: null}},
       ),
-      ...groups.flatMap((group, number) =>
-        [false, true].map((isFront) =>
-          Plot.dot(
-            rows.filter((row) => row.group === group && row.on_front === isFront),
-            {
-              x: "x",
-              y: "y",
-              symbol: symbol(number),
-              r: isFront ? 5 : rows.length > MAX_ERROR_BARS ? 3 : 4,
-              fill: colour(number),
-              fillOpacity: isFront || !front.length ? 1 : 0.35,
-              stroke: isFront ? "var(--ink)" : colour(number),
-              strokeWidth: isFront ? 1.3 : 1,
-              strokeOpacity: isFront || rows.length <= MAX_ERROR_BARS ? 1 : 0.6,
-            },
-          ),
-        ),
+      ...groups.flatMap((group, number) => {
+        const ofGroup = rows.filter((row) => row.group === group);
+        const onLine = ofGroup.filter((row) => row.is_on_line && !row.isBound);
+        const strokeWidth = lineWidth(number, onLine.length ? groups.length : 1);
+        return [
+          Plot.line(onLine, {x: "x", y: "y", stroke: colours[number], strokeWidth}),
+          Plot.dot(ofGroup, {x: "x", y: "y", ...dotStyle(number, {r: 2 + strokeWidth, fill: colours[number]})}),
+        ];
+      }),
+      problemRings(
+        rows.filter((row) => row.has_problem),
+        {x: "x", y: "y"},
       ),
       ...labels.map((label) => labelMark(label, "var(--ink)")),
       tooltips(
@@ -135,21 +127,10 @@ function errorBars(rows, xScale, yScale, colourOf, isHorizontal) {
   });
 }
 
-function pointsLegend(rows, groups, front, goal) {
-  const entries =
-    groups.length > 1 || groups[0]
-      ? groups.map((group, number) => [sample(14, symbolSample(symbol(number), colour(number))), group || "other"])
-      : [];
-  if (front.length > 1) {
-    entries.push([
-      sample(
-        28,
-        svgElement("path", {d: "M1 7H27", stroke: "var(--ink)", "stroke-width": 1.4}),
-        symbolSample(symbol(0), "var(--ink)", 14, {hollow: true}),
-      ),
-      "no other point is better in both values",
-    ]);
-  }
+function pointsLegend(rows, groups, goal) {
+  const entry = (fill, number) => [sample(14, symbolSample(symbol(number), fill)), groups[number] || "other"];
+  const entries = groups.length > 1 || groups[0] ? groupColours(groups).map(entry) : [];
+  if (rows.some((row) => row.has_problem)) entries.push(problemEntry());
   if (rows.some((row) => row.isBound)) entries.push(upperLimitEntry());
   if (goal) entries.push([areaSample("none", {stroke: "var(--colour-2)"}), "your goals"]);
   return legend(entries);

@@ -8,17 +8,39 @@ function colour(number) {
   return `var(--colour-${number % 8})`;
 }
 
+/** A topology has the same colour in every chart. `results/plot.py` uses them, too. */
+const TOPOLOGY_COLOURS = new Map([
+  ...["centralized", "pull", "gossip", "hierarchical", "swim", "peers", "pairs", "leader"].map((name, number) => [
+    name,
+    colour(number),
+  ]),
+  ["lease", "var(--colour-8)"],
+  ["yours", "var(--ink)"],
+]);
+
+/** The colour of each group: that of its topology if all names begin with one, or else that of its position. */
+function groupColours(names) {
+  const ofTopologies = names.map((name) => TOPOLOGY_COLOURS.get(name.split(" ")[0]));
+  return ofTopologies.every(Boolean) ? ofTopologies : names.map((_, number) => colour(number));
+}
+
+/** Lines often coincide. Each is thinner than the one below it, so that all stay visible. */
+function lineWidth(number, count) {
+  const [usual, thickest, thinnest] = [2.4, 4.6, 1.4];
+  return count < 3 ? usual : thickest - ((thickest - thinnest) * number) / (count - 1);
+}
+
 /** The symbol of a group. The ninth group has the first colour again, but another symbol. */
 function symbol(number) {
   return SYMBOLS[(number + Math.floor(number / 8)) % 8];
 }
 
 /** The style of the dots of a group. The symbol `times` consists of lines only, so it has no fill. */
-function dotStyle(number, options = {}) {
+function dotStyle(number, options) {
   const name = symbol(number);
   return name === "times"
-    ? {symbol: name, stroke: colour(number), strokeWidth: 2, r: options.r}
-    : {symbol: name, fill: colour(number), stroke: "var(--paper)", strokeWidth: 1, ...options};
+    ? {symbol: name, stroke: options.fill, strokeWidth: 2, r: options.r}
+    : {symbol: name, stroke: "var(--paper)", strokeWidth: 1, ...options};
 }
 
 /** Creates an HTML element with attributes and children, which are elements or texts. */
@@ -234,6 +256,16 @@ function upperLimitEntry() {
 /** Arrows that point down from upper limits. */
 function upperLimitArrows(limits, options) {
   return Plot.vector(limits, {rotate: 180, length: 16, anchor: "start", strokeWidth: 1.6, ...options});
+}
+
+/** Rings around the settings that do not work. */
+function problemRings(points, options) {
+  return Plot.dot(points, {r: 8, stroke: "var(--ink)", strokeWidth: 1.2, ...options});
+}
+
+function problemEntry() {
+  const ring = symbolSample("circle", "var(--ink)", 7, {hollow: true, size: 110});
+  return [sample(14, ring), "does not work: see the table"];
 }
 
 /** Creates a chart with Observable Plot. Its margins are what the ranges of the scales `x` and `y` leave free. */

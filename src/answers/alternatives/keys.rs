@@ -1,0 +1,73 @@
+//! The keys that tell alternatives apart.
+
+use std::collections::BTreeSet;
+
+use super::Alternative;
+use crate::answers::charts::{number_axis, time_axis};
+use crate::answers::formats::chart::NumberAxis;
+use crate::base::units::numbers::sort_by_number;
+use crate::base::units::time::Span;
+
+/// A logarithmic axis needs to span this factor to have useful ticks.
+const MIN_LOGARITHMIC_RATIO: f64 = 10.0;
+/// If half of the values are within this share of a linear axis, they are hard to tell apart.
+const CROWDED_SHARE: f64 = 1.0 / 3.0;
+
+/// A key, such as `timeout` or `topology`.
+pub(in crate::answers) struct Key {
+    pub name: String,
+    /// Its position among the labels of an alternative.
+    position: usize,
+    pub is_numeric: bool,
+    /// Its different values. Numbers are in ascending order.
+    pub values: Vec<String>,
+}
+
+impl Key {
+    pub(in crate::answers) fn new(name: &str, position: usize, rows: &[Alternative]) -> Key {
+        let mut seen = BTreeSet::new();
+        let labels = rows.iter().map(|row| &row.labels[position]);
+        let mut values = Vec::from_iter(labels.filter(|label| seen.insert(*label)).cloned());
+
+        let is_numeric = values.iter().all(|value| number(value).is_finite());
+        if is_numeric {
+            sort_by_number(&mut values, |value| number(value));
+        }
+        Key { name: name.to_owned(), position, is_numeric, values }
+    }
+
+    pub(super) fn label<'a>(&self, row: &'a Alternative) -> &'a str {
+        &row.labels[self.position]
+    }
+
+    /// Its value in a row, if it is numeric.
+    pub(super) fn number(&self, row: &Alternative) -> f64 {
+        number(self.label(row))
+    }
+
+    /// Its axis, if it is numeric.
+    pub(super) fn axis(&self) -> NumberAxis {
+        let is_time = self.values.iter().any(|value| value.parse::<f64>().is_err());
+        let axis = if is_time { time_axis(&self.name) } else { number_axis(&self.name) };
+
+        let [first, middle, last] = [0, self.values.len() / 2, self.values.len() - 1]
+            .map(|position| number(&self.values[position]));
+        let is_crowded =
+            first > 0.0 && last >= MIN_LOGARITHMIC_RATIO * first && middle < CROWDED_SHARE * last;
+        NumberAxis { logarithmic: is_crowded, ..axis }
+    }
+}
+
+/// A label as a number; durations in seconds.
+fn number(label: &str) -> f64 {
+    label.parse::<Span>().map(Span::seconds).or_else(|_| label.parse()).unwrap_or(f64::NAN)
+}
+
+/// The values of some keys in a row: `gossip, timeout 10s`. A word speaks for itself.
+pub(super) fn name_of<'a>(keys: impl IntoIterator<Item = &'a Key>, row: &Alternative) -> String {
+    let value = |key: &Key| match key.label(row) {
+        label if key.is_numeric || label.parse::<bool>().is_ok() => format!("{} {label}", key.name),
+        word => word.to_owned(),
+    };
+    Vec::from_iter(keys.into_iter().map(value)).join(", ")
+}
