@@ -23,7 +23,7 @@ const MODULES: Record<string, (mode: string) => string> = {
       'import * as d3 from "d3";',
       'import * as Plot from "@observablehq/plot";',
       ...scripts.sort().map((name) => readFileSync(resolve(REPORT_ASSETS, name), "utf8")),
-      "export { CONDITIONS, FALSE_POSITIVE, drawChart, formatByteRate, formatDuration };",
+      "export { CONDITIONS, FALSE_POSITIVE, drawChart, formatByteRate, formatDuration, saveChart };",
     ].join("\n");
   },
   "prepared-answers": () => {

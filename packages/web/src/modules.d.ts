@@ -3,6 +3,7 @@
 /** The chart code of the HTML reports. */
 declare module "report-charts" {
   export function drawChart(container: HTMLElement, drawing: unknown, width: number): void;
+  export function saveChart(figure: HTMLElement | null): void;
   export function formatDuration(seconds: number, digits?: number): string;
   export function formatByteRate(bytesPerSecond: number, digits: number): string;
   export const CONDITIONS: Record<import("./engine/types").Condition, { name: string; fill: () => string }>;

@@ -1,6 +1,6 @@
 // The HTML reports: all marks are drawn, texts are escaped, and the page is accessible on a screen, a phone and paper.
 
-import { mkdirSync, readdirSync, statSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { expect, type Page } from "@playwright/test";
 import { expectAccessibleAndNarrow, open, screenshot, shell, test, VIEWS } from "./support";
 
@@ -118,6 +118,27 @@ for (const [name, command] of Object.entries(COMMANDS)) {
     await checkReport(page, file, name, true);
   });
 }
+
+test("a saved chart has its title, legend and panels, and a topology keeps its colour", async ({ page }, info) => {
+  const colours = [];
+  for (const kinds of ["gossip,pull", "swim,centralized,gossip"]) {
+    const file = info.outputPath(`${colours.length}.html`);
+    const keys = `--sweep topology=${kinds} --sweep timeout=5s,8s --sweep interval=1s,2s`;
+    shell(`hbsim sweep which-topology --nodes 20 --replications 2 ${keys} --report '${file}'`);
+    await open(page, "", file);
+    const download = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Save as SVG" }).first().click();
+    const svg = readFileSync(await (await download).path(), "utf8");
+
+    for (const text of ["False positives per run", "gossip", "interval 1s", "interval 2s", "timeout"])
+      expect(svg).toContain(`>${text}</text>`);
+    expect(svg).not.toContain("var(");
+    colours.push(
+      await page.locator(".legend li", { hasText: "gossip" }).locator("path").first().getAttribute("stroke"),
+    );
+  }
+  expect(colours[0]).toBe(colours[1]);
+});
 
 test("the gallery of empty, huge and hostile reports", async ({ page }, info) => {
   test.setTimeout(900_000);

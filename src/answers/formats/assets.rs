@@ -16,7 +16,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "aMPb+ZzVidStpG7WjP6z34yxfvaD/s93PzdvtQkO4h4=",
+    checksum: "Dr8qqJw8ozcbxPNuBMOKlA7IWHPIZwwemlej1OaJbwc=",
     licence: "",
 };
 
@@ -50,9 +50,10 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/heatmap.js"),
             include_str!("assets/points.js"),
             include_str!("assets/draw.js"),
+            include_str!("assets/save.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "Q+RqhDKTxTif9pRDAmI5l1fMscO/ym2vhc9xoJhduls=",
+        checksum: "0rxnrdA5TYdIObpBg4xpjPs4dfklpe+6Kr8/tSBKQCA=",
         licence: "",
     },
 ];

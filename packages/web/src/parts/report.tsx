@@ -1,13 +1,13 @@
 // Shows the parts of a report, as the HTML reports do.
 
 import { useEffect } from "preact/hooks";
-import { drawChart } from "report-charts";
+import { drawChart, saveChart } from "report-charts";
 import type { Block, Chart, Report, Table } from "../engine/types";
 import { Code } from "./buttons";
 import { useSize } from "./screen";
 import { withAttachedUnits } from "./words";
 
-export function ChartView({ chart }: { chart: Chart }) {
+export function ChartView({ chart, canSave }: { chart: Chart; canSave?: boolean }) {
   const [ref, { width }] = useSize<HTMLDivElement>();
   const json = JSON.stringify(chart.drawing);
   useEffect(() => {
@@ -17,6 +17,11 @@ export function ChartView({ chart }: { chart: Chart }) {
     <figure class="chart">
       <figcaption>{chart.title}</figcaption>
       <div ref={ref} class="canvas" role="img" aria-label={chart.summary} />
+      {canSave && (
+        <button type="button" class="save" onClick={(event) => saveChart(event.currentTarget.parentElement)}>
+          Save as SVG
+        </button>
+      )}
     </figure>
   );
 }
@@ -56,7 +61,7 @@ function BlockView({ block }: { block: Block }) {
     case "table":
       return <TableView table={block.content} />;
     case "chart":
-      return <ChartView chart={block.content} />;
+      return <ChartView chart={block.content} canSave />;
     case "facts":
       return <dl class="facts">{block.content.map(([name, value]) => [<dt>{name}</dt>, <dd>{value}</dd>])}</dl>;
   }

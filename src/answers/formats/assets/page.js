@@ -17,7 +17,12 @@ function draw(chart, width) {
   chart.figure.classList.add("drawn");
 }
 
-for (const chart of charts) draw(chart, chart.figure.clientWidth);
+for (const chart of charts) {
+  draw(chart, chart.figure.clientWidth);
+  const save = element("button", {type: "button", class: "save"}, "Save as SVG");
+  save.addEventListener("click", () => saveChart(chart.figure));
+  chart.figure.append(save);
+}
 
 let isPrinting = false;
 new ResizeObserver(() => {
