@@ -27,6 +27,7 @@ impl Scenario {
             ));
         }
         warnings.extend(self.pause_guard_warning());
+        warnings.extend(self.suspicion_warning());
         if self.stall_noticed_after().is_none()
             && self.clients.is_none()
             && self.own_faults().iter().any(|fault| matches!(fault, FaultConfig::Hang(_)))
@@ -161,6 +162,13 @@ impl Scenario {
                 expires after {duration}: there can be two leaders"
             )
         })
+    }
+
+    /// In memberlist, the shortest suspicion lasts for one interval.
+    fn suspicion_warning(&self) -> Option<String> {
+        let interval = self.heartbeat_timing().interval;
+        let timeout = self.fixed_timeout().filter(|_| self.protocol_timeout.is_some())?;
+        (timeout < interval).then(|| format!("a timeout of {timeout} is shorter than the interval of {interval}: a suspected node has hardly any time to refute the suspicion"))
     }
 
     /// Whether the timeout expires between two heartbeats, even if none is lost.
