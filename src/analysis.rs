@@ -5,7 +5,7 @@
 //! - [`runner`] simulates the runs of an experiment on all cores.
 //! - [`sampling`] estimates rates that are too low to count.
 //! - [`tuning`] searches for settings that meet goals.
-//! - [`topologies`] compares topologies on equal terms.
+//! - [`topologies`] compares topologies at the same detection time, which [`search`] finds.
 //! - [`theory`] has formulas, which explain results and check the engine.
 //!
 //! It uses `model`, `engine` and `base`. Its results are data, and `answers` makes reports of them.
@@ -15,6 +15,7 @@
 pub(crate) mod cost;
 pub(crate) mod runner;
 pub(crate) mod sampling;
+mod search;
 pub(crate) mod single_run;
 pub(crate) mod theory;
 pub(crate) mod topologies;

@@ -1,143 +1,209 @@
-//! Compares topologies in one scenario, on equal terms.
+//! Compares topologies in one scenario, at the same median detection time.
 //!
 //! The same timeout would not be fair: gossip needs time to spread, and SWIM needs a failed probe
-//! first. So each topology is simulated with several timeouts of its own, and then judged by the
-//! fastest that has no more false positives than the scenario itself.
+//! first. The same false positives would be a threshold on a noisy count.
 //!
-//! `variant` gives the scenario another topology, and `curve` chooses its timeouts.
+//! `variant` gives the scenario another topology. Short runs with many crashes then find its
+//! timeout cheaply. Plain runs give the results, and correct the timeout if they disagree.
 
-mod curve;
 mod variant;
 
-use crate::analysis::cost::RunCost;
+pub(crate) use variant::Variant;
+
+use super::runner::CellResult;
+use super::search::Search;
+use super::tuning::FailureExperiment;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::base::statistics::Bounds;
-use crate::model::metrics::{Estimates, Metric, RunRecord};
+use crate::engine::protocol::cluster::NodeRole;
+use crate::model::faults::{Failure, FaultConfig};
+use crate::model::metrics::{Estimates, Metric, Statistic};
 use crate::model::scenario::Scenario;
-pub(crate) use curve::{Curve, Point};
-pub(crate) use variant::Variant;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
 /// problem.
 pub(crate) const USUAL_TOPOLOGIES: [&str; 5] =
     ["centralized", "pull", "gossip", "hierarchical", "swim"];
-/// After the first round, each one extends a curve or refines it.
-const MAX_ROUNDS: usize = 4;
-/// The crash of the busiest node gets as many runs as fit into these seconds. Its effect is plain
-/// in few of them.
-const SECONDS_FOR_BUSIEST: f64 = 0.5;
 
-/// Simulates scenarios, and returns the runs of each.
+/// The detection times of the table, as multiples of that of the scenario.
+const TABLE_FACTORS: [f64; 2] = [1.0, 2.0];
+/// With these, the points of a curve are about evenly spaced on a logarithmic axis.
+const CURVE_FACTORS: [f64; 3] = [0.7, 1.4, 3.0];
+
+/// Detection times that differ by less than this share count as the same.
+const TOLERANCE: f64 = 0.05;
+/// The short runs aim closer, which leaves room for the noise of the plain runs.
+const SHORT_RUN_TOLERANCE: f64 = 0.015;
+
+/// Enough crashes for a median within a few percent. They last twice as long as usual, so that a
+/// slow detection does not count as none.
+const SHORT_RUNS: FailureExperiment = FailureExperiment {
+    failure: Failure::Crash,
+    count: 200,
+    longer_by: 2.0,
+    statistic: Statistic::Quantile(0.5),
+};
+
+/// Simulates the runs of a scenario.
 pub(crate) trait Simulator {
     /// With `samples_faults`, the runs include the rate of rare faults.
-    fn runs(
-        &mut self,
-        scenarios: Vec<Scenario>,
-        samples_faults: bool,
-    ) -> Result<Vec<Vec<RunRecord>>, Error>;
+    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error>;
 }
 
 /// The result of a comparison.
 pub(crate) struct TopologyComparison {
-    /// The scenario with its own topology and timeout.
-    pub reference: Scenario,
-    pub target: Target,
-    pub topologies: Vec<ComparedTopology>,
+    /// The median detection time of the scenario, in seconds.
+    pub median: f64,
+    /// The scenario itself, and then all topologies at each detection time.
+    pub rows: Vec<ComparedSetting>,
+    /// The further points of the curves, if they were asked for.
+    pub further: Vec<ComparedSetting>,
 }
 
-/// The false positives of the reference.
-#[derive(Clone, Copy)]
-pub(crate) struct Target {
-    /// Per run, or per month if rare faults are sampled.
-    pub metric: Metric,
-    pub value: f64,
+/// A topology with one timeout.
+pub(crate) struct ComparedSetting {
+    /// Its goal, as a multiple of the median of the scenario; `None` for the scenario itself.
+    pub factor: Option<f64>,
+    pub fit: Fit,
+    /// The values for `--set` with which `hbsim run` has the same result.
+    pub changes: Vec<Assignment>,
+    pub result: CellResult,
+    /// Only rows with the detection time of the scenario have it.
+    pub worst_loss: Option<Loss>,
 }
 
-/// One topology with its results.
-pub(crate) struct ComparedTopology {
-    pub curve: Curve,
-    /// The name of the node with the most messages.
-    pub busiest_node: String,
-    /// The runs in which that node is down from the start of the measured time.
-    pub without_busiest: Vec<RunRecord>,
+/// Whether a setting has the detection time that it should have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fit {
+    Matched,
+    /// It is too slow, but `run` warns of every shorter timeout.
+    Fastest,
+    /// No timeout matches, as with rare checks, or if closed connections reveal a crash.
+    Nearest,
 }
 
-impl Target {
-    fn of(runs: &[RunRecord]) -> Target {
-        let estimates = Estimates::of(runs);
-        let is_sampled = estimates.get(Metric::FalsePositivesPerMonth).is_some();
-        let metric =
-            if is_sampled { Metric::FalsePositivesPerMonth } else { Metric::FalsePositivesPerRun };
-        Target { metric, value: Bounds::from(estimates.get(metric)).value }
-    }
+/// What happens while one node is dead.
+pub(crate) struct Loss {
+    pub node: String,
+    /// The share of the other crashes that are not detected.
+    pub undetected: f64,
 }
 
-/// A rough estimate of the processor time of a comparison.
-pub(crate) fn estimated_seconds(variants: &[Variant]) -> f64 {
-    let for_busiest = |variant: &Variant| {
-        RunCost::of(&variant.settings.current).seconds(1, 1).max(SECONDS_FOR_BUSIEST)
-    };
-    variants.iter().map(|variant| Curve::estimated_seconds(variant) + for_busiest(variant)).sum()
-}
-
-/// Finds the curve of each variant, and crashes its busiest node.
+/// Gives each variant the detection time of `own`, which has the runs of the scenario itself.
 pub(crate) fn compare_topologies(
-    reference: &Scenario,
+    own: CellResult,
     variants: &[Variant],
+    with_curves: bool,
     simulator: &mut impl Simulator,
 ) -> Result<TopologyComparison, Error> {
-    let runs = simulator.runs(vec![reference.clone()], true)?.concat();
-    if runs.iter().all(|run| run.outcome.crashes.is_empty()) {
-        let help = "add faults = [{ kind = \"crash\", nodes = \"random:1\", at = \"1m\" }], or use \
-            sweep --sweep topology=centralized,gossip";
-        return Err(Error::invalid(
-            "without a crash of a node, there is no detection time to compare",
-        )
-        .with_help(help));
+    let plain = median(&own);
+    if plain == 0.0 || plain.is_infinite() {
+        let reason = if plain == 0.0 {
+            "most nodes are marked down before they crash"
+        } else {
+            "most crashes are never detected"
+        };
+        return Err(Error::invalid(format!("there is no detection time to match, because {reason}")).with_help("hbsim run shows why; to compare at the same timeout, use hbsim sweep --sweep topology=centralized,gossip"));
     }
-    let (timeout, target) = (reference.time_scale().timeout, Target::of(&runs));
-    let mut curves: Vec<Curve> = variants.iter().cloned().map(Curve::new).collect();
-    for _ in 0..MAX_ROUNDS {
-        let next: Vec<_> = curves
-            .iter()
-            .map(|curve| curve.next_settings(timeout, target))
-            .collect::<Result<_, _>>()?;
-        let unknown: Vec<Scenario> =
-            next.iter().flatten().map(|(_, scenario)| scenario.clone()).collect();
-        if unknown.is_empty() {
-            break;
-        }
-        let mut runs = simulator.runs(unknown, true)?.into_iter();
-        for (curve, settings) in curves.iter_mut().zip(next) {
-            curve.add(settings.into_iter().zip(&mut runs));
-        }
+    let short = median(&simulator.runs(SHORT_RUNS.in_scenario(&own.scenario), false)?);
+    let goal = Goal { plain, short: if short.is_finite() { short } else { plain } };
+
+    let mut rows = vec![ComparedSetting {
+        factor: None,
+        fit: Fit::Matched,
+        changes: Vec::new(),
+        result: own,
+        worst_loss: None,
+    }];
+    rows.extend(goal.match_all(variants, &TABLE_FACTORS, simulator)?);
+    for row in &mut rows[..=variants.len()] {
+        row.worst_loss = worst_loss(&row.result.scenario, simulator)?;
     }
-    let (names, scenarios): (Vec<_>, Vec<_>) =
-        curves.iter().map(|curve| without_busiest_node(curve, target)).collect::<Result<_, _>>()?;
-    let results = names.into_iter().zip(simulator.runs(scenarios, false)?);
-    let compared = |(curve, (busiest_node, without_busiest))| ComparedTopology {
-        curve,
-        busiest_node,
-        without_busiest,
-    };
-    let topologies = curves.into_iter().zip(results).map(compared).collect();
-    Ok(TopologyComparison { reference: reference.clone(), target, topologies })
+
+    // They come last, so that stored runs have the same numbers with and without them.
+    let further =
+        goal.match_all(variants, if with_curves { &CURVE_FACTORS } else { &[] }, simulator)?;
+    Ok(TopologyComparison { median: plain, rows, further })
 }
 
-/// The name of the busiest node, and the scenario in which it is down.
-fn without_busiest_node(curve: &Curve, target: Target) -> Result<(String, Scenario), Error> {
-    let Point { scenario, assignments, runs, .. } = curve.shown_point(target);
-    let name =
-        runs[0].traffic.busiest_node.map_or("n0".to_owned(), |node| scenario.node_name(node));
-    let crash = format!("{{kind='crash',nodes='{name}',at='{}'}}", scenario.warmup);
-    let fault = match scenario.own_faults().len() {
-        0 => Assignment::new("faults", format!("[{crash}]")),
-        count => Assignment::new(&format!("faults.{count}"), crash),
-    };
-    let mut scenario =
-        curve.variant.settings.with(&[&assignments[..], &[fault.to_string()]].concat())?;
-    let affordable = SECONDS_FOR_BUSIEST / RunCost::of(&scenario).seconds(1, 1);
-    scenario.replications = (affordable as u32).clamp(1, scenario.replications);
-    Ok((name, scenario))
+/// The median detection time of the scenario, in both kinds of runs.
+struct Goal {
+    plain: f64,
+    short: f64,
+}
+
+impl Goal {
+    fn match_all(
+        &self,
+        variants: &[Variant],
+        factors: &[f64],
+        simulator: &mut impl Simulator,
+    ) -> Result<Vec<ComparedSetting>, Error> {
+        let mut settings = Vec::new();
+        for factor in factors {
+            for variant in variants {
+                settings.push(self.match_one(variant, *factor, simulator)?);
+            }
+        }
+        Ok(settings)
+    }
+
+    fn match_one(
+        &self,
+        variant: &Variant,
+        factor: f64,
+        simulator: &mut impl Simulator,
+    ) -> Result<ComparedSetting, Error> {
+        let timeouts = variant.timeouts_for(factor * self.plain.max(self.short));
+        let guess = variant.own_timeout() + (factor - 1.0) * self.short;
+        let search = Search { timeouts, goal: factor * self.short, tolerance: SHORT_RUN_TOLERANCE };
+        let proposed = search.run(guess, |timeout| {
+            let (scenario, _) = variant.with_timeout(timeout)?;
+            Ok((median(&simulator.runs(SHORT_RUNS.in_scenario(&scenario), false)?), ()))
+        })?;
+
+        let search = Search { timeouts, goal: factor * self.plain, tolerance: TOLERANCE };
+        let found = search.run(proposed.timeout, |timeout| {
+            let (scenario, changes) = variant.with_timeout(timeout)?;
+            let result = simulator.runs(scenario, true)?;
+            Ok((median(&result), (result, changes)))
+        })?;
+
+        let (result, changes) = found.result;
+        let fit = if found.is_within_tolerance {
+            Fit::Matched
+        } else if found.timeout == timeouts[0] && median(&result) > search.goal {
+            Fit::Fastest
+        } else {
+            Fit::Nearest
+        };
+        Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_loss: None })
+    }
+}
+
+fn median(result: &CellResult) -> f64 {
+    Estimates::of(&result.records).value(Metric::DetectionP50).unwrap_or(f64::INFINITY)
+}
+
+/// Crashes the first node of each role, each in runs of its own.
+fn worst_loss(scenario: &Scenario, simulator: &mut impl Simulator) -> Result<Option<Loss>, Error> {
+    let mut losses = Vec::new();
+    for role in NodeRole::ALL {
+        let Some(node) = scenario.cluster().nodes_with_role(role).next() else { continue };
+        let mut without = SHORT_RUNS.in_scenario(scenario);
+        without.faults.insert(
+            without.own_faults().len(),
+            FaultConfig::dead_for(node, scenario.node_name(node), without.duration),
+        );
+
+        let results = Estimates::of(&simulator.runs(without, false)?.records);
+        let crashes = results.total(Metric::Crashes);
+        if crashes > 0.0 {
+            losses.push(Loss {
+                node: scenario.node_name(node),
+                undetected: results.total(Metric::Undetected) / crashes,
+            });
+        }
+    }
+    Ok(losses.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
 }

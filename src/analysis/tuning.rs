@@ -16,6 +16,7 @@ mod tests;
 
 pub(crate) use assessment::{Candidate, Evaluator, Risks};
 pub(crate) use cascade::CascadeRisk;
+pub(super) use failure_experiment::FailureExperiment;
 pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use goals::{GoalKind, Goals, Margin};
 pub(crate) use search::{Advice, Tuning, tune};

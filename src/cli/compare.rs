@@ -19,7 +19,7 @@ pub(super) struct CompareArguments {
     /// same-heartbeats (eight detectors), systems (real systems)
     #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// Compare topologies in one scenario, at the same false positives; write it after the scenario
+    /// Compare topologies in one scenario, at the same detection time; write it after the scenario
     /// [default: centralized,pull,gossip,hierarchical,swim]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,
@@ -40,7 +40,11 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
         return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
     };
     let scenario = read_scenario(source, overrides.read()?)?;
-    let job = Job::prepare(Request::CompareTopologies { scenario, topologies })?;
+    let job = Job::prepare(Request::CompareTopologies {
+        scenario,
+        topologies,
+        curves: options.output.report.is_some(),
+    })?;
     options.execute_with(&job, Vec::new(), &mut |_| Ok(()))
 }
 

@@ -20,7 +20,7 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
             ("sweep", vec![option("--sweep", axes), option("--where", filters)])
         }
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
-        Request::CompareTopologies { scenario: _, topologies } => {
+        Request::CompareTopologies { scenario: _, topologies, curves: _ } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])
         }
         Request::Tune { scenario: _, detect, false_positives, survive, messages, keep, over } => (

@@ -44,8 +44,8 @@ impl Job {
             Request::Compare { scenarios, .. } => {
                 Command::Compare(CompareCommand::prepare(scenarios)?)
             }
-            Request::CompareTopologies { scenario, topologies } => {
-                Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
+            Request::CompareTopologies { scenario, topologies, curves } => {
+                Command::Topologies(TopologiesCommand::prepare(scenario, topologies, *curves)?)
             }
             Request::Tune { scenario, detect, false_positives, survive, messages, keep, over } => {
                 let goals = Goals {

@@ -80,15 +80,16 @@ pub enum Request {
         #[serde(default)]
         sources: Vec<String>,
     },
-    /// Which topology suits a scenario? Each is judged at its fastest timeout that has no more
-    /// false positives.
+    /// Which topology suits a scenario? Each gets the detection time of the scenario, and twice
+    /// that.
     ///
     /// ```
     /// # use hbsim::*;
     /// let scenario = ScenarioInput::built_in("game")?;
     /// let topologies = vec!["centralized".to_owned(), "gossip".to_owned()];
-    /// let report = Session::new().answer(&Request::CompareTopologies { scenario, topologies })?;
-    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2);
+    /// let request = Request::CompareTopologies { scenario, topologies, curves: false };
+    /// let report = Session::new().answer(&request)?;
+    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 1 + 2 * 2);
     /// # Ok::<(), Error>(())
     /// ```
     CompareTopologies {
@@ -98,6 +99,9 @@ pub enum Request {
         /// and swim.
         #[serde(default)]
         topologies: Vec<String>,
+        /// Whether to simulate further detection times for the chart. The table stays the same.
+        #[serde(default)]
+        curves: bool,
     },
     /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all
     /// goals?

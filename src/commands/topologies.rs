@@ -2,34 +2,37 @@
 
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Workspace};
-use crate::analysis::runner::{Plan, Runner};
-use crate::analysis::topologies::{
-    Point, Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies, estimated_seconds,
-};
+use crate::analysis::cost::RunCost;
+use crate::analysis::runner::{CellResult, Plan, Runner};
+use crate::analysis::topologies::{Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies};
 use crate::answers::TopologiesReport;
 use crate::answers::formats::Report;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::rough_duration;
-use crate::model::metrics::RunRecord;
 use crate::model::scenario::{
     DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, full_path,
 };
 
 /// Users are told beforehand if a comparison takes more seconds than this.
 const LONG: f64 = 60.0;
+/// About this many times the runs of a topology are simulated for the table, and for its curve.
+const ROUNDS_FOR_TABLE: f64 = 3.0;
+const ROUNDS_FOR_CURVE: f64 = 7.0;
 
 pub(super) struct TopologiesCommand {
     /// With full paths in `set`, so that the changes of a variant can replace them.
     input: ScenarioInput,
     reference: Scenario,
     variants: Vec<Variant>,
+    with_curves: bool,
 }
 
 impl TopologiesCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         kinds: &[String],
+        with_curves: bool,
     ) -> Result<TopologiesCommand, Error> {
         let (document, files) = (input.base_document()?, input.input_files());
         let kinds = if kinds.is_empty() { &USUAL_TOPOLOGIES.map(str::to_owned)[..] } else { kinds };
@@ -56,11 +59,13 @@ impl TopologiesCommand {
         for set in &mut input.set {
             set.key = full_path(&document, &set.key).unwrap_or_else(|_| set.key.clone());
         }
-        Ok(TopologiesCommand { input, reference, variants })
+        Ok(TopologiesCommand { input, reference, variants, with_curves })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let seconds = estimated_seconds(&self.variants);
+        let scenarios = || self.variants.iter().map(Variant::scenario);
+        let once: f64 = scenarios().map(|one| RunCost::of(one).seconds(one.replications, 1)).sum();
+        let seconds = once * if self.with_curves { ROUNDS_FOR_CURVE } else { ROUNDS_FOR_TABLE };
         let long = (seconds > LONG).then(|| {
             format!(
                 "this takes {} of processor time; fewer --replications or --topologies take less",
@@ -68,12 +73,9 @@ impl TopologiesCommand {
             )
         });
         let mut warnings = self.reference.warnings();
-        for scenario in self.variants.iter().map(|variant| &variant.settings.current) {
-            // The report says what was replaced.
-            for note in scenario.notes() {
-                if !warnings.contains(&note) && !scenario.replaced.contains(&note) {
-                    warnings.push(note);
-                }
+        for note in scenarios().flat_map(Scenario::notes) {
+            if !warnings.contains(&note) {
+                warnings.push(note);
             }
         }
         warnings.extend(long);
@@ -81,27 +83,59 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let comparison = compare_topologies(
-            &self.reference,
-            &self.variants,
-            &mut Rounds { workspace, scenarios: 0 },
-        )?;
-        let answer =
-            TopologiesReport::new(&comparison, &|variant, point| self.command_for(variant, point));
+        let mut steps = Steps { workspace, count: 0 };
+        let own = steps.runs(self.reference.clone(), true)?;
+        // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.
+        if own.records.iter().any(|run| !run.outcome.crashes.is_empty()) {
+            return self.compare(own, false, steps);
+        }
+
+        let with_crash = self.with_crash()?;
+        with_crash.compare(steps.runs(with_crash.reference.clone(), true)?, true, steps)
+    }
+
+    /// The same command with one crash in each run. Half of the measured time is left to detect it.
+    fn with_crash(&self) -> Result<TopologiesCommand, Error> {
+        let Scenario { warmup, duration, .. } = self.reference;
+        let [from, until] = [0.25, 0.5].map(|share| warmup + (duration - warmup).scaled(share));
+        let node =
+            if self.reference.topology_properties().elects_leader { "leader" } else { "random:1" };
+        let crash =
+            format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
+        let mut input = match self.reference.own_faults().len() {
+            0 => self.input.clone().set("faults", format!("[{crash}]")),
+            count => self.input.clone().set(&format!("faults.{count}"), crash),
+        };
+        let kinds = Vec::from_iter(self.variants.iter().map(|variant| variant.kind.to_owned()));
+        TopologiesCommand::prepare(&mut input, &kinds, self.with_curves)
+    }
+
+    fn compare(
+        &self,
+        own: CellResult,
+        has_added_crash: bool,
+        mut steps: Steps<'_>,
+    ) -> Result<Report, Error> {
+        let comparison = &compare_topologies(own, &self.variants, self.with_curves, &mut steps)?;
+        let answer = TopologiesReport {
+            comparison,
+            has_added_crash,
+            command_for: &|changes| self.command_for(changes),
+        };
         let report = answer.report();
-        if let Some(folder) = &workspace.folder {
-            report.write_data(workspace.csv, folder.file("summary.csv")?)?;
+
+        let workspace = steps.workspace;
+        workspace.write_tables(&report.data, answer.settings())?;
+        if let Some(folder) = workspace.folder.as_ref().filter(|_| self.with_curves) {
             answer.curves_table().write(workspace.csv, folder.file("curves.csv")?)?;
         }
         Ok(report)
     }
 
-    /// The `hbsim run` that repeats a point.
-    fn command_for(&self, variant: &Variant, point: &Point) -> String {
+    /// The `hbsim run` that repeats a row.
+    fn command_for(&self, changes: &[Assignment]) -> String {
         let mut scenario = self.input.clone();
-        let timeouts =
-            point.assignments.iter().filter_map(|set| Assignment::parse("--set", set).ok());
-        for change in variant.changes.iter().cloned().chain(timeouts) {
+        for change in changes.iter().cloned() {
             // What it overwrites would only confuse.
             scenario.set.retain(|earlier| {
                 earlier.key != change.key && !earlier.key.starts_with(&format!("{}.", change.key))
@@ -112,21 +146,17 @@ impl TopologiesCommand {
     }
 }
 
-/// Simulates the rounds of the search. All scenarios are numbered, so that it can be resumed.
-struct Rounds<'a> {
+/// Simulates the steps of the search. They are numbered, so that it can be resumed.
+struct Steps<'a> {
     workspace: &'a mut Workspace,
-    scenarios: u32,
+    count: u32,
 }
 
-impl Simulator for Rounds<'_> {
-    fn runs(
-        &mut self,
-        scenarios: Vec<Scenario>,
-        samples_faults: bool,
-    ) -> Result<Vec<Vec<RunRecord>>, Error> {
-        let plan = Plan::of_step(self.scenarios, scenarios);
-        self.scenarios += plan.cells();
+impl Simulator for Steps<'_> {
+    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error> {
+        let plan = Plan::of_step(self.count, vec![scenario]);
+        self.count += 1;
         self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
-        (0..plan.cells()).map(|cell| Ok(self.workspace.result(&plan, cell)?.records)).collect()
+        self.workspace.result(&plan, 0)
     }
 }

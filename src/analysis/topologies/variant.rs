@@ -3,21 +3,23 @@
 use crate::analysis::tuning::Settings;
 use crate::base::config::{Assignment, Document, InputFiles, closest_match};
 use crate::base::error::{Error, printable};
-use crate::model::scenario::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
+use crate::model::scenario::{
+    DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
+};
 use crate::model::topologies::TopologyConfig;
 
+/// A verdict can come an interval before the timeout has passed since the crash. This factor on
+/// both leaves room for jitter and slow clocks.
+const LONGEST_TIMEOUT_FACTOR: f64 = 2.0;
+
 /// The scenario with one of the topologies.
-#[derive(Clone)]
 pub(crate) struct Variant {
     pub kind: &'static str,
     /// The values for `--set` with which `hbsim run` has the same scenario.
-    pub changes: Vec<Assignment>,
-    /// The keys of the scenario that it does not have.
-    pub dropped: Vec<String>,
-    /// The values that it has in their place.
-    pub chosen: Vec<Assignment>,
-    /// The changed scenario, with its possible timeouts.
-    pub settings: Settings,
+    changes: Vec<Assignment>,
+    settings: Settings,
+    /// The timeouts of which `run` does not warn, in ascending order. There is at least one.
+    timeouts: Vec<f64>,
 }
 
 impl Variant {
@@ -34,9 +36,14 @@ impl Variant {
             changes.push(Assignment::new(DETECTOR_KIND, "timeout"));
         }
         let mut document = base.clone();
+        if !["leader", "lease"].contains(&kind) {
+            for path in faults_of_leader(base) {
+                document.notes.push(format!("without a leader, {path} is a random node"));
+                changes.push(Assignment::new(&path, "random:1"));
+            }
+        }
         changes.iter().try_for_each(|change| document.set(&change.to_string()))?;
-        let KindChange { document, dropped, mut chosen } = change_kinds(document, files, tried)?;
-        chosen.extend(changes.iter().find(|change| change.key == DETECTOR_KIND).cloned());
+        let KindChange { document, dropped, .. } = change_kinds(document, files, tried)?;
 
         // `run` would refuse an option that is meant for another topology, so its table is
         // replaced.
@@ -54,8 +61,65 @@ impl Variant {
         let mut settings = Settings::of(document, files.clone()).map_err(|error| error.with_context(format!(
 "So the scenario cannot have the topology {kind}. Replace that part with --set, or list other topologies after --topologies.")))?;
         settings.follow(DETECTOR_KIND);
-        Ok(Variant { kind, changes, dropped, chosen, settings })
+        let timeouts = timeouts_without_warning(&settings).ok_or_else(|| {
+            Error::invalid(format!(
+                "runs of {} are too short for the timeouts of {kind}",
+                settings.current.duration
+            ))
+            .with_help("increase duration, or shorten topology.interval")
+        })?;
+        Ok(Variant { kind, changes, settings, timeouts })
     }
+
+    /// The scenario before its timeout is chosen.
+    pub(crate) fn scenario(&self) -> &Scenario {
+        &self.settings.current
+    }
+
+    pub(super) fn own_timeout(&self) -> f64 {
+        self.scenario().fixed_timeout().unwrap_or_default().seconds()
+    }
+
+    /// The timeouts that might give this detection time, or else the shortest.
+    pub(super) fn timeouts_for(&self, detection: f64) -> &[f64] {
+        let longest = LONGEST_TIMEOUT_FACTOR * (detection + self.scenario().time_scale().gap);
+        &self.timeouts[..self.timeouts.partition_point(|timeout| *timeout <= longest).max(1)]
+    }
+
+    /// The scenario with a timeout, and the values for `--set` that give it.
+    pub(super) fn with_timeout(&self, timeout: f64) -> Result<(Scenario, Vec<Assignment>), Error> {
+        let assignments = self.settings.with_timeout(timeout)?.assignments;
+        let mut changes = self.changes.clone();
+        for assignment in &assignments {
+            changes.push(Assignment::parse("--set", assignment)?);
+        }
+        Ok((self.settings.with(&assignments)?, changes))
+    }
+}
+
+/// A warning that even the longest timeout has is about something else.
+fn timeouts_without_warning(settings: &Settings) -> Option<Vec<f64>> {
+    let scenario = |timeout: &f64| Some(settings.with_timeout(*timeout).ok()?.scenario);
+    let mut timeouts = settings.timeout_values().to_vec();
+    timeouts.retain(|timeout| *timeout < settings.current.duration.seconds());
+
+    let longest = scenario(timeouts.last()?).filter(|longest| !longest.has_too_short_timeout())?;
+    let unavoidable = longest.warnings().len();
+    let too_short = timeouts.partition_point(|timeout| {
+        scenario(timeout)
+            .is_none_or(|one| one.has_too_short_timeout() || one.warnings().len() > unavoidable)
+    });
+    Some(timeouts.split_off(too_short))
+}
+
+/// The paths of the keys by which faults select the leader.
+fn faults_of_leader(document: &Document) -> impl Iterator<Item = String> {
+    let faults = (0..)
+        .map(|number| format!("faults.{number}"))
+        .take_while(|fault| document.at(fault).is_some());
+    faults
+        .flat_map(|fault| ["nodes", "isolate"].map(|key| format!("{fault}.{key}")))
+        .filter(|path| document.text_at(path) == Some("leader"))
 }
 
 fn known_kind(kind: &str) -> Result<&'static str, Error> {

@@ -48,7 +48,7 @@ const ONE_IN_IF_INDEPENDENT: u32 = 2;
 
 /// What to simulate.
 #[derive(Clone, Copy)]
-pub(super) struct FailureExperiment {
+pub(crate) struct FailureExperiment {
     pub failure: Failure,
     /// The smallest number of failures.
     pub count: u64,
@@ -100,7 +100,7 @@ fn limits_verdicts(scenario: &Scenario) -> bool {
 
 impl FailureExperiment {
     /// The scenario with these failures.
-    pub(super) fn in_scenario(self, scenario: &Scenario) -> Scenario {
+    pub(crate) fn in_scenario(self, scenario: &Scenario) -> Scenario {
         let (rounds, lasting, scale) =
             (self.rounds(scenario), lasting_faults(scenario), scenario.time_scale());
         let unnoticed = scenario

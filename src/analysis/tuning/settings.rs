@@ -336,16 +336,14 @@ impl Settings {
         self.setting(None, None)
     }
 
-    /// The current interval with the first round timeout that is at least this long.
-    pub(crate) fn with_timeout(&self, seconds: f64) -> Option<Setting> {
-        let round: Vec<f64> =
-            self.timeouts.values.iter().copied().filter(|value| is_round(*value)).collect();
-        let setting = |value: &f64| self.setting(None, Some(*value)).ok();
-        // Only short timeouts are refused.
-        let is_short = |value: &f64| {
-            setting(value).is_none_or(|one| rounded(one.scenario.time_scale().timeout) < seconds)
-        };
-        setting(round.get(round.partition_point(is_short))?)
+    /// All values of the timeout, in ascending order.
+    pub(crate) fn timeout_values(&self) -> &[f64] {
+        &self.timeouts.values
+    }
+
+    /// The current interval with one of these values.
+    pub(crate) fn with_timeout(&self, value: f64) -> Result<Setting, Error> {
+        self.setting(None, Some(value))
     }
 
     /// The settings with this interval that can be deployed, the shortest timeout first. Timeouts

@@ -108,7 +108,7 @@ impl Alternative {
         self.problem.map_or("", |problem| problem.mark)
     }
 
-    pub(super) fn cell(&self, column: Column, style: Style) -> String {
+    pub(in crate::answers) fn cell(&self, column: Column, style: Style) -> String {
         if column.metric == DETECTION.metric
             && let Some((undetected, crashes)) =
                 self.positive(Metric::Undetected).zip(self.positive(Metric::Crashes))

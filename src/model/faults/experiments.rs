@@ -23,6 +23,15 @@ impl FaultConfig {
         }))
     }
 
+    /// A machine of any role that is down from the start.
+    pub(crate) fn dead_for(node: NodeId, name: String, length: Span) -> FaultConfig {
+        let timing = FaultTiming::within(MinMax { min: Span::ZERO, max: Span::ZERO }, None, length);
+        FaultConfig::Crash(Crash::of_machine(FaultSchedule {
+            nodes: Target::node(node, name),
+            timing,
+        }))
+    }
+
     /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a
     /// new one after `every`.
     pub(crate) fn repeated_failure(

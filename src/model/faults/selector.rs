@@ -120,9 +120,14 @@ impl Target {
         Target { names: vec!["leader".to_owned()], selection: Selection::Leader }
     }
 
-    pub(super) fn member(NodeId(member): NodeId) -> Target {
-        let nodes = std::iter::once(member..member + 1).collect();
-        Target { names: vec![format!("n{member}")], selection: Selection::Together(nodes) }
+    pub(super) fn member(member: NodeId) -> Target {
+        Target::node(member, format!("n{}", member.0))
+    }
+
+    /// One node of any role.
+    pub(super) fn node(NodeId(node): NodeId, name: String) -> Target {
+        let nodes = std::iter::once(node..node + 1).collect();
+        Target { names: vec![name], selection: Selection::Together(nodes) }
     }
 
     /// This many members, chosen anew each time.

@@ -168,7 +168,12 @@ impl Scenario {
     fn suspicion_warning(&self) -> Option<String> {
         let interval = self.heartbeat_timing().interval;
         let timeout = self.fixed_timeout().filter(|_| self.protocol_timeout.is_some())?;
-        (timeout < interval).then(|| format!("a timeout of {timeout} is shorter than the interval of {interval}: a suspected node has hardly any time to refute the suspicion"))
+        (timeout < interval).then(|| {
+            format!(
+                "a timeout of {timeout} is shorter than the interval \
+            of {interval}: a suspected node has hardly any time to refute the suspicion"
+            )
+        })
     }
 
     /// Whether the timeout expires between two heartbeats, even if none is lost.

@@ -35,16 +35,27 @@ fn sentences(output: &ProgramOutput) -> String {
 }
 
 #[test]
-fn each_row_has_the_same_crashes_no_more_false_positives_and_a_command_that_repeats_it() {
-    let own = CsvTable::parse(&hbsim_with_input(CLUSTER, &["run", "-", "--format", "csv"]).stdout);
+fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_it() {
+    let own = CsvTable::parse(
+        &hbsim_with_input(CLUSTER, &["run", "-", "--format", "csv", "--all-columns"]).stdout,
+    );
     let all = "centralized,pull,gossip,hierarchical,swim,peers,pairs";
     let rows = table(&["--topologies", all]);
-    assert_eq!(rows.column("scenario").join(","), all);
+    assert_eq!(
+        rows.first().text("digest"),
+        own.first().text("digest"),
+        "the first row is unchanged"
+    );
+    assert_eq!(rows.column("topology")[1..].join(","), format!("{all},{all}"));
+
     for row in rows.rows() {
-        let kind = row.text("scenario");
+        let kind = row.text("topology");
         assert_eq!(row.text("crashes"), own.first().text("crashes"), "{kind}");
-        let [limit, found] = [own.first(), row].map(|row| row.number("false_positives_per_run"));
-        assert!(found <= limit, "{kind}: {found:?}");
+        let factor = if row.text("setting") == "2x" { 2.0 } else { 1.0 };
+        let [goal, found] =
+            [own.first(), row].map(|row| row.number("detection_s_p50").expect("a time"));
+        assert!((found / (factor * goal) - 1.0).abs() <= 0.05, "{kind}: {found}");
+
         let command = row.text("command").replace('\'', "");
         let words: Vec<&str> =
             command.split(' ').skip(1).chain(["--format", "csv", "--all-columns"]).collect();
@@ -54,62 +65,61 @@ fn each_row_has_the_same_crashes_no_more_false_positives_and_a_command_that_repe
 }
 
 #[test]
-fn a_row_has_the_shortest_timeout_of_its_curve_that_meets_the_target() {
-    let folder = scratch("topologies").join("out");
-    let first = compare(&["--topologies", "centralized,gossip", "--out", utf8(&folder)]);
-    let [summary, curves] = ["summary.csv", "curves.csv"].map(|name| CsvTable::read(&folder, name));
-    let own = CsvTable::parse(&hbsim_with_input(CLUSTER, &["run", "-", "--format", "csv"]).stdout);
-    for row in summary.rows() {
-        let curve: Vec<_> =
-            curves.rows().filter(|point| point.text("scenario") == row.text("scenario")).collect();
-        assert!(curve.len() >= 4, "{}", row.text("scenario"));
-        let shorter =
-            curve.iter().rfind(|point| point.number("timeout_s") < row.number("timeout_s"));
-        assert!(shorter.is_none_or(
-            |point| point.number("false_positives") > own.first().number("false_positives")
-        ));
-    }
-    let page = hbsim_ok(&["report", utf8(&folder), "-o", "-"]).stdout;
-    assert!(page.contains(first.stdout.lines().next().expect("an answer")));
-}
-
-#[test]
-fn the_headline_names_only_clear_winners_and_losers() {
-    let text = sentences(&compare(&["--topologies"]));
-    for words in [
-        "worst at spreading the load",
-        "worst at bytes",
-        "centralized is best at messages and bytes; among the best at detection time",
-        "among the worst at fault tolerance",
-        "With gossip and swim, a node counts as dead when most others agree.",
-        "worst at extra nodes",
-    ] {
-        assert!(text.contains(words), "{words}\n{text}");
-    }
-    // A monitor is as fast whether it probes or not.
-    let text = sentences(&compare(&["--topologies", "centralized,pull"]));
-    assert!(
-        text.contains(
-            "centralized is best at messages, bytes and spreading the load. pull is worst at"
-        ),
-        "{text}"
+fn only_a_report_has_curves_and_only_all_prints_commands() {
+    let folder = scratch("topologies");
+    let [plain, curves, page] = ["plain", "curves", "page.html"].map(|name| folder.join(name));
+    let text = compare(&["--topologies", "pull", "--out", utf8(&plain)]).stdout;
+    let with_report =
+        compare(&["--topologies", "pull", "--out", utf8(&curves), "--report", utf8(&page)]);
+    assert_eq!(with_report.stdout, text);
+    assert!(!plain.join("curves.csv").exists());
+    assert_eq!(
+        CsvTable::read(&curves, "curves.csv").column("setting"),
+        ["0.7x", "1x", "1.4x", "2x", "3x"]
     );
-    let text = sentences(&compare(&["--topologies", "centralized,pull", "--replications", "1"]));
-    assert!(text.contains("too few to name a winner") && !text.contains("best at"), "{text}");
+    assert_eq!(CsvTable::read(&plain, "runs.csv").rows().len(), 3 * 4);
+
+    let stored_page = |results| hbsim_ok(&["report", utf8(results), "-o", "-"]).stdout;
+    assert!(stored_page(&curves) == std::fs::read_to_string(page).expect("the report"));
+    assert!(stored_page(&plain).contains("Which topology?"));
+
+    assert!(!text.contains("hbsim run"));
+    assert_eq!(compare(&["--topologies", "pull", "--all"]).stdout.matches("hbsim run").count(), 3);
 }
 
 #[test]
-fn the_crash_of_the_busiest_node_shows_who_depends_on_it() {
-    let standby = ["--set", "topology.monitors=2"];
-    for (kind, changes, busiest, undetected) in [
-        ("centralized", &[][..], "m0", 1.0..=1.0),
-        ("hierarchical", &[], "c-", 0.02..=0.4),
-        ("swim", &[], "n", 0.0..=0.0),
-        ("pull", &standby, "m", 0.0..=0.0),
+fn a_topology_that_is_too_slow_has_the_shortest_timeout_without_a_warning() {
+    for (kind, fastest, shorter) in [("gossip", "2.67", "2.66"), ("swim", "1", "0.99")] {
+        let arguments = ["--set", "timeout=2s", "--topologies", kind];
+        let text = sentences(&compare(&arguments));
+        assert!(
+            text.contains(&format!("{kind} cannot be as fast"))
+                && text.contains(&format!("{kind} {fastest}s fastest")),
+            "{text}"
+        );
+
+        for (timeout, warns) in [(fastest, false), (shorter, true)] {
+            let (kind, timeout) = (format!("topology={kind}"), format!("timeout={timeout}s"));
+            let run = hbsim_with_input(CLUSTER, &["check", "-", "--set", &kind, "--set", &timeout]);
+            assert_eq!(run.stderr.contains("warning"), warns, "{kind} {timeout}");
+        }
+    }
+}
+
+#[test]
+fn the_worst_role_shows_a_single_point_of_failure() {
+    for (kind, monitors, worst, undetected) in [
+        ("centralized", 1, "m0", 1.0..=1.0),
+        ("hierarchical", 1, "g0", 1.0..=1.0),
+        ("hierarchical", 2, "c-0-0", 0.02..=0.4),
+        ("swim", 1, "n0", 0.0..=0.0),
+        ("pull", 2, "m0", 0.0..=0.0),
     ] {
-        let rows = table(&[&["--topologies", kind], changes].concat());
-        let share = rows.first().number("undetected_share_without_busiest_node").expect("a share");
-        assert!(rows.first().text("busiest_node").starts_with(busiest), "{kind}");
+        let rows =
+            table(&["--topologies", kind, "--set", &format!("topology.monitors={monitors}")]);
+        let row = rows.rows().nth(1).expect("the row of the topology");
+        let share = row.number("undetected_share_without_worst_node").expect("a share");
+        assert_eq!(row.text("worst_node"), worst, "{kind}");
         assert!(undetected.contains(&share), "{kind}: {share}");
     }
 }
@@ -119,7 +129,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
     let two_nodes =
         ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
     for (arguments, words) in [
-        (&two_nodes[..], "c-0-0"),
+        (&two_nodes[..], "g0: 100 %"),
         (
             &["--set", "topology={kind='gossip',fanout=2}", "--topologies", "pull"],
             "dropped topology.fanout",
@@ -127,15 +137,27 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
         (&["--set", "topology.monitors=2", "--topologies", "pull"], "--set topology.monitors=2"),
         (
             &["--set", "detector={kind='misses',misses=5}", "--topologies", "pull"],
-            "chose detector.kind=timeout",
+            "--set detector.kind=timeout",
         ),
         (&["--set", "clients.rate=10/s", "--topologies", "pull"], "--set clients.rate=10/s"),
-        (&["--set", "cluster={regions={eu=20,us=20}}", "--topologies", "hierarchical"], " c-"),
-        (&["--set", "timeout=2m", "--topologies", "pull"], "no false positives"),
+        (
+            &["--set", "cluster={regions={eu=20,us=20}}", "--topologies", "hierarchical"],
+            "g0 is in eu",
+        ),
+        (
+            &["--set", "timeout=30s", "--topologies", "pull"],
+            "needs faults to tell topologies apart",
+        ),
+        (&["--set", "faults=[]", "--topologies"], "A crash was added"),
+        (
+            &["--set", "topology=leader", "--set", "faults.0.nodes=leader", "--topologies", "pull"],
+            "is a random node",
+        ),
         (&["--set", "quorum=2", "--topologies", "pull,peers"], "dropped topology.quorum"),
         (&["--topologies", "leader"], "topology.election_timeout="),
     ] {
-        let text = sentences(&compare(arguments));
+        let output = hbsim_with_input(CLUSTER, &[&["compare", "-", "--all"], arguments].concat());
+        let text = sentences(&output) + &output.stderr;
         assert!(text.contains(words), "{arguments:?}: {words}\n{text}");
     }
 }
@@ -157,15 +179,13 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
     let as_table = ["--format", "csv", "--all-columns"];
     let compare = ["compare", "kafka-broker-kraft", "--topologies", "centralized"];
     let rows = CsvTable::parse(&hbsim_ok(&[&compare[..], &changes, &as_table].concat()).stdout);
-    let command = rows.first().text("command").replacen("hbsim", env!("CARGO_BIN_EXE_hbsim"), 1);
+    let row = rows.rows().next_back().expect("a row");
+    let command = row.text("command").replacen("hbsim", env!("CARGO_BIN_EXE_hbsim"), 1);
     assert!(command.contains("broker.heartbeat.interval.ms=500"), "{command}");
     if cfg!(unix) {
         let alone =
             run(Command::new("sh").args(["-c", &format!("{command} {}", as_table.join(" "))]));
-        assert_eq!(
-            CsvTable::parse(&alone.stdout).first().text("digest"),
-            rows.first().text("digest")
-        );
+        assert_eq!(CsvTable::parse(&alone.stdout).first().text("digest"), row.text("digest"));
     }
 }
 
@@ -178,11 +198,10 @@ fn errors_say_what_cannot_be_compared() {
         ),
         (&["--topologies", "gosip"], "did you mean gossip?"),
         (
-            &["--set", "faults=[{kind='crash',nodes='m0',at='1m'}]", "--topologies", "pull"],
-            "without a crash",
+            &["--set", "faults=[{kind='crash',nodes='m0',at='10s'}]", "--topologies", "pull"],
+            "most crashes are never detected",
         ),
-        (&["--set", "faults=[]", "--topologies"], "without a crash"),
-        (&["--set", "interval=1m", "--topologies"], "too short for the timeouts"),
+        (&["--set", "interval=2m", "--topologies"], "too short for the timeouts"),
     ] {
         let output = compare(arguments);
         assert!(

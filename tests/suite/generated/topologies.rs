@@ -31,6 +31,41 @@ fn plain_runs_repeat_each_row_in_many_more_scenarios() {
     }
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_another_seed() {
+    let moves = for_each_scenario(0..40, Generated::anywhere, |generated| {
+        moves_of_timeouts(&generated.text()).unwrap_or_default()
+    })
+    .concat();
+    let steady = moves.iter().filter(|share| **share < 0.1).count();
+    println!("{steady} of {} timeouts are steady", moves.len());
+    assert!(moves.len() >= 100 && 100 * steady >= 95 * moves.len(), "{moves:.2?}");
+}
+
+/// By which share each timeout differs between two seeds. `None` if there are too few crashes, or
+/// if the scenario cannot be compared.
+fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
+    let table = |command: &str| {
+        let output = hbsim_with_input(text, &Vec::from_iter(command.split(' ').chain(AS_TABLE)));
+        (output.code == Some(0)).then(|| CsvTable::parse(&output.stdout))
+    };
+    let in_ten_runs = table("run - --replications 10")?.sum("crashes").max(10.0);
+    let runs = (1100.0 / in_ten_runs).ceil();
+    let timeouts = |seed: u32| {
+        let rows = table(&format!("compare - --topologies --replications {runs} --seed {seed}"))?;
+        (rows.first().number("crashes")? >= 100.0)
+            .then(|| Vec::from_iter(rows.rows().skip(1).filter_map(|row| row.number("timeout_s"))))
+    };
+    Some(
+        timeouts(1)?
+            .iter()
+            .zip(timeouts(2)?)
+            .map(|(one, other)| (other / one - 1.0).abs())
+            .collect(),
+    )
+}
+
 fn assert_many_were_compared(were_compared: &[bool]) {
     let compared = were_compared.iter().filter(|was_compared| **was_compared).count();
     assert!(
@@ -46,7 +81,11 @@ fn compare(generated: &Generated) -> bool {
     let output =
         hbsim_with_input(&text, &[&["compare", "-", "--topologies"][..], &AS_TABLE].concat());
     if output.code == Some(2) {
-        let reasons = ["without a crash", "cannot have the topology", "too short for the timeouts"];
+        let reasons = [
+            "no detection time to match",
+            "cannot have the topology",
+            "too short for the timeouts",
+        ];
         assert!(reasons.iter().any(|reason| output.stderr.contains(reason)), "{}", output.stderr);
         return false;
     }
@@ -62,12 +101,23 @@ fn compare(generated: &Generated) -> bool {
             "{arguments:?}"
         );
 
+        if row.text("setting") == "yours" {
+            continue;
+        }
+        assert!(!alone.stderr.contains("too short for heartbeats"), "{}", alone.stderr);
+
         let axes = [
-            format!("topology={}", row.text("scenario")),
+            format!("topology={}", row.text("topology")),
             "detector=timeout".to_owned(),
             format!("detector.timeout={}", timeout_in(&words)),
         ];
         let mut sweep = vec!["sweep", "-"];
+        sweep.extend(
+            words
+                .iter()
+                .filter(|word| word.starts_with("faults"))
+                .flat_map(|fault| ["--set", fault]),
+        );
         sweep.extend(axes.iter().flat_map(|axis| ["--sweep", axis]).chain(AS_TABLE));
         let swept = hbsim_with_input(&text, &sweep);
         assert_eq!(
