@@ -16,7 +16,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "Dr8qqJw8ozcbxPNuBMOKlA7IWHPIZwwemlej1OaJbwc=",
+    checksum: "aJJKpQ1XhrlwEmdJptENYDIlGyo5G3xM4RvcSxwIjVI=",
     licence: "",
 };
 
@@ -53,7 +53,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/save.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "0rxnrdA5TYdIObpBg4xpjPs4dfklpe+6Kr8/tSBKQCA=",
+        checksum: "yWT9G+XmWu2GQiu7icPcmwJFh/XMf59T0uWza9jugqI=",
         licence: "",
     },
 ];

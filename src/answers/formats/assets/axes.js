@@ -181,7 +181,8 @@ function axisX(scale, {grid = true, anchor = "bottom"} = {}) {
   const marks = [
     Plot.axisX(scale.ticks, {
       anchor,
-      tickFormat: scale.tickFormat,
+      // With `tickFormat`, a logarithmic scale would leave out labels such as "1 min".
+      text: scale.tickFormat,
       tickSize: 4,
       tickPadding: 4,
       label: null,
@@ -196,7 +197,7 @@ function axisX(scale, {grid = true, anchor = "bottom"} = {}) {
 function axisY(scale) {
   return [
     Plot.gridY(scale.ticks, {stroke: "var(--grid)", strokeOpacity: 1}),
-    Plot.axisY(scale.ticks, {tickFormat: scale.tickFormat, tickSize: 0, tickPadding: 6, label: null, fontSize: 12}),
+    Plot.axisY(scale.ticks, {text: scale.tickFormat, tickSize: 0, tickPadding: 6, label: null, fontSize: 12}),
   ];
 }
 

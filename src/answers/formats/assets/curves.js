@@ -25,7 +25,7 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width, panel) {
   const highest = d3.max(yValues);
   const until = y.unit === "share" && highest > 0.5 && highest <= 1 ? 1 : null;
   const height = heightFor(width, 320);
-  const provisionalScale = createScale(y, yValues, [height - 28, 0], {from: 0, until, tickDistance: 46, padding: 0.04});
+  const provisionalScale = createScale(y, yValues, [height - 28, 0], {from: 0, until, tickDistance: 36, padding: 0.04});
   const margin = {left: axisMargin(provisionalScale), right: 20, bottom: 28};
   const xScale = createScale(
     x,
@@ -42,7 +42,7 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width, panel) {
   const yScale = createScale(y, yValues, [height + labels.rows * 16 - margin.bottom, margin.top], {
     from: 0,
     until,
-    tickDistance: 46,
+    tickDistance: 36,
     padding: 0.08,
   });
   const curvesToDraw = shown

@@ -89,7 +89,7 @@ function drawPoints({x, y, points, goal}, width, panel) {
       ...groups.flatMap((group, number) => {
         const ofGroup = rows.filter((row) => row.group === group);
         const onLine = ofGroup.filter((row) => row.is_on_line && !row.isBound);
-        const strokeWidth = lineWidth(number, onLine.length ? groups.length : 1);
+        const strokeWidth = lineWidth(number, onLine.length > 1 ? groups.length : 1);
         return [
           Plot.line(onLine, {x: "x", y: "y", stroke: colours[number], strokeWidth}),
           Plot.dot(ofGroup, {x: "x", y: "y", ...dotStyle(number, {r: 2 + strokeWidth, fill: colours[number]})}),

@@ -21,7 +21,9 @@ const TOPOLOGY_COLOURS = new Map([
 /** The colour of each group: that of its topology if all names begin with one, or else that of its position. */
 function groupColours(names) {
   const ofTopologies = names.map((name) => TOPOLOGY_COLOURS.get(name.split(" ")[0]));
-  return ofTopologies.every(Boolean) ? ofTopologies : names.map((_, number) => colour(number));
+  // Variants of a single topology need colours to tell them apart.
+  const areApart = names.length === 1 || new Set(ofTopologies).size > 1;
+  return areApart && ofTopologies.every(Boolean) ? ofTopologies : names.map((_, number) => colour(number));
 }
 
 /** Lines often coincide. Each is thinner than the one below it, so that all stay visible. */
