@@ -12,6 +12,7 @@
 //! So a change of wording cannot change a result, and stored runs can be described again without
 //! simulating them.
 
+pub(crate) mod cell;
 pub(crate) mod cost;
 pub(crate) mod runner;
 pub(crate) mod sampling;

@@ -9,7 +9,7 @@ mod plan;
 mod plausibility;
 mod shard;
 
-pub(crate) use cell_result::{CellResult, missing_runs};
+pub(crate) use cell_result::missing_runs;
 pub(crate) use execute::Runner;
 pub use journal::{Journal, encode_block};
 pub(crate) use journal::{JournalHeader, RunId};

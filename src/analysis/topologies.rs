@@ -10,9 +10,9 @@ mod variant;
 
 pub(crate) use variant::Variant;
 
-use super::runner::CellResult;
 use super::search::Search;
 use super::tuning::FailureExperiment;
+use crate::analysis::cell::CellResult;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::protocol::cluster::NodeRole;
@@ -33,21 +33,27 @@ const CURVE_FACTORS: [f64; 3] = [0.7, 1.4, 3.0];
 /// Detection times that differ by less than this share count as the same.
 const TOLERANCE: f64 = 0.05;
 /// The short runs aim closer, which leaves room for the noise of the plain runs.
-const SHORT_RUN_TOLERANCE: f64 = 0.015;
+const SHORT_RUN_TOLERANCE: f64 = 0.02;
 
-/// Enough crashes for a median within a few percent. They last twice as long as usual, so that a
-/// slow detection does not count as none.
-const SHORT_RUNS: FailureExperiment = FailureExperiment {
-    failure: Failure::Crash,
-    count: 200,
-    longer_by: 2.0,
-    statistic: Statistic::Quantile(0.5),
-};
+/// The short runs have enough crashes for a median within a few percent.
+const SHORT_RUN_CRASHES: u64 = 200;
+/// Without a node, they last this many times as long, so that a slow detection does not count as
+/// none.
+const LONGER_AFTER_LOSS: f64 = 2.0;
 
-/// Simulates the runs of a scenario.
+/// Simulates the runs of scenarios.
 pub(crate) trait Simulator {
     /// With `samples_faults`, the runs include the rate of rare faults.
-    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error>;
+    fn runs_of_all(
+        &mut self,
+        scenarios: Vec<Scenario>,
+        samples_faults: bool,
+    ) -> Result<Vec<CellResult>, Error>;
+
+    /// The same for one scenario.
+    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error> {
+        Ok(self.runs_of_all(vec![scenario], samples_faults)?.remove(0))
+    }
 }
 
 /// The result of a comparison.
@@ -85,6 +91,7 @@ pub(crate) enum Fit {
 /// What happens while one node is dead.
 pub(crate) struct Loss {
     pub node: String,
+    pub role: NodeRole,
     /// The share of the other crashes that are not detected.
     pub undetected: f64,
 }
@@ -105,7 +112,7 @@ pub(crate) fn compare_topologies(
         };
         return Err(Error::invalid(format!("there is no detection time to match, because {reason}")).with_help("hbsim run shows why; to compare at the same timeout, use hbsim sweep --sweep topology=centralized,gossip"));
     }
-    let short = median(&simulator.runs(SHORT_RUNS.in_scenario(&own.scenario), false)?);
+    let short = median(&simulator.runs(short_runs(&own.scenario, 1.0), false)?);
     let goal = Goal { plain, short: if short.is_finite() { short } else { plain } };
 
     let mut rows = vec![ComparedSetting {
@@ -133,52 +140,95 @@ struct Goal {
 }
 
 impl Goal {
+    /// Each variant at each of these multiples of the goal.
     fn match_all(
         &self,
         variants: &[Variant],
         factors: &[f64],
         simulator: &mut impl Simulator,
     ) -> Result<Vec<ComparedSetting>, Error> {
-        let mut settings = Vec::new();
-        for factor in factors {
+        let (mut proposals, mut scenarios) = (Vec::new(), Vec::new());
+        for factor in factors.iter().copied() {
             for variant in variants {
-                settings.push(self.match_one(variant, *factor, simulator)?);
+                let timeout = self.propose(variant, factor, simulator)?;
+                scenarios.push(variant.with_timeout(timeout)?.0);
+                proposals.push(Proposal { variant, factor, timeout });
             }
         }
-        Ok(settings)
+
+        // As in a sweep, the timeouts of a topology then share their traffic.
+        let results = simulator.runs_of_all(scenarios, true)?;
+        proposals
+            .into_iter()
+            .zip(results)
+            .map(|(proposal, result)| self.confirm(&proposal, result, simulator))
+            .collect()
     }
 
-    fn match_one(
+    /// The timeout that meets the goal in short runs.
+    fn propose(
         &self,
         variant: &Variant,
         factor: f64,
         simulator: &mut impl Simulator,
-    ) -> Result<ComparedSetting, Error> {
-        let timeouts = variant.timeouts_for(factor * self.plain.max(self.short));
-        let guess = variant.own_timeout() + (factor - 1.0) * self.short;
-        let search = Search { timeouts, goal: factor * self.short, tolerance: SHORT_RUN_TOLERANCE };
-        let proposed = search.run(guess, |timeout| {
+    ) -> Result<f64, Error> {
+        let search = Search {
+            timeouts: variant.timeouts_for(factor * self.plain),
+            goal: factor * self.short,
+            tolerance: SHORT_RUN_TOLERANCE,
+        };
+        let found = search.run(variant.own_timeout() + search.goal - self.short, |timeout| {
             let (scenario, _) = variant.with_timeout(timeout)?;
-            Ok((median(&simulator.runs(SHORT_RUNS.in_scenario(&scenario), false)?), ()))
+            Ok((median(&simulator.runs(short_runs(&scenario, 1.0), false)?), ()))
         })?;
+        Ok(found.timeout)
+    }
 
-        let search = Search { timeouts, goal: factor * self.plain, tolerance: TOLERANCE };
-        let found = search.run(proposed.timeout, |timeout| {
+    /// Searches on with plain runs, if those of a proposal miss the goal.
+    fn confirm(
+        &self,
+        proposal: &Proposal<'_>,
+        result: CellResult,
+        simulator: &mut impl Simulator,
+    ) -> Result<ComparedSetting, Error> {
+        let Proposal { variant, factor, timeout } = *proposal;
+        let goal = factor * self.plain;
+        let search = Search { timeouts: variant.timeouts_for(goal), goal, tolerance: TOLERANCE };
+        let mut of_first_step = Some(result);
+        let found = search.run(timeout, |timeout| {
             let (scenario, changes) = variant.with_timeout(timeout)?;
-            let result = simulator.runs(scenario, true)?;
+            let result = of_first_step.take().map_or_else(|| simulator.runs(scenario, true), Ok)?;
             Ok((median(&result), (result, changes)))
         })?;
 
         let (result, changes) = found.result;
         let fit = if found.is_within_tolerance {
             Fit::Matched
-        } else if found.timeout == timeouts[0] && median(&result) > search.goal {
+        } else if found.timeout == search.timeouts[0] && median(&result) > goal {
             Fit::Fastest
         } else {
             Fit::Nearest
         };
         Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_loss: None })
     }
+}
+
+/// The timeout that short runs have found for a multiple of the goal.
+struct Proposal<'a> {
+    variant: &'a Variant,
+    factor: f64,
+    timeout: f64,
+}
+
+/// Other faults hardly move a median, but would need long runs to occur.
+fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
+    let experiment = FailureExperiment {
+        failure: Failure::Crash,
+        count: SHORT_RUN_CRASHES,
+        longer_by,
+        statistic: Statistic::Quantile(0.5),
+    };
+    experiment.in_scenario(&Scenario { faults: Vec::new(), conditions: None, ..scenario.clone() })
 }
 
 fn median(result: &CellResult) -> f64 {
@@ -190,17 +240,19 @@ fn worst_loss(scenario: &Scenario, simulator: &mut impl Simulator) -> Result<Opt
     let mut losses = Vec::new();
     for role in NodeRole::ALL {
         let Some(node) = scenario.cluster().nodes_with_role(role).next() else { continue };
-        let mut without = SHORT_RUNS.in_scenario(scenario);
-        without.faults.insert(
-            without.own_faults().len(),
-            FaultConfig::dead_for(node, scenario.node_name(node), without.duration),
-        );
+        let mut without = short_runs(scenario, LONGER_AFTER_LOSS);
+        without.faults.push(FaultConfig::dead_for(
+            node,
+            scenario.node_name(node),
+            without.duration,
+        ));
 
         let results = Estimates::of(&simulator.runs(without, false)?.records);
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
             losses.push(Loss {
                 node: scenario.node_name(node),
+                role,
                 undetected: results.total(Metric::Undetected) / crashes,
             });
         }

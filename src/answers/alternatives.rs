@@ -9,9 +9,9 @@ mod keys;
 mod tables;
 
 pub(super) use keys::Key;
+pub(super) use tables::Style;
 
 use super::Summary;
-use super::charts::is_bound;
 use super::formats::{Block, Report};
 use super::long_term::{ESTIMATED, RateBasis, shown_estimate};
 use super::problem::{PROBLEMS, Problem};
@@ -83,7 +83,9 @@ impl Alternatives {
     /// The answer, the table and the charts.
     pub(super) fn report(&self) -> Report {
         let mut overview = self.main_tables();
-        overview.extend(self.notes());
+        overview.extend(
+            self.notes(&["± is half of the 95 % interval, and < its upper limit.".to_owned()]),
+        );
         overview.extend(self.charts().into_iter().chain(self.grid()).map(Block::Chart));
         Report {
             question: "How fast, how often wrong, at what cost?".to_owned(),
@@ -105,9 +107,9 @@ impl Alternatives {
             None => return self.problems_sentence().unwrap_or_default(),
             Some("0") => "no false positives were seen".to_owned(),
             Some(range) => format!(
-                "there are {}{range} {}",
-                if self.is_estimated() { "an estimated " } else { "" },
-                false_positives.label()
+                "there are {range} {}{}",
+                false_positives.label(),
+                if self.is_estimated() { ", from estimated fault frequencies" } else { "" }
             ),
         };
         let results = Vec::from_iter(detection.into_iter().chain([wrong]));
@@ -156,7 +158,7 @@ impl Alternatives {
     }
 
     /// What was simulated, and how to read the table.
-    pub(super) fn notes(&self) -> Vec<Block> {
+    pub(super) fn notes(&self, further: &[String]) -> Vec<Block> {
         let runs = || self.all.iter().map(|one| one.runs);
         let [fewest, most] = [runs().min(), runs().max()].map(Option::unwrap_or_default);
         let conditions = match self.all.iter().all(|one| one.conditions == self.all[0].conditions) {
@@ -168,14 +170,11 @@ impl Alternatives {
             range_text([fewest, most].map(|runs| counted(runs.into(), "run")))
         )];
 
+        notes.extend_from_slice(further);
         notes.extend(
             self.problems()
                 .map(|problem| format!("{}: {}.", capitalised(problem.mark), problem.meaning)),
         );
-        let false_positives = self.false_positives().metric;
-        if self.all.iter().filter_map(|one| one.estimate(false_positives)).any(is_bound) {
-            notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
-        }
         if self.has_any(Metric::FollowedNodes) {
             notes.push(
                 "In large clusters, false positives are estimated from a sample of the nodes."

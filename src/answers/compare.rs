@@ -3,7 +3,7 @@
 use super::alternatives::{Alternative, Alternatives, Key};
 use super::formats::{Block, Remark, Report, Section};
 use super::{Summary, conditions_notes};
-use crate::analysis::runner::CellResult;
+use crate::analysis::cell::CellResult;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
 

@@ -24,7 +24,7 @@ pub(super) static PROBLEMS: [Problem; 6] = [
     },
     Problem {
         mark: "too short",
-        meaning: "the timeout expires before the next heartbeat is known",
+        meaning: "observers reach the timeout between two heartbeats",
         applies: |scenario, _| scenario.has_too_short_timeout(),
     },
     Problem {
@@ -44,7 +44,7 @@ pub(super) static PROBLEMS: [Problem; 6] = [
     },
     Problem {
         mark: "undetected",
-        meaning: "some crashes are never detected",
+        meaning: "some crashes are never detected; a mean is that of the others",
         applies: |_, results| results.total(Metric::Undetected) > 0.0,
     },
 ];

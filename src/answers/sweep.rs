@@ -36,11 +36,16 @@ pub(crate) fn sweep_report(
     for (position, path) in paths.iter().enumerate() {
         keys.push(Key::new(unique_name(path, &paths).trim_end_matches(".kind"), position, &cells));
     }
-    keys.retain(|key| key.values.len() > 1);
+    let (keys, constant): (Vec<Key>, Vec<Key>) =
+        keys.into_iter().partition(|key| key.values.len() > 1);
 
     let settings = Alternatives { noun: "setting", keys, all: cells };
     let mut report = settings.report();
+    for Key { name, values, .. } in constant {
+        report.overview.push(Block::Note(format!("All settings have {name} {}.", values[0])));
+    }
     if paths.iter().any(|path| path == NODES_KEY)
+        && first.load().is_none()
         && settings.all.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
     {
         report.overview.push(Block::Note(

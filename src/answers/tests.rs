@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::*;
-use crate::analysis::runner::CellResult;
+use crate::analysis::cell::CellResult;
 use crate::analysis::single_run::run_alone;
 use crate::answers::formats::chart::{Chart, Drawing};
 use crate::answers::formats::{Block, Report};

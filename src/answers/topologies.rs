@@ -1,24 +1,24 @@
 //! What a comparison of topologies says. It is shown like a sweep of topology and timeout.
 
 use super::alternatives::columns::{COSTS, MEDIAN};
-use super::alternatives::{Alternative, Alternatives, Key};
-use super::charts::{format_estimate, value_or_limit};
+use super::alternatives::{Alternative, Alternatives, Key, Style};
 use super::formats::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
 use super::setup::{few_runs_remark, list_text, places_text};
 use super::{Summary, conditions_notes};
-use crate::analysis::runner::CellResult;
+use crate::analysis::cell::CellResult;
 use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
 use crate::base::config::Assignment;
+use crate::base::statistics::Bounds;
 use crate::base::units::numbers::{
-    counted, format_number, percent, precise_number, short_duration, sort_by_number,
+    format_number, percent, precise_number, short_duration, sort_by_number,
 };
 use crate::engine::outcome::digest::Digest;
-use crate::model::metrics::Metric;
+use crate::engine::protocol::cluster::NodeRole;
 
 /// The name of the row with the scenario itself.
 const OWN_ROW: &str = "yours";
-/// With fewer crashes, the noise of the medians moves the timeouts.
-const ENOUGH_CRASHES: f64 = 100.0;
+/// If the interval of the median is wider than this share of it, its noise moves the timeouts.
+const STEADY_MEDIAN: f64 = 0.1;
 /// They follow the core columns.
 const FURTHER_COLUMNS: [&str; 5] =
     ["unmatched", "extra_nodes", "worst_node", "undetected_share_without_worst_node", "command"];
@@ -36,17 +36,28 @@ impl TopologiesReport<'_> {
         let TopologyComparison { rows, further, .. } = self.comparison;
         let (own, shown) = (&rows[0].result.scenario, alternatives(rows));
 
+        let mut answer = self.sentences(&shown);
+        let mut notes = answer.split_off(answer.len().min(2));
+        for row in self.first_rows() {
+            notes.extend(
+                places_text(&row.result.scenario)
+                    .map(|places| format!("With {}, {places}.", name(row))),
+            );
+        }
+        // The scenario is drawn last, because its topology has a point at the same place.
+        let mut curves = alternatives(rows.iter().chain(further));
+        curves.all.rotate_left(1);
+
         let mut overview = self.tables(&shown);
-        overview.extend(shown.notes());
-        overview.push(Block::Note(self.notes(&shown).join(" ")));
+        overview.extend(shown.notes(&notes));
         overview.extend(conditions_notes(own));
-        overview.push(Block::Chart(alternatives(rows.iter().chain(further)).trade_off(MEDIAN)));
+        overview.push(Block::Chart(curves.trade_off(MEDIAN)));
 
         let commands = rows
             .iter()
             .map(|row| (self.command_for)(&row.changes).replace(" --set ", " \\\n  --set ") + "\n");
         let mut details = shown.details();
-        details.push(Section::new("Clients", shown.clients_table(rows.len()).map(Block::Table)));
+        details.push(Section::new("Clients", shown.clients_tables(rows.len())));
         details.push(Section::new(
             "The commands that repeat the rows",
             [Block::Code(commands.collect())],
@@ -59,7 +70,7 @@ impl TopologiesReport<'_> {
         Report {
             title: own.name.clone(),
             question: "Which topology?".to_owned(),
-            answer: self.answer(&shown),
+            answer: answer.join(" "),
             overview,
             details,
             footer: vec![format!("digest {digest}")],
@@ -69,25 +80,36 @@ impl TopologiesReport<'_> {
         }
     }
 
-    fn answer(&self, shown: &Alternatives) -> String {
+    /// What was compared, and then what limits the comparison. The first two are the answer.
+    fn sentences(&self, shown: &Alternatives) -> Vec<String> {
         let time = short_duration(self.comparison.median);
         let start = if self.has_added_crash { "A crash was added, and each" } else { "Each" };
-        let mut answer = format!(
-            "{start} topology is set to your median detection time of {time}, and to twice that."
-        );
+        let mut sentences = vec![format!(
+            "{start} topology aims at your median detection time of {time}, and at twice that."
+        )];
 
+        if !shown.has_any(shown.false_positives().metric) {
+            sentences.push("No row has a false positive: the scenario needs faults to tell topologies apart, such as pauses or packet loss.".to_owned());
+        }
         let too_slow =
             Vec::from_iter(self.first_rows().filter(|row| row.fit == Fit::Fastest).map(name));
-        if !shown.has_any(shown.false_positives().metric) {
-            answer += " No row has a false positive, so the scenario needs faults to tell \
-                topologies apart: try --in busy.";
-        } else if !too_slow.is_empty() {
-            answer += &format!(
-                " With this interval, {} cannot be as fast as yours.",
+        if !too_slow.is_empty() {
+            sentences.push(format!(
+                "Without too short a timeout, {} cannot be as fast.",
                 list_text(&too_slow)
+            ));
+        }
+        if self.comparison.rows.iter().any(|row| row.fit == Fit::Nearest) {
+            sentences.push("In rows with \"nearest\", no timeout gave that time.".to_owned());
+        }
+        let median = Bounds::from(shown.all[0].estimate(MEDIAN.metric));
+        if median.high - median.low > STEADY_MEDIAN * median.value {
+            sentences.push(
+                "Your median is uncertain, and so are the timeouts: use more --replications."
+                    .to_owned(),
             );
         }
-        answer
+        sentences
     }
 
     /// The scenario, and each topology at its detection time.
@@ -99,14 +121,15 @@ impl TopologiesReport<'_> {
     fn tables(&self, shown: &Alternatives) -> Vec<Block> {
         let rows = &self.comparison.rows;
         let mut quality = shown.table(rows.len());
-        let medians = rows.iter().zip(&shown.all).map(|(row, one)| {
-            format!("{} {}", fit_word(row.fit), one.cell(MEDIAN, value_or_limit))
-        });
+        let medians = rows
+            .iter()
+            .zip(&shown.all)
+            .map(|(row, one)| format!("{} {}", fit_word(row.fit), one.cell(MEDIAN, Style::Value)));
         quality.add_column(&format!("#{}", MEDIAN.heading), medians);
         let wrong = shown.false_positives();
         quality.add_column(
-            &format!("#{}", wrong.heading.replacen('\n', " ", 1)),
-            shown.all.iter().map(|one| one.cell(wrong, format_estimate)),
+            &format!("#{} (95 % interval)", wrong.heading.replacen('\n', " ", 1)),
+            shown.all.iter().map(|one| one.cell(wrong, Style::Interval)),
         );
         quality.add_column("problem", shown.all.iter().map(|one| one.mark().to_owned()));
 
@@ -114,37 +137,19 @@ impl TopologiesReport<'_> {
             &["topology"],
             self.first_rows().map(|row| vec![name(row).to_owned()]).collect(),
         );
-        shown.add(&mut costs, &COSTS, value_or_limit);
+        shown.add(&mut costs, &COSTS, Style::Value);
         costs.add_column("#extra\nnodes", rows.iter().map(extra_nodes));
+        // With regions, there is no room for all columns.
+        costs.columns.last_mut().expect("a column").is_minor = true;
         let losses = rows.iter().map(|row| match &row.worst_loss {
             Some(loss) if loss.undetected > 0.0 => {
-                format!("{}: {}", loss.node, percent(loss.undetected))
+                format!("{}: {}", role_name(loss.role), percent(loss.undetected))
             }
             Some(_) => "none".to_owned(),
             None => String::new(),
         });
-        costs.add_column("#undetected if\none node dies", losses);
+        costs.add_column("#undetected crashes\nif one node dies", losses);
         vec![Block::Table(quality), Block::Table(costs)]
-    }
-
-    fn notes(&self, shown: &Alternatives) -> Vec<String> {
-        let mut notes = Vec::new();
-        if self.comparison.rows.iter().any(|row| row.fit == Fit::Nearest) {
-            notes.push("Nearest: no timeout was found with that detection time.".to_owned());
-        }
-        if let Some(crashes @ ..ENOUGH_CRASHES) = shown.all[0].positive(Metric::Crashes) {
-            notes.push(format!(
-                "With only {}, another seed can give other timeouts.",
-                counted(crashes, "crash")
-            ));
-        }
-        for row in self.first_rows() {
-            notes.extend(
-                places_text(&row.result.scenario)
-                    .map(|places| format!("With {}, {places}.", name(row))),
-            );
-        }
-        notes
     }
 
     /// The runs of each row, with its cell in the column `setting`.
@@ -168,11 +173,11 @@ impl TopologiesReport<'_> {
             FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)),
         );
         for row in rows {
-            let loss = row
-                .worst_loss
-                .as_ref()
-                .map(|loss| (loss.node.clone(), precise_number(loss.undetected)));
-            let (node, undetected) = loss.unwrap_or_default();
+            let loss = row.worst_loss.as_ref();
+            let node = loss
+                .filter(|loss| loss.undetected > 0.0)
+                .map_or(String::new(), |loss| loss.node.clone());
+            let undetected = loss.map_or(String::new(), |loss| precise_number(loss.undetected));
             let mut cells = vec![setting_cell(row)];
             cells.extend(Summary::of(&row.result.scenario, &row.result.records).cells());
             cells.splice(
@@ -225,6 +230,15 @@ fn fit_word(fit: Fit) -> &'static str {
         Fit::Matched => "",
         Fit::Fastest => "fastest",
         Fit::Nearest => "nearest",
+    }
+}
+
+fn role_name(role: NodeRole) -> &'static str {
+    match role {
+        NodeRole::Member => "member",
+        NodeRole::Monitor => "monitor",
+        NodeRole::Coordinator => "coordinator",
+        NodeRole::Global => "global monitor",
     }
 }
 

@@ -50,6 +50,10 @@ pub(super) struct TuneArguments {
 }
 
 pub(super) fn tune(arguments: &TuneArguments) -> Result<Status, Error> {
+    if arguments.options.output.detections {
+        return Err(Error::invalid("tune does not list crashes")
+            .with_help("use --detections with sweep or compare"));
+    }
     let over = arguments.over.iter().flat_map(|over| split_axes(over));
     let job = Job::prepare(Request::Tune {
         scenario: arguments.scenario.read()?,

@@ -1,7 +1,8 @@
 //! `compare`: simulates several scenarios side by side.
 
 use super::{ScenarioInput, Workspace};
-use crate::analysis::runner::{CellResult, Plan, Runner};
+use crate::analysis::cell::CellResult;
+use crate::analysis::runner::{Plan, Runner};
 use crate::answers::formats::Report;
 use crate::answers::{Summary, comparison_report};
 use crate::base::error::Error;

@@ -1,8 +1,9 @@
 //! `run`: simulates a scenario.
 
 use super::{Detail, ScenarioInput, Workspace};
+use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
-use crate::analysis::runner::{CellResult, Plan, Runner};
+use crate::analysis::runner::{Plan, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};

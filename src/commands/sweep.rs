@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, ScenarioInput, Session, Workspace};
-use crate::analysis::runner::{CellResult, Journal, Plan, Runner, Shard};
+use crate::analysis::cell::CellResult;
+use crate::analysis::runner::{Journal, Plan, Runner, Shard};
 use crate::answers::formats::{DataWriter, Remark, Report};
 use crate::answers::{
     Alternative, CellColumns, DetailFiles, Summary, sweep_report, write_scenario,
@@ -176,7 +177,7 @@ impl SweepCommand {
 impl SweepTotals {
     /// The summary below the results.
     fn lines(&self, plan: &Plan) -> Vec<String> {
-        let cells = counted(plan.cells().into(), "cell");
+        let cells = counted(plan.cells().into(), "setting");
         let runs = counted(self.runs as f64, "run");
         let simulations = counted(plan.units().count() as f64, "simulation");
         vec![format!("{cells}, {runs}, from {simulations}."), format!("digest {}", self.digest)]

@@ -2,8 +2,9 @@
 
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Workspace};
+use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
-use crate::analysis::runner::{CellResult, Plan, Runner};
+use crate::analysis::runner::{Plan, Runner};
 use crate::analysis::topologies::{Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies};
 use crate::answers::TopologiesReport;
 use crate::answers::formats::Report;
@@ -153,10 +154,14 @@ struct Steps<'a> {
 }
 
 impl Simulator for Steps<'_> {
-    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error> {
-        let plan = Plan::of_step(self.count, vec![scenario]);
-        self.count += 1;
+    fn runs_of_all(
+        &mut self,
+        scenarios: Vec<Scenario>,
+        samples_faults: bool,
+    ) -> Result<Vec<CellResult>, Error> {
+        let plan = Plan::of_step(self.count, scenarios);
+        self.count += plan.cells();
         self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
-        self.workspace.result(&plan, 0)
+        (0..plan.cells()).map(|cell| self.workspace.result(&plan, cell)).collect()
     }
 }

@@ -5,7 +5,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Session;
-use crate::analysis::runner::{CellResult, Journal, Plan, RunId, Runner, missing_runs};
+use crate::analysis::cell::CellResult;
+use crate::analysis::runner::{Journal, Plan, RunId, Runner, missing_runs};
 use crate::answers::DetailFiles;
 use crate::answers::formats::{DataFormat, DataTable};
 use crate::base::error::{Error, ErrorKind, printable};

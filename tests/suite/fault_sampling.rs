@@ -372,7 +372,13 @@ fn every_command_has_the_sampled_rate_in_its_answer_and_in_csv() {
         let options = ["etcd-lease", "--in", "busy", "--nodes", "5", "--replications", "2"];
         let text = hbsim_ok(&[command, &options].concat()).stdout;
         let answer = text.split("\n\n").next().unwrap_or_default().replace('\n', " ");
-        assert!(answer.contains("The cluster has a false positive "), "{text}");
+        let has_table = ["sweep", "compare"].contains(&command[0]);
+        let rate = if has_table {
+            " false positives per month"
+        } else {
+            "The cluster has a false positive "
+        };
+        assert!(answer.contains(rate), "{text}");
         assert!(
             answer.contains("estimated fault frequencies") && !answer.contains("No false"),
             "{text}"

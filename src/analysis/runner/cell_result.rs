@@ -1,17 +1,8 @@
 //! Collects the runs of a cell. The result does not depend on the order in which they finished.
 
 use super::{Journal, Plan};
+use crate::analysis::cell::CellResult;
 use crate::base::error::Error;
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::Scenario;
-
-/// A cell and its runs.
-pub(crate) struct CellResult {
-    /// The scenario of the cell.
-    pub scenario: Scenario,
-    /// The runs, in the order of their numbers, without their details.
-    pub records: Vec<RunRecord>,
-}
 
 impl CellResult {
     /// Reads all runs of a cell.

@@ -3,10 +3,10 @@
 
 use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, MESSAGES};
 use super::keys::name_of;
-use super::{Alternative, Alternatives, Key, capitalised};
+use super::{Alternative, Alternatives, Key, Style, capitalised};
 use crate::answers::charts::{
-    curve_through, error_bar, finite_interval, format_estimate, is_bound, number_axis,
-    plotted_value, round_for_chart, time_axis, value_or_limit,
+    curve_through, error_bar, finite_interval, is_bound, number_axis, plotted_value,
+    round_for_chart, time_axis,
 };
 use crate::answers::formats::chart::{
     CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, NumberAxis, ScatterPoint,
@@ -66,17 +66,14 @@ impl Alternatives {
             let estimate = one.drawn(wrong)?;
             let [row, column] = [down, across]
                 .map(|key| key.values.iter().position(|value| value == key.label(one)));
+            // An upper limit would look worse than a small value next to it.
+            let text =
+                if is_bound(estimate) { "none".to_owned() } else { one.cell(wrong, Style::Value) };
             Some(HeatmapCell {
                 row: row?,
                 column: column?,
                 value: round_for_chart(plotted_value(estimate)),
-                // An upper limit would look worse than a small value next to it. The tooltip has
-                // it.
-                text: if is_bound(estimate) {
-                    "none".to_owned()
-                } else {
-                    one.cell(wrong, value_or_limit)
-                },
+                text: if one.problem.is_some() { text + "*" } else { text },
                 is_bound: is_bound(estimate),
                 tooltip: self.tooltip(one, [DETECTION, wrong]),
             })
@@ -84,8 +81,9 @@ impl Alternatives {
         let cells = self.all.iter().filter_map(cell).collect();
         let [y, x] = [down, across]
             .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
+        let legend = self.problems().next().map_or("", |_| "; * does not work");
         Some(Chart {
-            title: format!("The grid of {} and {}", y.label, x.label),
+            title: format!("The grid of {} and {}{legend}", y.label, x.label),
             summary: self.summary(wrong),
             drawing: Drawing::Heatmap { x, y, colour: self.axis(wrong), cells },
         })
@@ -111,7 +109,7 @@ impl Alternatives {
 
     fn tooltip(&self, one: &Alternative, columns: [Column; 2]) -> String {
         let results = columns
-            .map(|column| format!("{}: {}", column.label(), one.cell(column, format_estimate)));
+            .map(|column| format!("{}: {}", column.label(), one.cell(column, Style::Interval)));
         format!("{}\n{}", name_of(&self.keys, one), results.join("\n"))
     }
 }
@@ -168,7 +166,8 @@ impl<'a> Layout<'a> {
     }
 
     fn chart(&self, column: Column) -> Chart {
-        let axis = self.of.axis(column);
+        // The title names it.
+        let axis = NumberAxis { label: String::new(), ..self.of.axis(column) };
         let drawing = match self.x {
             Some(x) => Drawing::Curves {
                 x: x.axis(),

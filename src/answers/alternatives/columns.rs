@@ -46,19 +46,19 @@ pub(super) const FAILED_REQUESTS: [Column; 2] = [
 
 pub(super) const MESSAGES: Column = Column::count(Metric::MessagesPerSecond, "messages\nper s");
 pub(super) const BUSIEST: Column =
-    Column::count(Metric::BusiestNodeMessagesPerSecond, "busiest\nnode");
+    Column::count(Metric::BusiestNodeMessagesPerSecond, "at busiest\nnode");
 pub(in crate::answers) const COSTS: [Column; 4] = [
     MESSAGES,
     BUSIEST,
     Column::count(Metric::MessagesBetweenRegionsPerSecond, "between\nregions"),
-    Column { metric: Metric::BytesPerSecond, heading: "bytes", format: byte_rate },
+    Column { metric: Metric::BytesPerSecond, heading: "bytes\nin all", format: byte_rate },
 ];
 
 pub(super) const CRASHES: [Column; 4] = [
     Column::count(Metric::Crashes, "crashes"),
     Column::count(Metric::Undetected, "undetected"),
     P99,
-    Column::time(Metric::DetectionAllMean, "mean of all\nobservers"),
+    Column::time(Metric::DetectionAllMean, "all\nknow,\nmean"),
 ];
 pub(super) const FALSE_DOWNTIME: Column =
     Column::time(Metric::FalseDowntime, "false\ndowntime\nper run");

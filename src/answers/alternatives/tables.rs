@@ -8,7 +8,7 @@ use super::{Alternative, Alternatives};
 use crate::answers::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::answers::formats::{Block, ReportTable, Section};
 use crate::base::statistics::Estimate;
-use crate::base::units::numbers::percent;
+use crate::base::units::numbers::round_to_two_digits;
 use crate::model::metrics::Metric;
 
 /// A longer table is not read, but plotted or filtered.
@@ -16,43 +16,58 @@ const MAX_ROWS: usize = 60;
 /// More would make an HTML report slow to open.
 const MAX_DETAIL_ROWS: usize = 400;
 
-/// Writes an estimate, with more or less of its uncertainty.
-type Style = fn(Estimate, fn(f64) -> String) -> String;
+/// How much of its uncertainty a cell shows.
+#[derive(Clone, Copy)]
+pub(in crate::answers) enum Style {
+    Value,
+    Margin,
+    Interval,
+}
 
 impl Alternatives {
-    /// The table below the answer, and one more if there are clients or deployments.
+    /// The table below the answer, and more if there are clients or deployments.
     pub(super) fn main_tables(&self) -> Vec<Block> {
         let mut table = self.table(MAX_ROWS);
-        self.add(&mut table, &[DETECTION, self.false_positives()], with_margin);
-        self.add(&mut table, &COSTS, value_or_limit);
-        self.add(&mut table, &[Column { heading: "p99 of\ndetection", ..P99 }], value_or_limit);
+        self.add(&mut table, &[DETECTION, self.false_positives()], Style::Margin);
+        self.add(&mut table, &COSTS, Style::Value);
+        self.add(&mut table, &[Column { heading: "p99 of\ndetection", ..P99 }], Style::Value);
         let after_messages =
             table.columns.iter_mut().rev().take_while(|column| column.name != MESSAGES.heading);
         after_messages.for_each(|column| column.is_minor = true);
         table.add_column("problem", self.all.iter().map(|one| one.mark().to_owned()));
 
-        let tables = [table].into_iter().chain(self.clients_table(MAX_ROWS));
-        tables.map(Block::Table).chain(self.note_on_rest(MAX_ROWS)).collect()
+        [Block::Table(table)]
+            .into_iter()
+            .chain(self.clients_tables(MAX_ROWS))
+            .chain(self.note_on_rest(MAX_ROWS))
+            .collect()
     }
 
-    pub(in crate::answers) fn clients_table(&self, rows: usize) -> Option<ReportTable> {
+    /// Failed requests by cause, and other consequences, as far as there are any.
+    pub(in crate::answers) fn clients_tables(&self, rows: usize) -> Vec<Block> {
         let [_, per_run] = FAILED_REQUESTS;
         let failed = self.common(&FAILED_REQUESTS).unwrap_or(per_run);
-        let mut others = [&causes_of(failed)[..], &CONSEQUENCES].concat();
-        others.retain(|column| self.has_any(column.metric));
-
-        let mut table = self.table(rows);
-        self.add(&mut table, &[failed], with_margin);
-        self.add(&mut table, &others, value_or_limit);
-        (table.columns.len() > self.keys.len()).then_some(table)
+        let mut tables = [self.table(rows), self.table(rows)];
+        self.add(&mut tables[0], &[failed], Style::Margin);
+        for (table, mut columns) in
+            tables.iter_mut().zip([causes_of(failed).to_vec(), CONSEQUENCES.to_vec()])
+        {
+            columns.retain(|column| self.has_any(column.metric));
+            self.add(table, &columns, Style::Value);
+        }
+        tables
+            .into_iter()
+            .filter(|table| table.columns.len() > self.keys.len())
+            .map(Block::Table)
+            .collect()
     }
 
     /// The whole intervals, and further metrics.
     pub(in crate::answers) fn details(&self) -> Vec<Section> {
         let section = |title, main: Column, others: &[Column]| {
             let mut table = self.table(MAX_DETAIL_ROWS);
-            self.add(&mut table, &[main], format_estimate);
-            self.add(&mut table, others, value_or_limit);
+            self.add(&mut table, &[main], Style::Interval);
+            self.add(&mut table, others, Style::Value);
             Section::new(
                 format!("{title}, with 95 % intervals"),
                 [Block::Table(table)].into_iter().chain(self.note_on_rest(MAX_DETAIL_ROWS)),
@@ -109,16 +124,34 @@ impl Alternative {
     }
 
     pub(in crate::answers) fn cell(&self, column: Column, style: Style) -> String {
-        if column.metric == DETECTION.metric
-            && let Some((undetected, crashes)) =
-                self.positive(Metric::Undetected).zip(self.positive(Metric::Crashes))
-        {
-            return format!("{} never", percent(undetected / crashes));
+        let Some(estimate) = self.estimate(column.metric) else {
+            let is_never =
+                column.metric == DETECTION.metric && self.positive(Metric::Undetected).is_some();
+            return if is_never { "never" } else { "" }.to_owned();
+        };
+        match (style, self.rate_basis.rough_cell(column.metric, estimate)) {
+            // All rows have the same estimated frequencies, so the interval still tells them apart.
+            (Style::Interval, _) if !is_bound(estimate) => format_estimate(estimate, column.format),
+            (_, Some(rough)) => rough,
+            (Style::Margin, None) if !is_bound(estimate) => {
+                with_uncertainty(estimate, column.format)
+            }
+            _ => value_or_limit(estimate, column.format),
         }
-        let Some(estimate) = self.estimate(column.metric) else { return String::new() };
-        let style = if is_bound(estimate) { value_or_limit } else { style };
-        self.rate_basis
-            .rough_cell(column.metric, estimate)
-            .unwrap_or(style(estimate, column.format))
+    }
+}
+
+/// A margin of 100 % would hide the upper limit, which then says more than the value.
+fn with_uncertainty(estimate: Estimate, format: fn(f64) -> String) -> String {
+    match estimate.interval {
+        Some(ends)
+            if ends.high - ends.low >= 2.0 * estimate.value
+                && ends.high.is_finite()
+                && ends.high > 0.0 =>
+        {
+            let [value, high] = [estimate.value, ends.high].map(round_to_two_digits).map(format);
+            format!("{value} (<{high})")
+        }
+        _ => with_margin(estimate, format),
     }
 }

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use super::RECORDS;
-use crate::analysis::runner::{CellResult, Journal, Plan, RunId};
+use crate::analysis::cell::CellResult;
+use crate::analysis::runner::{Journal, Plan, RunId};
 use crate::answers::formats::Report;
 use crate::base::error::{Error, printable};
 use crate::base::files::{ResultsFolder, shown};

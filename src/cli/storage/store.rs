@@ -19,7 +19,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Whether `--out` names one file for the summary. Then only the journal is kept here.
 pub(crate) fn is_single_table(out: &Path) -> bool {
-    out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("csv"))
+    out.to_string_lossy().to_ascii_lowercase().ends_with(".csv")
 }
 
 /// Where an experiment is stored.

@@ -87,8 +87,13 @@ impl Scenario {
         }
     }
 
-    /// The key `detector.timeout`, or what other keys amount to. `None` if the detector learns it.
+    /// The shortest election timeout, the key `detector.timeout`, or what other keys amount to.
+    /// `None` if the detector learns it.
     pub(crate) fn fixed_timeout(&self) -> Option<Span> {
+        if let DetectionModel::ElectionTimeout { min, .. } = self.topology_model().detection {
+            return Some(min);
+        }
+
         let detector = self.protocol_timeout.as_ref().unwrap_or(&self.detector.kind);
         let keys = toml::Value::try_from(detector).ok()?;
         match keys.get("timeout").and_then(toml::Value::as_str) {

@@ -53,6 +53,7 @@ fn the_timeout_is_that_of_the_detector_or_what_its_keys_amount_to() {
         ("misses=3", "15"),
         ("detector=timeout --set timeout=7s --set verdict.confirm_after=2s", "7"),
         ("topology=swim --set detector.timeout=7s", "7"),
+        ("topology=leader --set election_timeout=['20s','40s']", "20"),
         ("detector=phi", ""),
     ] {
         assert_eq!(table(&format!("run first --set {changes}")).column("timeout_s"), [timeout]);
@@ -64,6 +65,7 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
     for (command, keys) in [
         ("run gossip", &[][..]),
         ("run monitor-dies", &[]),
+        ("compare gossip --topologies pull", &["setting"]),
         ("compare first first restarting-nodes", &["scenario"]),
         ("sweep first --sweep topology=pull,gossip --sweep loss=0,0.2", &["topology_kind", "loss"]),
     ] {

@@ -112,8 +112,8 @@ fn the_worst_role_shows_a_single_point_of_failure() {
         ("centralized", 1, "m0", 1.0..=1.0),
         ("hierarchical", 1, "g0", 1.0..=1.0),
         ("hierarchical", 2, "c-0-0", 0.02..=0.4),
-        ("swim", 1, "n0", 0.0..=0.0),
-        ("pull", 2, "m0", 0.0..=0.0),
+        ("swim", 1, "", 0.0..=0.0),
+        ("pull", 2, "", 0.0..=0.0),
     ] {
         let rows =
             table(&["--topologies", kind, "--set", &format!("topology.monitors={monitors}")]);
@@ -129,7 +129,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
     let two_nodes =
         ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
     for (arguments, words) in [
-        (&two_nodes[..], "g0: 100 %"),
+        (&two_nodes[..], "global monitor: 100 %"),
         (
             &["--set", "topology={kind='gossip',fanout=2}", "--topologies", "pull"],
             "dropped topology.fanout",
@@ -137,7 +137,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
         (&["--set", "topology.monitors=2", "--topologies", "pull"], "--set topology.monitors=2"),
         (
             &["--set", "detector={kind='misses',misses=5}", "--topologies", "pull"],
-            "--set detector.kind=timeout",
+            "dropped detector.misses",
         ),
         (&["--set", "clients.rate=10/s", "--topologies", "pull"], "--set clients.rate=10/s"),
         (
@@ -148,6 +148,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
             &["--set", "timeout=30s", "--topologies", "pull"],
             "needs faults to tell topologies apart",
         ),
+        (&["--set", "faults.0.nodes=n9", "--topologies", "pull"], "Your median is uncertain"),
         (&["--set", "faults=[]", "--topologies"], "A crash was added"),
         (
             &["--set", "topology=leader", "--set", "faults.0.nodes=leader", "--topologies", "pull"],

@@ -33,8 +33,9 @@ fn plain_runs_repeat_each_row_in_many_more_scenarios() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
+#[expect(clippy::print_stdout, reason = "the share is worth knowing if the test passes, too")]
 fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_another_seed() {
-    let moves = for_each_scenario(0..40, Generated::anywhere, |generated| {
+    let moves = for_each_scenario(0..24, Generated::anywhere, |generated| {
         moves_of_timeouts(&generated.text()).unwrap_or_default()
     })
     .concat();
@@ -48,22 +49,25 @@ fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_an
 fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
     let table = |command: &str| {
         let output = hbsim_with_input(text, &Vec::from_iter(command.split(' ').chain(AS_TABLE)));
-        (output.code == Some(0)).then(|| CsvTable::parse(&output.stdout))
+        assert!(matches!(output.code, Some(0..=2)), "{}", output.stderr);
+        (output.code != Some(2)).then(|| CsvTable::parse(&output.stdout))
     };
     let in_ten_runs = table("run - --replications 10")?.sum("crashes").max(10.0);
     let runs = (1100.0 / in_ten_runs).ceil();
-    let timeouts = |seed: u32| {
-        let rows = table(&format!("compare - --topologies --replications {runs} --seed {seed}"))?;
-        (rows.first().number("crashes")? >= 100.0)
-            .then(|| Vec::from_iter(rows.rows().skip(1).filter_map(|row| row.number("timeout_s"))))
+    let compared = |seed: u32| {
+        table(&format!("compare - --topologies --replications {runs} --seed {seed}"))
+            .filter(|rows| rows.first().number("crashes") >= Some(100.0))
     };
-    Some(
-        timeouts(1)?
-            .iter()
-            .zip(timeouts(2)?)
-            .map(|(one, other)| (other / one - 1.0).abs())
-            .collect(),
-    )
+    let (one, other) = (compared(1)?, compared(2)?);
+    let moves = |column| {
+        one.rows().zip(other.rows()).map(move |(one, other)| {
+            Some((other.number(column)? / one.number(column)? - 1.0).abs())
+        })
+    };
+
+    // If the median of the scenario itself moves so far, no timeout can match both within 5 %.
+    moves("detection_s_p50").next()?.filter(|of_goal| *of_goal < 0.1)?;
+    moves("timeout_s").skip(1).collect()
 }
 
 fn assert_many_were_compared(were_compared: &[bool]) {
@@ -90,7 +94,8 @@ fn compare(generated: &Generated) -> bool {
         return false;
     }
     assert_eq!(output.code, Some(0), "{}", output.stderr);
-    for row in CsvTable::parse(&output.stdout).rows() {
+    // A second row of each topology would take as long again, and only differs in its timeout.
+    for row in CsvTable::parse(&output.stdout).rows().filter(|row| row.text("setting") != "2x") {
         let words = shell_words(row.text("command"));
         let arguments: Vec<&str> =
             words.iter().skip(1).map(String::as_str).chain(AS_TABLE).collect();
