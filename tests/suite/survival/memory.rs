@@ -40,7 +40,7 @@ fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
     // The program cannot print its report and end before its memory was read, however slow this
     // test is.
     let (mut reader, full) = full_socket();
-    let waits_for_results = options == "--out out";
+    let waits_for_results = options.starts_with("--out out");
     if waits_for_results {
         command.stdout(OwnedFd::from(full));
     }
@@ -73,6 +73,21 @@ fn a_combination_needs_at_most_600_bytes() {
         [200, 2_000].map(|combinations| peak_memory(&folder, combinations, "--out out"));
     println!("{:.1} MB for 200 combinations, {:.1} MB for 2,000", small / 1e6, large / 1e6);
     assert!(large - small < 1_800.0 * MAX_PER_COMBINATION + 2e6, "{small} and {large} bytes");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn memory_does_not_grow_with_the_detections() {
+    let folder = TestFolder::with_scenario("memory-detections", TINY);
+    let options = "--out out --detections --nodes 2000 --replications 1 --set duration=6s --set \
+        faults=[{kind='crash',nodes='all',at='1s'}]";
+    let [few, many] = [10, 250].map(|combinations| peak_memory(&folder, combinations, options));
+    println!("{:.1} MB for 20,000 detections, {:.1} MB for 500,000", few / 1e6, many / 1e6);
+
+    let rows =
+        fs::read_to_string(folder.path("out/detections.csv")).expect("the table").lines().count();
+    assert_eq!(rows, 1 + 500_000);
+    assert!(many - few < 2e6, "{few} and {many} bytes");
 }
 
 #[test]

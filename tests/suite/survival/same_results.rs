@@ -22,7 +22,7 @@ fn digest_and_runs(results: &Path) -> [String; 2] {
 fn results_do_not_depend_on_threads_shards_and_interruptions() {
     let mut random = Random(6);
     let folder = TestFolder::new("same-results");
-    folder.hbsim_ok("sweep small.toml --quiet --out out");
+    folder.hbsim_ok("sweep small.toml --quiet --detections --out out");
     let (expected, manifest) = (folder.results("out"), digest_and_runs(&folder.path("out")));
     assert_eq!(manifest[1], "runs = 72");
     let kill_after = |arguments: &str, milliseconds: u64| {
@@ -46,14 +46,15 @@ fn results_do_not_depend_on_threads_shards_and_interruptions() {
             }
             folder.hbsim_ok(&arguments);
         }
-        folder.hbsim_ok("merge parts --quiet --out out");
+        folder.hbsim_ok("merge parts --quiet --detections --out out");
         let context = format!("{threads} threads, {shards} shards");
         assert_same_files(&folder.results("out"), &expected, &context);
         assert_eq!(digest_and_runs(&folder.path("out")), manifest, "{context}");
     }
     for threads in [1, 2, 5] {
         folder.clear();
-        let arguments = format!("sweep small.toml --quiet --threads {threads} --out out --resume");
+        let arguments =
+            format!("sweep small.toml --quiet --threads {threads} --detections --out out --resume");
         kill_after(&arguments, 20);
         folder.hbsim_ok(&arguments);
         assert_same_files(&folder.results("out"), &expected, &format!("{threads} threads"));
