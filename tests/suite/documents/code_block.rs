@@ -146,7 +146,7 @@ impl Page {
                     commands: remove `text`, or use `sh`"
                 ));
             }
-            "text" | "toml" | "rust" | "json" | "python" => {}
+            "text" | "toml" | "rust" | "json" | "python" | "gnuplot" | "r" => {}
             other => self.errors.push(format!(
                 "{position}: unknown language {other}: see \
                 tests/suite/documents.rs"
