@@ -37,24 +37,24 @@ pyplot.rcParams.update(
 def draw_curves() -> None:
     curves = pd.read_csv(RESULTS / "topologies/curves.csv")
     figure, axes = pyplot.subplots(figsize=(7, 4))
-    for topology, points in curves.groupby("scenario", sort=False):
-        axes.plot(points.detection_s_mean, points.false_positives_per_run, label=topology, **STYLES[str(topology)])
-    axes.set(title="At the same false positives, a monitor is fastest", yscale="log", xlim=0)
-    axes.set(xlabel="mean detection time (s)", ylabel="false positives per run")
+    for topology, points in curves.groupby("topology", sort=False):
+        axes.plot(points.detection_s_p50, points.false_positives_per_run, label=topology, **STYLES[str(topology)])
+    axes.set(title="At the same detection time, SWIM has the most false positives", yscale="log", xlim=0)
+    axes.set(xlabel="median detection time (s)", ylabel="false positives per run")
     axes.yaxis.set_major_formatter(PLAIN_NUMBER)
     axes.legend()
     save(figure, "topologies/curves.png")
 
 
 def draw_columns() -> None:
-    rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="scenario")
+    rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="topology").query("setting == '1x'")
     columns = {
-        "detection time (s)": rows.detection_s_mean,
+        "false positives per run": rows.false_positives_per_run,
         "messages per second": rows.messages_per_s,
         "kB per second": rows.bytes_per_s / 1000,
         "extra nodes": rows.extra_nodes,
         "busiest node: messages per s": rows.busiest_node_messages_per_s,
-        "undetected if it dies (%)": 100 * rows.undetected_share_without_busiest_node,
+        "undetected if one node dies (%)": 100 * rows.undetected_share_without_worst_node,
     }
     figure, panels = pyplot.subplots(2, 3, figsize=(9, 4), sharey=True)
     for axes, (title, values) in zip(panels.flat, columns.items()):
@@ -80,8 +80,7 @@ def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
 
 def draw_size() -> None:
     cells = pd.read_csv(RESULTS / "cluster-size/summary.csv")
-    # No size of this study is so near a limit that its queue is still filling.
-    cells = cells.assign(topology=cells.case.str.split().str[0], is_overloaded=cells.messages_dropped > 0)
+    cells = cells.assign(is_overloaded=cells.problem == "overload")
 
     figure, (messages, traffic) = pyplot.subplots(1, 2, figsize=(9, 4.2))
     draw_growth(messages, cells, "busiest_node_messages_per_s")
@@ -104,9 +103,9 @@ def draw_size() -> None:
 def draw_overload(cells: pd.DataFrame) -> None:
     figure, axes = pyplot.subplots(figsize=(7, 3.6))
     states = {
-        "works": (~cells.is_overloaded & cells.messages_dropped.notna(), "o", "#0072B2"),
+        "works": (~cells.is_overloaded & cells.queue_wait_s_mean.notna(), "o", "#0072B2"),
         "overloaded": (cells.is_overloaded, "X", "#D55E00"),
-        "no simulated limit": (cells.messages_dropped.isna(), ".", "0.5"),
+        "no simulated limit": (cells.queue_wait_s_mean.isna(), ".", "0.5"),
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
