@@ -40,8 +40,8 @@ PING_LOG = GC_LOG.with_name("ping.log")
             f"run small.toml --in quiet --gc {GC_LOG} --ping {PING_LOG}",
         ),
         (
-            lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, out="out"),
-            "sweep small.toml --sweep network.loss=0,0.1",
+            lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, detections=True, out="out"),
+            "sweep small.toml --sweep network.loss=0,0.1 --detections",
         ),
         (
             lambda: hbsim.compare("small.toml", "first", changes={"network.loss": 0.1}, nodes=30, out="out"),
@@ -105,7 +105,7 @@ def test_a_sweep_has_a_row_for_each_combination_and_numbers_in_its_columns() -> 
 def test_swept_durations_sort_by_their_length(timeouts: object) -> None:
     results = hbsim.sweep("small.toml", {"timeout": timeouts})
     assert list(results.sort_values("timeout").timeout) == ["2500ms", "8s", "12s"]
-    assert len(results.columns) < 20
+    assert list(results.columns) == ["timeout", *hbsim.run("small.toml").columns]
 
 
 def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) -> None:

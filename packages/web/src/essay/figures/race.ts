@@ -1,4 +1,4 @@
-// Four topologies with the same crash. The rows of results are those of `hbsim compare --topologies`.
+// Four topologies with the same crash.
 
 import { formatByteRate } from "report-charts";
 import type { Ask, Recording, ScenarioInput } from "../../engine/types";
