@@ -163,6 +163,13 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
     }
 }
 
+/// A search that began at its timeout of zero never ended.
+#[test]
+fn swim_without_suspicion_can_be_compared() {
+    let command = "compare swim --nodes 10 --replications 1 --set suspicion_mult=0 --topologies";
+    assert!(sentences(&hbsim(&Vec::from_iter(command.split(' ')))).contains("yours 0s"));
+}
+
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_settings_of_a_real_system_carry_over_into_the_commands() {

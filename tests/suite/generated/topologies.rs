@@ -14,13 +14,6 @@ fn plain_runs_repeat_each_row() {
     assert_many_were_compared(&for_each_scenario(0..20, Generated::anywhere, compare));
 }
 
-/// The search for timeouts began at zero, and never ended.
-#[test]
-fn swim_without_suspicion_can_be_compared() {
-    let generated = Generated::new(106);
-    assert!(generated.text().contains("suspicion_mult = 0") && compare(&generated));
-}
-
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
