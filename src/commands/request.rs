@@ -69,7 +69,7 @@ pub enum Request {
     /// let scenarios =
     ///     vec![ScenarioInput::built_in("haproxy")?, ScenarioInput::built_in("aws-target")?];
     /// let report = Session::new().answer(&Request::Compare { scenarios, sources: Vec::new() })?;
-    /// assert!(report.answer.contains("(haproxy)"));
+    /// assert!(report.to_text(false).contains("\nhaproxy "));
     /// # Ok::<(), Error>(())
     /// ```
     Compare {
