@@ -39,7 +39,7 @@ const SHORT_RUN_TOLERANCE: f64 = 0.02;
 const SHORT_RUN_CRASHES: u64 = 200;
 /// Without a node, they last this many times as long, so that a slow detection does not count as
 /// none.
-const LONGER_AFTER_LOSS: f64 = 2.0;
+const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 
 /// Simulates the runs of scenarios.
 pub(crate) trait Simulator {
@@ -75,7 +75,7 @@ pub(crate) struct ComparedSetting {
     pub changes: Vec<Assignment>,
     pub result: CellResult,
     /// Only rows with the detection time of the scenario have it.
-    pub worst_loss: Option<Loss>,
+    pub worst_dead_node: Option<DeadNode>,
 }
 
 /// Whether a setting has the detection time that it should have.
@@ -89,7 +89,7 @@ pub(crate) enum Fit {
 }
 
 /// What happens while one node is dead.
-pub(crate) struct Loss {
+pub(crate) struct DeadNode {
     pub node: String,
     pub role: NodeRole,
     /// The share of the other crashes that are not detected.
@@ -110,7 +110,10 @@ pub(crate) fn compare_topologies(
         } else {
             "most crashes are never detected"
         };
-        return Err(Error::invalid(format!("there is no detection time to match, because {reason}")).with_help("hbsim run shows why; to compare at the same timeout, use hbsim sweep --sweep topology=centralized,gossip"));
+        let reason = format!("there is no detection time to match, because {reason}");
+        let help = "hbsim run shows why; to compare at the same timeout, use hbsim sweep \
+            --sweep topology=centralized,gossip";
+        return Err(Error::invalid(reason).with_help(help));
     }
     let short = median(&simulator.runs(short_runs(&own.scenario, 1.0), false)?);
     let goal = Goal { plain, short: if short.is_finite() { short } else { plain } };
@@ -120,11 +123,11 @@ pub(crate) fn compare_topologies(
         fit: Fit::Matched,
         changes: Vec::new(),
         result: own,
-        worst_loss: None,
+        worst_dead_node: None,
     }];
     rows.extend(goal.match_all(variants, &TABLE_FACTORS, simulator)?);
     for row in &mut rows[..=variants.len()] {
-        row.worst_loss = worst_loss(&row.result.scenario, simulator)?;
+        row.worst_dead_node = worst_dead_node(&row.result.scenario, simulator)?;
     }
 
     // They come last, so that stored runs have the same numbers with and without them.
@@ -209,7 +212,7 @@ impl Goal {
         } else {
             Fit::Nearest
         };
-        Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_loss: None })
+        Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_dead_node: None })
     }
 }
 
@@ -236,11 +239,14 @@ fn median(result: &CellResult) -> f64 {
 }
 
 /// Crashes the first node of each role, each in runs of its own.
-fn worst_loss(scenario: &Scenario, simulator: &mut impl Simulator) -> Result<Option<Loss>, Error> {
-    let mut losses = Vec::new();
+fn worst_dead_node(
+    scenario: &Scenario,
+    simulator: &mut impl Simulator,
+) -> Result<Option<DeadNode>, Error> {
+    let mut dead_nodes = Vec::new();
     for role in NodeRole::ALL {
         let Some(node) = scenario.cluster().nodes_with_role(role).next() else { continue };
-        let mut without = short_runs(scenario, LONGER_AFTER_LOSS);
+        let mut without = short_runs(scenario, LONGER_WITH_DEAD_NODE);
         without.faults.push(FaultConfig::dead_for(
             node,
             scenario.node_name(node),
@@ -250,12 +256,12 @@ fn worst_loss(scenario: &Scenario, simulator: &mut impl Simulator) -> Result<Opt
         let results = Estimates::of(&simulator.runs(without, false)?.records);
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
-            losses.push(Loss {
+            dead_nodes.push(DeadNode {
                 node: scenario.node_name(node),
                 role,
                 undetected: results.total(Metric::Undetected) / crashes,
             });
         }
     }
-    Ok(losses.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
+    Ok(dead_nodes.into_iter().max_by(|one, other| one.undetected.total_cmp(&other.undetected)))
 }

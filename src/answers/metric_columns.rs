@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use self::ResultColumn::{Calculated, Hash, High, Low, Mark, Replications, Value};
+use self::ResultColumn::{Calculated, High, Low, Mark, Replications, RunsDigest, Value};
 use super::long_term::RateBasis;
 use super::problem::Problem;
 use crate::analysis::theory::wrong_opinions_per_pair_day;
@@ -90,7 +90,7 @@ impl Summary {
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             Mark => self.problem.map_or("", |problem| problem.mark).to_owned(),
             Calculated => number_cell(self.calculated),
-            Hash => self.digest(),
+            RunsDigest => self.digest(),
         }));
         cells
     }
@@ -122,7 +122,7 @@ enum ResultColumn {
     High(Metric),
     Mark,
     Calculated,
-    Hash,
+    RunsDigest,
 }
 
 impl ResultColumn {
@@ -134,7 +134,7 @@ impl ResultColumn {
             High(metric) => format!("{}_high", metric.name()),
             Mark => "problem".to_owned(),
             Calculated => "wrong_opinions_per_pair_day_calculated".to_owned(),
-            Hash => "digest".to_owned(),
+            RunsDigest => "digest".to_owned(),
         }
     }
 }
@@ -200,7 +200,7 @@ static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|
             others.extend([Low(metric), High(metric)]);
         }
     }
-    others.extend([Calculated, Hash]);
+    others.extend([Calculated, RunsDigest]);
     others.retain(|column| !CORE_COLUMNS.contains(column) && !FURTHER_COLUMNS.contains(column));
 
     let mut all = Vec::new();

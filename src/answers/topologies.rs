@@ -89,13 +89,15 @@ impl TopologiesReport<'_> {
         )];
 
         if !shown.has_any(shown.false_positives().metric) {
-            sentences.push("No row has a false positive: the scenario needs faults to tell topologies apart, such as pauses or packet loss.".to_owned());
+            let needs_faults = "No row has a false positive: the scenario needs faults to tell \
+                topologies apart, such as pauses or packet loss.";
+            sentences.push(needs_faults.to_owned());
         }
         let too_slow =
             Vec::from_iter(self.first_rows().filter(|row| row.fit == Fit::Fastest).map(name));
         if !too_slow.is_empty() {
             sentences.push(format!(
-                "Without too short a timeout, {} cannot be as fast.",
+                "With a usable timeout, {} cannot be as fast.",
                 list_text(&too_slow)
             ));
         }
@@ -141,14 +143,14 @@ impl TopologiesReport<'_> {
         costs.add_column("#extra\nnodes", rows.iter().map(extra_nodes));
         // With regions, there is no room for all columns.
         costs.columns.last_mut().expect("a column").is_minor = true;
-        let losses = rows.iter().map(|row| match &row.worst_loss {
-            Some(loss) if loss.undetected > 0.0 => {
-                format!("{}: {}", role_name(loss.role), percent(loss.undetected))
+        let dead_nodes = rows.iter().map(|row| match &row.worst_dead_node {
+            Some(dead) if dead.undetected > 0.0 => {
+                format!("{}: {}", role_name(dead.role), percent(dead.undetected))
             }
             Some(_) => "none".to_owned(),
             None => String::new(),
         });
-        costs.add_column("#undetected crashes\nif one node dies", losses);
+        costs.add_column("#undetected crashes\nif one node dies", dead_nodes);
         vec![Block::Table(quality), Block::Table(costs)]
     }
 
@@ -173,11 +175,11 @@ impl TopologiesReport<'_> {
             FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)),
         );
         for row in rows {
-            let loss = row.worst_loss.as_ref();
-            let node = loss
-                .filter(|loss| loss.undetected > 0.0)
-                .map_or(String::new(), |loss| loss.node.clone());
-            let undetected = loss.map_or(String::new(), |loss| precise_number(loss.undetected));
+            let dead = row.worst_dead_node.as_ref();
+            let node = dead
+                .filter(|dead| dead.undetected > 0.0)
+                .map_or(String::new(), |dead| dead.node.clone());
+            let undetected = dead.map_or(String::new(), |dead| precise_number(dead.undetected));
             let mut cells = vec![setting_cell(row)];
             cells.extend(Summary::of(&row.result.scenario, &row.result.records).cells());
             cells.splice(

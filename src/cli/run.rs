@@ -13,7 +13,9 @@ use crate::base::error::Error;
 use crate::commands::{Job, Request};
 
 #[derive(Debug, Args)]
-#[command(mut_arg("detections", |detections| detections.help("Also write detections.csv for several scenarios; a single one always has it")))]
+#[command(mut_arg("detections", |detections| {
+    detections.help("Also write detections.csv for several scenarios; a single one always has it")
+}))]
 pub(super) struct RunArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
