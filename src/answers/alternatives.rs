@@ -32,6 +32,8 @@ pub(crate) struct Alternative {
     runs: u32,
     rate_basis: RateBasis,
     problem: Option<&'static Problem>,
+    /// A rate that is only shown as an upper limit can still have some.
+    pub(super) has_false_positives: bool,
     estimates: Box<[(Metric, Estimate)]>,
 }
 
@@ -57,6 +59,9 @@ impl Alternative {
             runs: summary.replications,
             rate_basis: summary.rate_basis,
             problem: summary.problem,
+            has_false_positives: FALSE_POSITIVES
+                .iter()
+                .any(|column| summary.estimate(column.metric).is_some_and(|all| all.value > 0.0)),
             estimates: estimates.into(),
         }
     }
@@ -105,6 +110,9 @@ impl Alternatives {
         let false_positives = self.false_positives();
         let wrong = match self.range(false_positives).as_deref() {
             None => return self.problems_sentence().unwrap_or_default(),
+            Some("0") if self.working().any(|one| one.has_false_positives) => {
+                "false positives are too rare for more than an upper limit".to_owned()
+            }
             Some("0") => "no false positives were seen".to_owned(),
             Some(range) => format!(
                 "there are {range} {}{}",
@@ -144,11 +152,15 @@ impl Alternatives {
         PROBLEMS.iter().filter(|problem| self.all.iter().any(|one| one.mark() == problem.mark))
     }
 
+    fn working(&self) -> impl Iterator<Item = &Alternative> {
+        self.all.iter().filter(|one| one.problem.is_none())
+    }
+
     /// The lowest and the highest value of the alternatives that work.
     fn range(&self, column: Column) -> Option<String> {
-        let working = self.all.iter().filter(|one| one.problem.is_none());
-        let mut values =
-            Vec::from_iter(working.filter_map(|one| Some((one, one.estimate(column.metric)?))));
+        let mut values = Vec::from_iter(
+            self.working().filter_map(|one| Some((one, one.estimate(column.metric)?))),
+        );
         sort_by_number(&mut values, |(_, estimate)| estimate.value);
         Some(range_text([values.first()?, values.last()?].map(|(one, estimate)| {
             one.rate_basis

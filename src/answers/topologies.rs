@@ -88,7 +88,7 @@ impl TopologiesReport<'_> {
             "{start} topology aims at your median detection time of {time}, and at twice that."
         )];
 
-        if !shown.has_any(shown.false_positives().metric) {
+        if !shown.all.iter().any(|one| one.has_false_positives) {
             let needs_faults = "No row has a false positive: the scenario needs faults to tell \
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());
