@@ -119,7 +119,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
     let (kinds, losses) = ("topology.kind=pull,gossip", "network.loss=0,0.1");
     let (intervals, timeouts) = ("topology.interval=500ms,1s", "detector.timeout=3s,9s");
     for (axes, lines, last_name, last_panel) in [
-        (&[timeouts][..], 1, "", ""),
+        (&[timeouts][..], 1, "centralized", ""),
         (&[intervals, timeouts], 2, "interval 1s", ""),
         (&[timeouts, intervals], 2, "interval 1s", ""),
         (&[timeouts, kinds], 2, "gossip", ""),

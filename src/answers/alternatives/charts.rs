@@ -155,7 +155,7 @@ impl<'a> Layout<'a> {
     fn group(&self, one: &Alternative) -> String {
         let name = name_of(self.colour, one);
         match self.colour.map(|key| key.name.as_str()) {
-            _ if self.x.is_some() => name,
+            Some(_) if self.x.is_some() => name,
             Some("detector" | "latency") => name.split(' ').take(1).collect(),
             _ => one.topology.to_owned(),
         }
