@@ -16,7 +16,7 @@ pub(crate) struct Problem {
 }
 
 /// Causes come before their consequences, because a row only names its first problem.
-pub(super) static PROBLEMS: [Problem; 6] = [
+pub(super) static PROBLEMS: [Problem; 7] = [
     Problem {
         mark: "overload",
         meaning: "a node gets more messages than it can handle",
@@ -37,7 +37,8 @@ pub(super) static PROBLEMS: [Problem; 6] = [
         meaning: "nodes are restarted again before they are back",
         applies: |_, results| results.total(Metric::RepeatedRestarts) > 0.0,
     },
-    Problem {
+    Problem { mark: "split brain", meaning: "two leaders accept writes at the same time", applies: |_, results| results.total(Metric::ConflictingWrites) > 0.0, },
+Problem {
         mark: "stuck down",
         meaning: "living nodes stay marked down",
         applies: |_, results| results.total(Metric::StuckDown) > 0.0,

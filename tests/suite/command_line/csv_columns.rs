@@ -186,3 +186,17 @@ fn out_with_the_name_of_a_csv_file_writes_only_that_and_replaces_it_only_on_requ
         assert_eq!(fs::read_dir(&folder).expect("a folder").count(), 1, "{command}");
     }
 }
+
+#[test]
+fn a_row_that_does_not_work_names_its_problem() {
+    for (arguments, problem) in [
+        ("fencing", ""),
+        ("fencing --set actions={fail_over={after='1s'}}", "split brain"),
+        ("cascade", "collapse"),
+        ("kubernetes-liveness --nodes 5 --set cluster.startup=45s", "restart loop"),
+    ] {
+        let command = format!("run {arguments} --replications 2 --format csv");
+        let rows = CsvTable::parse(&hbsim_ok(&Vec::from_iter(command.split(' '))).stdout);
+        assert_eq!(rows.column("problem"), [problem], "{arguments}");
+    }
+}
