@@ -14,7 +14,7 @@ fn the_table_has_a_row_for_each_scenario() {
         assert!(table.contains(words), "{words}\n{table}");
     }
     for detector in ["timeout", "misses", "phi-normal", "chen", "bertier", "percentile"] {
-        for words in [" 40 ", "B/s", "digest "] {
+        for words in [" 40           0 ", "B/s", "digest "] {
             let has_row =
                 table.lines().any(|line| line.starts_with(detector) && line.contains(words));
             assert!(has_row, "{detector} {words}\n{table}");

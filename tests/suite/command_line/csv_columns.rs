@@ -200,3 +200,20 @@ fn a_row_that_does_not_work_names_its_problem() {
         assert_eq!(rows.column("problem"), [problem], "{arguments}");
     }
 }
+
+#[test]
+fn a_swept_parameter_does_not_take_the_name_of_a_core_column() {
+    let rows = table("sweep consul-check --sweep timeout=2s,3s");
+    assert_eq!(rows.column("swept_timeout_s"), ["2", "3"]);
+    assert_eq!(rows.column("timeout_s"), ["12", "13"]);
+}
+
+#[test]
+fn a_table_never_replaces_the_scenario() {
+    let (file, scenario) =
+        (scratch("csv-input").join("mine.csv"), hbsim_ok(&["show", "first"]).stdout);
+    fs::write(&file, &scenario).expect("the file can be written");
+    let output = hbsim(&["run", utf8(&file), "--out", utf8(&file), "--replace"]);
+    assert!(output.stderr.contains("the scenario reads it"), "{}", output.stderr);
+    assert_eq!(fs::read_to_string(&file).expect("the file exists"), scenario);
+}
