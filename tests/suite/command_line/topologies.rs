@@ -267,3 +267,15 @@ fn a_minority_becomes_the_majority_when_the_others_crash() {
     );
     assert_eq!(CsvTable::parse(&output.stdout).first().number("detection_s_max"), Some(40.0));
 }
+
+#[test]
+fn a_detection_time_that_no_timeout_gives_is_marked() {
+    let closed = [
+        "--set",
+        "network={transport='tcp',on_disconnect='suspect'}",
+        "--set",
+        "faults.0.connections=refused",
+    ];
+    let rows = table(&[&closed[..], &["--topologies", "centralized"]].concat());
+    assert_eq!(rows.column("unmatched"), ["", "", "nearest"]);
+}
