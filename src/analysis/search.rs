@@ -22,8 +22,8 @@ pub(crate) struct Found<T> {
 }
 
 impl Search<'_> {
-    /// The closest of the timeouts that were tried. `measure` returns the time, which can be
-    /// infinite, and whatever else the caller wants to keep.
+    /// The first timeout that was tried and is as close as any other, within the tolerance.
+    /// `measure` returns the time, which can be infinite, and whatever the caller wants to keep.
     pub(crate) fn run<T>(
         &self,
         mut guess: f64,
@@ -55,8 +55,10 @@ impl Search<'_> {
             tried.push((excess, found));
         }
 
-        let closest = tried.into_iter().min_by(|one, other| one.0.abs().total_cmp(&other.0.abs()));
-        Ok(closest.expect("there is a timeout").1)
+        // Otherwise noise would choose among timeouts that have about the same time.
+        let closest = tried.iter().map(|(excess, _)| excess.abs()).fold(f64::INFINITY, f64::min);
+        tried.retain(|(excess, _)| excess.abs() <= closest + self.tolerance * self.goal);
+        Ok(tried.remove(0).1)
     }
 }
 
@@ -76,12 +78,13 @@ mod tests {
 
     #[test]
     fn it_finds_the_closest_timeout_in_few_steps() {
-        let cases: [(&str, Time, f64, bool, usize); 7] = [
+        let cases: [(&str, Time, f64, bool, usize); 8] = [
             ("the guess is right", |timeout| timeout - 30.0, 20.0, true, 1),
             ("an offset", |timeout| timeout + 3.0, 20.0, true, 2),
             ("another slope", |timeout| 4.0 * timeout, 20.0, true, 3),
             ("always too slow", |timeout| timeout + 30.0, 31.0, false, 2),
             ("always too fast", |timeout| timeout / 10.0, 10.0, false, 3),
+            ("hardly any effect", |timeout| 30.0 + timeout / 400.0, 30.125, false, 3),
             ("in steps", |timeout| 7.0 * (timeout / 7.0).ceil(), 21.0, false, MAX_STEPS),
             (
                 "never detected",
