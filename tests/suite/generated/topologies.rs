@@ -28,7 +28,7 @@ fn plain_runs_repeat_each_row_in_many_more_scenarios() {
 #[ignore = "long: run by .ci/all"]
 #[expect(clippy::print_stdout, reason = "the share is worth knowing if the test passes, too")]
 fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_another_seed() {
-    let moves = for_each_scenario(0..24, Generated::anywhere, |generated| {
+    let moves = for_each_scenario(0..48, Generated::anywhere, |generated| {
         moves_of_timeouts(&generated.text()).unwrap_or_default()
     })
     .concat();
@@ -56,7 +56,12 @@ fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
         table(&format!("compare - --topologies --replications {runs} --seed {seed}"))
             .filter(|rows| rows.first().number("crashes") >= Some(100.0))
     };
-    let (one, other) = (compared(1)?, compared(2)?);
+
+    // If nodes restart in a loop or stay marked down, the median hardly follows the timeout. Very
+    // different timeouts then match it, and the row says that it does not work.
+    let works =
+        |rows: &CsvTable| !["restart loop", "stuck down"].contains(&rows.first().text("problem"));
+    let (one, other) = (compared(1).filter(works)?, compared(2)?);
     let moves = |column| {
         one.rows().zip(other.rows()).map(move |(one, other)| {
             Some((other.number(column)? / one.number(column)? - 1.0).abs())
