@@ -37,8 +37,12 @@ pub(super) static PROBLEMS: [Problem; 7] = [
         meaning: "nodes are restarted again before they are back",
         applies: |_, results| results.total(Metric::RepeatedRestarts) > 0.0,
     },
-    Problem { mark: "split brain", meaning: "two leaders accept writes at the same time", applies: |_, results| results.total(Metric::ConflictingWrites) > 0.0, },
-Problem {
+    Problem {
+        mark: "split brain",
+        meaning: "two leaders accept writes at the same time",
+        applies: |_, results| results.total(Metric::ConflictingWrites) > 0.0,
+    },
+    Problem {
         mark: "stuck down",
         meaning: "living nodes stay marked down",
         applies: |_, results| results.total(Metric::StuckDown) > 0.0,
