@@ -1,7 +1,7 @@
 //! What the tests of hbsim need beyond the public API. It can change in any version.
 
 pub use crate::analysis::runner::{Journal, encode_block, is_plausible};
-pub use crate::analysis::sampling::sample_together;
+pub use crate::analysis::sampling::sample_rate;
 pub use crate::analysis::single_run::{run_alone, run_in_detail, run_together, simulate_scenarios};
 pub use crate::analysis::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
 pub use crate::answers::formats::chart::{

@@ -1,9 +1,46 @@
-//! Finds the timeout at which a measured time comes closest to a goal.
+//! The one search for a timeout, for `tune`, `why` and `compare --topologies`.
 
 use crate::base::error::Error;
 
 /// Halving alone gets through 500 timeouts in this many steps. Most searches need two.
 const MAX_STEPS: usize = 10;
+
+/// The position of the first of these ascending values that is large enough; their number if none
+/// is. `excess_at` says by how much a result lies above its goal. An excess of zero ends the
+/// search.
+pub(crate) fn boundary(
+    values: &[f64],
+    mut guess: f64,
+    mut excess_at: impl FnMut(usize) -> Result<f64, Error>,
+) -> Result<usize, Error> {
+    let (mut open, mut tried) = (0..values.len(), Vec::new());
+    while !open.is_empty() {
+        let mut position = open.start + nearest(&values[open.clone()], guess);
+        if let (Some((last, _)), false) = (tried.last(), guess.is_finite()) {
+            // Long timeouts take long to simulate, so a blind step at most doubles the value.
+            position =
+                position.min(values.partition_point(|value| *value < 2.0 * last)).max(open.start);
+        }
+
+        let (value, excess) = (values[position], excess_at(position)?);
+        if excess == 0.0 {
+            return Ok(position);
+        }
+        open = if excess < 0.0 { position + 1..open.end } else { open.start..position };
+
+        // Until two results say otherwise, a second more of timeout costs a second.
+        let slope = tried.last().map_or(1.0, |(last, before)| (excess - before) / (value - last));
+        let can_aim = slope > 0.0 && slope.is_finite() && tried.len() < MAX_STEPS;
+        guess = if can_aim { value - excess / slope } else { f64::NAN };
+        tried.push((value, excess));
+    }
+    Ok(open.start)
+}
+
+/// The excess of a trial that only says whether a value is large enough.
+pub(crate) fn side(is_enough: bool) -> f64 {
+    if is_enough { f64::INFINITY } else { f64::NEG_INFINITY }
+}
 
 /// A search for a time that grows with the timeout. All times are in seconds.
 pub(crate) struct Search<'a> {
@@ -26,34 +63,21 @@ impl Search<'_> {
     /// `measure` returns the time, which can be infinite, and whatever the caller wants to keep.
     pub(crate) fn run<T>(
         &self,
-        mut guess: f64,
+        guess: f64,
         mut measure: impl FnMut(f64) -> Result<(f64, T), Error>,
     ) -> Result<Found<T>, Error> {
-        let mut open = self.timeouts;
         let mut tried: Vec<(f64, Found<T>)> = Vec::new();
-        while !open.is_empty() && tried.len() < MAX_STEPS {
-            let position = nearest(open, guess);
-            let timeout = open[position];
+        boundary(self.timeouts, guess, |position| {
+            let timeout = self.timeouts[position];
             let (time, result) = measure(timeout)?;
             let excess = time - self.goal;
-            let found = Found {
-                timeout,
-                is_within_tolerance: excess.abs() <= self.tolerance * self.goal,
-                result,
-            };
-            if found.is_within_tolerance {
-                return Ok(found);
+            let is_within_tolerance = excess.abs() <= self.tolerance * self.goal;
+            if is_within_tolerance {
+                tried.clear();
             }
-
-            // Until two results say otherwise, a second more of timeout costs a second.
-            let slope = tried
-                .last()
-                .map_or(1.0, |(before, last)| (excess - before) / (timeout - last.timeout));
-            guess =
-                if slope > 0.0 && slope.is_finite() { timeout - excess / slope } else { f64::NAN };
-            open = if excess < 0.0 { &open[position + 1..] } else { &open[..position] };
-            tried.push((excess, found));
-        }
+            tried.push((excess, Found { timeout, is_within_tolerance, result }));
+            Ok(if is_within_tolerance || tried.len() == MAX_STEPS { 0.0 } else { excess })
+        })?;
 
         // Otherwise noise would choose among timeouts that have about the same time.
         let closest = tried.iter().map(|(excess, _)| excess.abs()).fold(f64::INFINITY, f64::min);

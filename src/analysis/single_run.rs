@@ -50,18 +50,15 @@ pub fn run_together(
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
 
-/// The same for a run with its own faults and its own duration.
+/// Simulates a run with its own faults and its own duration.
 pub(super) fn run_planned(
-    scenarios: &[&Scenario],
+    scenario: &Scenario,
     setup: &RunSetup<'_>,
     control: &RunControl,
-) -> Option<Vec<RunRecord>> {
-    let results = start_engine(scenarios, None, setup, control)?;
-    let record = |result| {
-        let counted_time = setup.end - setup.count_from;
-        RunRecord::new(0, result, counted_time, setup.cluster.nodes(), PossibleEvents::default())
-    };
-    Some(results.into_iter().map(record).collect())
+) -> Option<EngineOutput> {
+    // Nobody knows how many will follow, so each adds its own work to the progress.
+    control.plan(1);
+    start_engine(&[scenario], None, setup, &control.with_work(1))?.pop()
 }
 
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.

@@ -6,19 +6,20 @@
 //! `variant` gives the scenario another topology. Short runs with many crashes then find its
 //! timeout cheaply. Plain runs give the results, and correct the timeout if they disagree.
 
+mod short_runs;
 mod variant;
 
 pub(crate) use variant::Variant;
 
 use super::search::Search;
-use super::tuning::FailureExperiment;
 use crate::analysis::cell::CellResult;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::protocol::cluster::NodeRole;
-use crate::model::faults::{Failure, FaultConfig};
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric, Statistic};
 use crate::model::scenario::Scenario;
+use short_runs::short_runs;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
 /// problem.
@@ -35,8 +36,6 @@ const TOLERANCE: f64 = 0.05;
 /// The short runs aim closer, which leaves room for the noise of the plain runs.
 const SHORT_RUN_TOLERANCE: f64 = 0.02;
 
-/// The short runs have enough crashes for a median within a few percent.
-const SHORT_RUN_CRASHES: u64 = 200;
 /// Without a node, they last this many times as long, so that a slow detection does not count as
 /// none.
 const LONGER_WITH_DEAD_NODE: f64 = 2.0;
@@ -221,17 +220,6 @@ struct Proposal<'a> {
     variant: &'a Variant,
     factor: f64,
     timeout: f64,
-}
-
-/// Other faults hardly move a median, but would need long runs to occur.
-fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
-    let experiment = FailureExperiment {
-        failure: Failure::Crash,
-        count: SHORT_RUN_CRASHES,
-        longer_by,
-        statistic: Statistic::Quantile(0.5),
-    };
-    experiment.in_scenario(&Scenario { faults: Vec::new(), conditions: None, ..scenario.clone() })
 }
 
 fn median(result: &CellResult) -> f64 {

@@ -4,7 +4,7 @@ use super::Summary;
 use crate::base::statistics::{Bounds, Estimate};
 use crate::base::units::numbers::{
     counted, format_number, how_often_at_most, how_often_with_digits, round_to_two_digits,
-    round_with,
+    round_with, short_duration,
 };
 use crate::model::metrics::{LongTermRate, Metric, RateSource};
 use crate::model::scenario::Scenario;
@@ -82,12 +82,44 @@ pub(super) fn is_only_limit(rate: Bounds) -> bool {
 
 /// How often the cluster has a false positive, and why.
 pub(super) fn rate_sentence(scenario: &Scenario, rate: &LongTermRate) -> String {
-    let sentence = format!(
-        "The cluster has a false positive {} {}.",
-        RateBasis::of(scenario).how_often(rate.in_days(1.0)),
-        scenario.conditions_text()
-    );
+    let sentence = format!("The cluster has {}.", rate_clause(scenario, rate));
     [sentence].into_iter().chain(causes_sentence(scenario, rate, "")).collect::<Vec<_>>().join(" ")
+}
+
+/// `a false positive about once in 3 days in a cloud zone`. If it may be far too low, it says why.
+pub(super) fn rate_clause(scenario: &Scenario, rate: &LongTermRate) -> String {
+    let how_often = RateBasis::of(scenario).how_often(rate.in_days(1.0));
+    let is_beyond_reach =
+        rate.no_coincidence_in_s.is_some_and(|seconds| seconds * rate.per_s.value < 1.0);
+    format!(
+        "a false positive {how_often} {}{}",
+        scenario.conditions_text(),
+        if is_beyond_reach { scope_of(rate) } else { "" }
+    )
+}
+
+/// The end of a sentence about a rate that may lack coincidences.
+pub(super) fn scope_of(rate: &LongTermRate) -> &'static str {
+    match (rate.no_coincidence_in_s, rate.has_weighted_losses) {
+        (None, _) => "",
+        (Some(_), false) => " (shown for single faults)",
+        (Some(_), true) => " (shown for single faults and packet loss)",
+    }
+}
+
+/// How far the search for coincidences reaches, if it found none.
+pub(super) fn reach_sentence(rate: &LongTermRate) -> Option<String> {
+    let rarer = if rate.has_weighted_losses {
+        "are only included for lost packets and short faults of one node"
+    } else {
+        "are not included"
+    };
+    let seconds = rate.no_coincidence_in_s?;
+    let time = match (seconds / 86_400.0).floor() {
+        0.0 => format!("{} of plain runs", short_duration(seconds)),
+        days => counted(days, "simulated day"),
+    };
+    Some(format!("Coincidences: none in {time}; rarer ones {rarer}."))
 }
 
 /// The main causes, unless the rate is negligible.
@@ -159,17 +191,13 @@ pub(super) fn rate_fact(scenario: &Scenario, rate: &LongTermRate) -> String {
     format!("{figure} in the cluster, from {}", source_text(rate))
 }
 
-/// `1200 sampled faults`, and the extrapolation if it matters.
+/// `1200 sampled faults`, and how far the search for coincidences reaches.
 fn source_text(rate: &LongTermRate) -> String {
     let RateSource::Sampled { faults, .. } = rate.source else {
         return "these runs, which contradict fault sampling".to_owned();
     };
-    let extrapolation = if rate.extrapolated_per_s > 0.1 * rate.per_s.value {
-        " and an extrapolation of chance losses"
-    } else {
-        ""
-    };
-    format!("{}{extrapolation}", counted(faults as f64, "sampled fault"))
+    let reach = reach_sentence(rate).map_or(String::new(), |sentence| format!(". {sentence}"));
+    counted(faults as f64, "sampled fault") + &reach
 }
 
 /// An estimate for tables and charts. A sampled rate is shown as an upper limit if it is

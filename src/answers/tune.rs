@@ -2,159 +2,467 @@
 
 mod data;
 mod table;
-mod trade_off;
 
-pub(crate) use data::write_tuning;
-
-use super::charts::{error_bar, number_axis};
+use super::charts::{number_axis, round_for_chart, time_axis};
 use super::long_term::{
-    ESTIMATED, RateBasis, at_once_sentence, causes_sentence, caveats, rate_sentence,
+    ESTIMATED, at_once_sentence, causes_sentence, rate_clause, reach_sentence, scope_of,
 };
 use super::setup::{evidence_text, list_text};
-use crate::analysis::tuning::{Advice, Candidate, CascadeRisk, GoalKind, Tuning};
-use crate::answers::formats::chart::{Chart, Drawing};
+use crate::analysis::tuning::{Breakdown, CascadeRisk, GoalKind, Review, Setting, Tuning};
+use crate::answers::formats::chart::{Chart, Curve, Drawing};
 use crate::answers::formats::{Block, Report, Section};
-use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
-use crate::model::faults::Failure;
-use crate::model::metrics::{Disturbance, LongTermRate, Statistic};
+use crate::model::detectors::in_one_unit;
+use crate::model::metrics::NodeFault;
 use crate::model::scenario::Scenario;
-use table::{comparison, rate_text, times_of};
 
 const HOW_TO_ADD_GOALS: &str =
     "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
-const RESTART_LOOP: &str = "Warning: a node that is restarted is killed again before it is back. \
-    Give it more time to start, as with a longer initial delay.";
-/// A rate in other conditions needs a reason if it differs by this factor.
-const LARGE_DIFFERENCE: f64 = 10.0;
 
-/// The result of a search.
-pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
-    let scenario = &tuning.scenario;
-    let mut overview = Vec::new();
-    if tuning.advice == Advice::Change && !lacks_settings(scenario) {
-        overview.push(Block::Code(lines_of_advice(tuning).join("\n")));
-    }
-    overview.push(Block::Table(comparison(tuning)));
-    let paragraphs = if tuning.meets_goals() { vec![remarks(tuning)] } else { options(tuning) };
-    overview.extend(paragraphs.into_iter().filter(|text| !text.is_empty()).map(Block::Paragraph));
-    overview.extend(
-        scenario
-            .conditions
-            .iter()
-            .flat_map(|conditions| &conditions.notes)
-            .cloned()
-            .map(Block::Note),
-    );
-    let nodes = counted(scenario.cluster().members.into(), "node");
-    // The headline has named the evidence if it is the reason for a margin.
-    let evidence = if margin_sentence(tuning).is_some() && !scenario.is_measured() {
-        String::new()
-    } else {
-        evidence_text(scenario)
-    };
-    Report {
-        title: scenario.name.clone(),
-        question: "Are the interval and the timeout good?".to_owned(),
-        answer: answer(tuning),
-        setup: format!("Scenario {} with {nodes}.{evidence}", scenario.name),
-        overview,
-        details: vec![
-            Section::new("The trade-off", trade_off::chart(tuning).map(Block::Chart)),
-            Section::new("Causes of false positives", chart(tuning).map(Block::Chart)),
-        ],
-        // The playground has fields for the goals, and shows no footer.
-        footer: Vec::from_iter((tuning.goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
-        warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
-            .filter(|notes| notes.len() > 1)
-            .unwrap_or_default(),
-        missed_goal: !tuning.meets_goals(),
-        data: data::table(tuning),
-        ..Report::default()
-    }
-    .with_object(&data::object(tuning))
+/// The result of a search, and what else was tried with the chosen setting.
+pub(crate) struct TuningReport<'a> {
+    pub tuning: &'a Tuning,
+    /// The complete scenario with that setting.
+    pub scenario: &'a Scenario,
+    pub cascade: Option<CascadeRisk>,
+    /// Whether stalls stop the heartbeats only because the scenario does not say otherwise.
+    pub assumes_worse_stall: bool,
+    /// How many trials stand behind a survived length.
+    pub trials: usize,
+    pub curves: Vec<HarmCurve>,
 }
 
-fn answer(tuning: &Tuning) -> String {
-    let Tuning { chosen, goals, scenario, .. } = tuning;
-    let conditions = scenario.conditions_text();
-    let all_goals = match goals.count() {
-        1 => "the goal",
-        2 => "both goals",
-        _ => "all goals",
-    };
-    let missed = chosen.misses(goals);
-    let mut sentences = vec![match tuning.advice {
-        Advice::Keep if goals.count() == 0 => review(tuning),
-        Advice::Keep if !scenario.ignored_settings().is_empty() => {
-            format!("Your settings meet {all_goals} {conditions}, as far as they are simulated.")
+/// Lengths of a fault, each with the share of the trials that did harm.
+pub(crate) struct HarmCurve {
+    pub fault: NodeFault,
+    pub points: Vec<[f64; 2]>,
+}
+
+impl TuningReport<'_> {
+    pub(crate) fn report(&self) -> Report {
+        let (Tuning { goals, meets_goals, chosen, .. }, scenario) = (self.tuning, self.scenario);
+        let mut overview = Vec::new();
+        if *meets_goals && self.is_changed() && !lacks_settings(scenario) {
+            overview.push(Block::Code(self.lines_to_paste(chosen).join("\n")));
         }
-        Advice::Keep
-            if chosen.setting.known_problems().is_empty()
-                && tuning.cascade.is_none()
-                && !chosen.detection.has_restart_loop =>
-        {
-            format!("Keep your settings. They meet {all_goals} {conditions}.")
+        overview.extend([self.goals_table(), self.faults_table()].map(Block::Table));
+        for sentences in [self.options(), self.about_rate()] {
+            overview.extend((!sentences.is_empty()).then(|| Block::Paragraph(sentences.join(" "))));
         }
-        Advice::Keep => format!("Your settings meet {all_goals} {conditions}."),
-        Advice::Change => {
-            let start = if for_stall(tuning).is_some() {
-                "If the process is paused or cut off, use"
-            } else {
-                "Use"
-            };
+        overview.push(Block::Note(self.limits().join(" ")));
+        overview.extend(
+            scenario
+                .conditions
+                .iter()
+                .flat_map(|conditions| &conditions.notes)
+                .cloned()
+                .map(Block::Note),
+        );
+
+        let nodes = counted(scenario.cluster().members.into(), "node");
+        Report {
+            title: scenario.name.clone(),
+            question: "Are the interval and the timeout good?".to_owned(),
+            answer: self.answer(),
+            setup: format!(
+                "Scenario {} with {nodes}, {}.{}",
+                scenario.name,
+                scenario.conditions_text(),
+                evidence_text(scenario)
+            ),
+            overview,
+            details: vec![Section::new("Longer faults", self.harm_chart().map(Block::Chart))],
+            // The playground has fields for the goals, and shows no footer.
+            footer: Vec::from_iter((goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
+            warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
+                .filter(|notes| notes.len() > 1)
+                .unwrap_or_default(),
+            missed_goal: !meets_goals,
+            data: self.data_table(),
+            ..Report::default()
+        }
+        .with_object(&self.object())
+    }
+
+    fn is_changed(&self) -> bool {
+        !self.tuning.chosen.setting.assignments.is_empty()
+    }
+
+    /// Two sentences, and then the warnings that can change them.
+    fn answer(&self) -> String {
+        let Tuning { goals, meets_goals, chosen, current, excluded, .. } = self.tuning;
+        let warnings = self.warnings();
+        let breakdown = current.breakdown.map(|breakdown| {
             format!(
-                "{start} {}. That meets {all_goals} {conditions}.",
-                changes_text(tuning, chosen)
+                "Your {}settings do not work: {}.",
+                if *meets_goals { "present " } else { "" },
+                self.breakdown_text(breakdown)
             )
-        }
-        Advice::CheckFailed if goals.count() == 0 => {
-            format!("Your settings do not work {conditions}.")
-        }
-        Advice::CheckFailed => {
-            format!("Your settings are not shown to {} {conditions}.", goals_text(tuning, &missed))
-        }
-        Advice::NoSetting => {
-            let named = if missed == [GoalKind::Detection] { &missed[..] } else { &GoalKind::ALL };
-            let which = match &tuning.excluded {
-                Some(other) if other.setting.is_advisable => "setting within the limits of --keep",
+        });
+
+        let verdict = if goals.count() == 0 {
+            breakdown.is_none().then(|| self.review_sentences())
+        } else if !meets_goals {
+            let which = match excluded {
+                Some(other) if other.setting.warnings().is_empty() => {
+                    "setting within the limits of --keep"
+                }
                 Some(_) => "advisable setting",
                 None => "setting",
             };
-            format!("No {which} is shown to {} {conditions}.", goals_text(tuning, named))
+            Some(format!("No {which} is shown to {}.", self.goals_text()))
+        } else if self.is_changed() {
+            Some(format!(
+                "Use {}. That meets {}.",
+                self.changes_text(chosen),
+                self.met_goals_text()
+            ))
+        } else if warnings.is_empty() {
+            Some(format!("Keep your settings. They meet {}.", self.met_goals_text()))
+        } else {
+            Some(format!("Your settings meet {}.", self.met_goals_text()))
+        };
+        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings)).join(" ")
+    }
+
+    fn review_sentences(&self) -> String {
+        let review = &self.tuning.current;
+        let mut survived = Vec::new();
+        for (fault, length) in review.survived.iter().filter(|(_, length)| length.is_finite()) {
+            survived.push(match length {
+                0.0 => format!("no {}", noun(*fault).rsplit(' ').next().unwrap_or_default()),
+                _ => format!("{} of {}", noun(*fault), format_seconds(*length)),
+            });
         }
-    }];
-    sentences.extend(tuning.cascade.map(cascade_warning));
-    sentences.extend(chosen.detection.has_restart_loop.then(|| RESTART_LOOP.to_owned()));
-    if tuning.is_cut_short {
-        sentences.push(
-            "The search ended early to save time; with fewer nodes, it tries more.".to_owned(),
-        );
+        if survived.is_empty() {
+            survived.push("every fault that was tried".to_owned());
+        }
+
+        let detection = match review.detection.value {
+            f64::INFINITY => "Some failures are never detected".to_owned(),
+            time => format!("A failed node is detected within {} (p99)", short_duration(time)),
+        };
+        let rate = review.rate.as_ref().map_or(String::new(), |rate| {
+            format!(", and the cluster has {}", rate_clause(self.scenario, rate))
+        });
+        format!(
+            "{detection}{rate}. A node survives {}.",
+            list_text(&Vec::from_iter(survived.iter().map(String::as_str)))
+        )
     }
-    sentences.extend(not_working_sentence(tuning));
-    if tuning.advice == Advice::Change && goals.detection.is_none() {
-        sentences.push(detection_sentence(tuning));
+
+    fn breakdown_text(&self, breakdown: Breakdown) -> String {
+        match breakdown {
+            Breakdown::NoLeader(share) => format!(
+                "there is no leader for {} of the time, even without faults",
+                percent(share)
+            ),
+            Breakdown::MarkedDown(share) => format!(
+                "a node is marked down for {} of the time, even without faults",
+                percent(share)
+            ),
+            Breakdown::Undetected(_, share)
+                if self.scenario.topology_properties().elects_leader =>
+            {
+                format!(
+                    "no leader is elected after {} of the crashes of the leader",
+                    percent(share)
+                )
+            }
+            Breakdown::Undetected(NodeFault::Kill, share) => {
+                format!("{} of the killed processes are never detected", percent(share))
+            }
+            Breakdown::Undetected(_, share) => {
+                format!("{} of the crashes are never detected", percent(share))
+            }
+            Breakdown::RestartLoop => {
+                "restarts loop, because a node is killed again before it has started".to_owned()
+            }
+        }
     }
-    match for_stall(tuning).map(|candidate| stall_sentence(tuning, candidate)) {
-        Some(sentence) if tuning.meets_goals() => sentences.insert(0, sentence),
-        sentence => sentences.extend(sentence.or_else(|| assumption_about_stalls(tuning))),
+
+    /// `both goals`, and how far that was shown.
+    fn met_goals_text(&self) -> String {
+        let Tuning { goals, chosen, .. } = self.tuning;
+        let mut text = match goals.count() {
+            1 => "the goal",
+            2 => "both goals",
+            _ => "all goals",
+        }
+        .to_owned();
+        if let Some(rate) = goals.false_positives.and(chosen.rate.as_ref()) {
+            text += &format!(" {}{}", self.scenario.conditions_text(), scope_of(rate));
+        }
+
+        let [detection, survival] =
+            [GoalKind::Detection, GoalKind::Survival].map(|kind| chosen.shortfall(kind, goals));
+        let margins =
+            [detection.map(|factor| 1.0 - factor), survival.map(|factor| 1.0 / factor - 1.0)];
+        match margins.into_iter().flatten().reduce(f64::min) {
+            Some(margin) if (margin as f32) < goals.margin as f32 => {
+                text + &format!(", but with a margin below {}", percent(goals.margin))
+            }
+            Some(_) if self.is_changed() => {
+                text + &format!(", with a margin of {}", percent(goals.margin))
+            }
+            _ => text,
+        }
     }
-    sentences.extend(margin_sentence(tuning));
-    if tuning.advice != Advice::NoSetting {
-        sentences.extend(
-            chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")),
-        );
+
+    /// What the goals ask for: `detect a failure within 30 s (p99) and survive 10 s`.
+    fn goals_text(&self) -> String {
+        let goals = self.tuning.goals;
+        let texts = [
+            goals.detection.map(|goal| {
+                format!(
+                    "detect a failure within {} ({})",
+                    format_seconds(goal.limit.seconds()),
+                    goal.label()
+                )
+            }),
+            goals.survival.map(|goal| {
+                format!(
+                    "survive {} of {}",
+                    goal.fault.map_or("faults", noun),
+                    format_seconds(goal.length.seconds())
+                )
+            }),
+            goals
+                .messages
+                .map(|goal| format!("send less than {} a second", counted(goal.per_s, "message"))),
+            goals.false_positives.map(|goal| {
+                format!(
+                    "have less than {} per {} {}",
+                    counted(goal.limit, "false positive"),
+                    goal.unit(),
+                    self.scenario.conditions_text()
+                )
+            }),
+        ];
+        list_text(&Vec::from_iter(texts.iter().flatten().map(String::as_str)))
     }
-    sentences.extend(ignored_sentence(scenario));
-    if tuning.advice != Advice::Keep && goals.count() > 0 && lacks_settings(scenario) {
-        sentences.push("The real system has no settings for these values.".to_owned());
+
+    /// What speaks against the chosen setting, or limits what it promises.
+    fn warnings(&self) -> Vec<String> {
+        let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (self.tuning, self.scenario);
+        let mut warnings = Vec::from_iter(self.cascade.map(cascade_warning));
+        warnings
+            .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
+
+        let is_about_detection = goals.count() == 0 || goals.detection.is_some();
+        if *meets_goals
+            && is_about_detection
+            && chosen.detections[&NodeFault::Pause].undetected == 1.0
+        {
+            warnings.push("This check cannot see a frozen process.".to_owned());
+        }
+        if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Stall)) {
+            warnings.extend(self.assumption_about_stalls());
+        }
+        if !scenario.ignored_settings().is_empty() {
+            warnings.push(match &Vec::from_iter(scenario.notes_on_ignored_settings())[..] {
+                [note] => format!("{note}."),
+                _ => format!("Not simulated: {}.", scenario.ignored_settings().join(", ")),
+            });
+        }
+        if self.is_changed() && lacks_settings(scenario) {
+            warnings.push("The real system has no settings for these values.".to_owned());
+        }
+        warnings.extend(scenario.one_off_faults().map(|position| {
+            format!(
+                "This answer leaves out {}, which occurs only once.",
+                scenario.fault_name(position)
+            )
+        }));
+        warnings
     }
-    if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
-        sentences.extend(caveats(scenario, "This answer", scenario.one_off_faults()));
+
+    fn warnings_of(&self, Review { setting, .. }: &Review) -> Vec<String> {
+        let is_tight = setting.has_few_heartbeats(&self.tuning.current.setting);
+        setting
+            .warnings()
+            .into_iter()
+            .chain(is_tight.then(|| "the timeout covers fewer than 3 heartbeats".to_owned()))
+            .collect()
     }
-    // The detection time and what is survived need no estimates.
-    sentences.retain(|sentence| sentence != ESTIMATED || is_about_rates(tuning));
-    sentences.join(" ")
+
+    fn assumption_about_stalls(&self) -> Option<String> {
+        let text = if self.assumes_worse_stall {
+            "The scenario has no cluster.heartbeats_by, so a stall is taken to stop the heartbeats."
+        } else if self.scenario.stall_noticed_after().is_none() {
+            "Here heartbeats go on during a stall. If yours stop, it is a pause."
+        } else {
+            return None;
+        };
+        Some(text.to_owned())
+    }
+
+    /// What it would take to meet the goals.
+    fn options(&self) -> Vec<String> {
+        let Tuning { goals, meets_goals, faster, slower, excluded, .. } = self.tuning;
+        let mut options = Vec::new();
+        for other in [faster, slower, excluded]
+            .into_iter()
+            .flatten()
+            .filter(|one| !meets_goals && one.breakdown.is_none())
+        {
+            let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
+                GoalKind::Detection => {
+                    format!("a detection time of {}", short_duration(other.detection.high))
+                }
+                GoalKind::FalsePositives => format!(
+                    "false positives of up to {}",
+                    self.rate_text(
+                        other.false_positives(goals).map_or(0.0, |rate| rate.high),
+                        f64::ceil
+                    )
+                ),
+                GoalKind::Survival => format!("harm by faults above {}", self.cell(kind, other)),
+                GoalKind::Messages => format!("messages of {}", self.cell(kind, other)),
+            }));
+            options.push(match price.is_empty() {
+                true => format!("Option: {} would meet the goals.", self.changes_text(other)),
+                false => format!(
+                    "Option: accept {}, with {}.",
+                    price.join(" and "),
+                    self.changes_text(other)
+                ),
+            });
+            options.extend(
+                self.warnings_of(other).iter().map(|warning| format!("Warning: {warning}.")),
+            );
+        }
+        options
+    }
+
+    fn about_rate(&self) -> Vec<String> {
+        let Some(rate) = &self.tuning.chosen.rate else { return Vec::new() };
+        let sentences = [
+            causes_sentence(self.scenario, rate, " of false positives"),
+            at_once_sentence(self.scenario, rate),
+            reach_sentence(rate),
+        ];
+        sentences
+            .into_iter()
+            .flatten()
+            .chain(self.scenario.has_estimated_faults().then(|| ESTIMATED.to_owned()))
+            .collect()
+    }
+
+    /// What the table of faults rests on.
+    fn limits(&self) -> Vec<String> {
+        let mut limits = vec![format!(
+            "Survived: no harm in {} trials for each role, without packet loss.",
+            self.trials
+        )];
+        let cluster = self.scenario.cluster();
+        if cluster.monitors == 1 || cluster.globals == 1 {
+            limits.push("The death of the only monitor is not covered.".to_owned());
+        }
+        limits.extend(self.assumption_about_stalls().filter(|_| {
+            self.assumes_worse_stall
+                && self
+                    .tuning
+                    .goals
+                    .survival
+                    .is_none_or(|goal| goal.fault != Some(NodeFault::Stall))
+        }));
+        limits
+    }
+
+    /// The values in which a setting differs from the current one: `session.timeout.ms=38000`,
+    /// `a timeout of 9 s`.
+    fn changes_text(&self, Review { setting, .. }: &Review) -> String {
+        let before = &self.tuning.current.setting;
+        let changed = setting.scenario.parameters_unlike(&before.scenario);
+        let mut texts = Vec::from_iter(changed.filter_map(|(parameter, _)| parameter.assignment()));
+        if texts.is_empty() {
+            texts = times_in_words(setting);
+            texts.retain(|text| !times_in_words(before).contains(text));
+        }
+        match texts.is_empty() {
+            true if setting.assignments.is_empty() => "your settings".to_owned(),
+            true => setting.assignments.join(" and "),
+            false => list_text(&Vec::from_iter(texts.iter().map(String::as_str))),
+        }
+    }
+
+    /// The lines that change in the configuration of the real system, or else the options for
+    /// hbsim. The current setting has its whole configuration.
+    fn lines_to_paste(&self, Review { setting, .. }: &Review) -> Vec<String> {
+        let scenario = &setting.scenario;
+        let changed = scenario.parameters_unlike(&self.tuning.current.setting.scenario);
+        let mut lines = match setting.assignments.is_empty() {
+            true => scenario.lines_to_paste(),
+            false => scenario.lines_of(changed.map(|(parameter, _)| parameter)),
+        };
+        for set in &setting.assignments {
+            if !scenario.parameters.iter().any(|one| set.starts_with(&one.name)) {
+                lines.push(if set.contains('"') {
+                    format!("--set '{set}'")
+                } else {
+                    format!("--set {set}")
+                });
+            }
+        }
+        lines
+    }
+
+    fn harm_chart(&self) -> Option<Chart> {
+        let curve = |HarmCurve { fault, points }: &HarmCurve| Curve {
+            name: table::row_name(*fault).to_owned(),
+            points: points
+                .iter()
+                .map(|[length, share]| [*length, 100.0 * share].map(round_for_chart))
+                .collect(),
+            ..Curve::default()
+        };
+        (!self.curves.is_empty()).then(|| Chart {
+            title: "Harm against the length of a fault".to_owned(),
+            summary: "Each line begins at the survived length, and shows the worst role."
+                .to_owned(),
+            drawing: Drawing::Curves {
+                x: time_axis("length of the fault"),
+                y: number_axis("trials with harm (%)"),
+                curves: self.curves.iter().map(curve).collect(),
+                vertical_lines: Vec::new(),
+            },
+        })
+    }
+}
+
+/// What a sentence calls a fault.
+fn noun(fault: NodeFault) -> &'static str {
+    match fault {
+        NodeFault::Kill | NodeFault::DeadMachine => "a crash",
+        NodeFault::Pause => "a pause",
+        NodeFault::Stall => "a stall",
+        NodeFault::Outage => "an outage",
+        NodeFault::Start => "a start",
+    }
+}
+
+/// The times of a scenario without parameters. Another deadline is part of the timeout.
+fn times_in_words(setting: &Setting) -> Vec<String> {
+    let scenario = &setting.scenario;
+    let is_set = |key: &str| setting.assignments.iter().any(|set| set.starts_with(key));
+    let mut texts =
+        vec![format!("an interval of {}", format_seconds(setting.interval().seconds()))];
+    let others = Vec::from_iter(
+        scenario
+            .other_deadlines()
+            .filter(|(key, _)| is_set(key))
+            .map(|(key, value)| format!("{key}={}", in_one_unit(value))),
+    );
+    if others.is_empty() || others.len() < setting.assignments.len() {
+        texts.push(format!("a timeout of {}", format_seconds(scenario.stated_timeout().seconds())));
+    }
+    [texts, others].concat()
+}
+
+/// Whether it is a real system in which users can change nothing.
+fn lacks_settings(scenario: &Scenario) -> bool {
+    !scenario.evidence.is_empty() && scenario.parameters.is_empty()
 }
 
 fn cascade_warning(risk: CascadeRisk) -> String {
@@ -176,397 +484,4 @@ fn cascade_warning(risk: CascadeRisk) -> String {
          pause of {} at one node {effect}. Try {cures} or spare capacity.",
         short_duration(pause_s)
     )
-}
-
-/// Several notes would be too long for a headline. They are warnings beside it.
-fn ignored_sentence(scenario: &Scenario) -> Option<String> {
-    match &Vec::from_iter(scenario.notes_on_ignored_settings())[..] {
-        [] => None,
-        [note] => Some(format!("{note}.")),
-        _ => Some(format!("Not simulated: {}.", scenario.ignored_settings().join(", "))),
-    }
-}
-
-fn is_about_rates(Tuning { goals, .. }: &Tuning) -> bool {
-    goals.count() == 0 || goals.false_positives.is_some()
-}
-
-/// Whether it is a real system in which users can change nothing.
-fn lacks_settings(scenario: &Scenario) -> bool {
-    !scenario.evidence.is_empty() && scenario.parameters.is_empty()
-}
-
-/// Says why the margin is large, or that a setting lacks it.
-fn margin_sentence(tuning: &Tuning) -> Option<String> {
-    let Tuning { chosen, goals, scenario, .. } = tuning;
-    if !tuning.meets_goals() || goals.detection.is_none() && goals.survival.is_none() {
-        return None;
-    }
-    let (margin, is_changed) = (percent(goals.margin.share()), tuning.advice == Advice::Change);
-    let reason = match scenario.evidence.as_str() {
-        "" => "the scenario is not checked against a real system".to_owned(),
-        evidence => format!("the preset is {evidence}"),
-    };
-    match (chosen.has_margin(goals), scenario.is_measured()) {
-        (true, true) => None,
-        (false, true) => is_changed
-            .then(|| format!("It leaves less than {margin} of the detection goal as a margin.")),
-        (true, false) => {
-            is_changed.then(|| format!("It has a margin of {margin}, because {reason}."))
-        }
-        (false, false) => {
-            Some(format!("The margin is below {margin}. Test that, because {reason}."))
-        }
-    }
-}
-
-/// The setting for a stall, if it is not the chosen one.
-fn for_stall(Tuning { for_stall, chosen, .. }: &Tuning) -> Option<&Candidate> {
-    for_stall
-        .as_ref()
-        .filter(|for_stall| for_stall.setting.assignments != chosen.setting.assignments)
-}
-
-fn stall_sentence(tuning: &Tuning, candidate: &Candidate) -> String {
-    match candidate.setting.assignments.is_empty() {
-        true => "If only the application stalls, keep your settings.".to_owned(),
-        false => {
-            format!("If only the application stalls, use {}.", changes_text(tuning, candidate))
-        }
-    }
-}
-
-/// Whether heartbeats wait for the application is an assumption of the scenario. Users must check
-/// it, and can change it.
-fn assumption_about_stalls(tuning: &Tuning) -> Option<String> {
-    let text = match tuning.goals.survival?.disturbance {
-        Some(Disturbance::Stall)
-            if tuning.advice != Advice::Keep
-                && tuning.scenario.topology_properties().application_sends =>
-        {
-            "If another thread did the work, any stall would be survived."
-        }
-        _ if tuning.scenario.stall_noticed_after().is_some() => return None,
-        Some(Disturbance::Stall) => {
-            "This assumes that heartbeats go on during a stall. If it stops them, too, ask for a \
-             pause instead."
-        }
-        _ if tuning.depends_on_kind_of_fault() => {
-            "A stall of the application needs no change if its heartbeats go on."
-        }
-        _ => return None,
-    };
-    Some(text.to_owned())
-}
-
-/// Says so if the cluster does not even work without faults, with the user's setting or else with
-/// the nearest one.
-fn not_working_sentence(Tuning { current, chosen, .. }: &Tuning) -> Option<String> {
-    let candidates = [("your settings", current), ("the nearest setting", chosen)];
-    let (whose, Candidate { baseline, .. }) =
-        candidates.into_iter().find(|(_, one)| !one.baseline.works())?;
-    let (problem, share) = match baseline.leaderless > baseline.marked_down {
-        true => ("there is no leader", baseline.leaderless),
-        false => ("a node is marked down", baseline.marked_down),
-    };
-    Some(format!("With {whose}, {problem} for {} of the time even without faults.", percent(share)))
-}
-
-/// What the current setting delivers.
-fn review(tuning: &Tuning) -> String {
-    let risks = &tuning.current.risks;
-    let survived = |kind: Disturbance| {
-        let (with_article, seconds) = (kind.with_article(), risks.survival.of(Some(kind)));
-        let noun = with_article.rsplit(' ').next().unwrap_or_default();
-        match seconds {
-            0.0 => format!("not every short {noun}"),
-            f64::INFINITY => format!("any {noun}"),
-            _ => format!("{with_article} of {}", format_seconds(seconds)),
-        }
-    };
-    let is_known = |kind: &Disturbance| {
-        *kind != Disturbance::Stall || tuning.scenario.stall_noticed_after().is_some()
-    };
-    let survived: Vec<String> =
-        Disturbance::ALL.into_iter().filter(is_known).map(survived).collect();
-    format!(
-        "{} A node survives {}. {}",
-        detection_sentence(tuning),
-        list_text(&Vec::from_iter(survived.iter().map(String::as_str))),
-        rate_sentence(&tuning.scenario, &risks.false_positives)
-    )
-}
-
-fn detection_sentence(tuning: &Tuning) -> String {
-    let detection = &tuning.chosen.detection;
-    match detection.time.value {
-        f64::INFINITY => never_detected(tuning),
-        time if detection.failure == Failure::Hang => {
-            format!("A hung node is detected within {} (p99).", short_duration(time))
-        }
-        // The observer would die with the machine.
-        time if tuning.scenario.members.one_host => {
-            format!(
-                "A process that does not reply is detected within {} (p99).",
-                short_duration(time)
-            )
-        }
-        time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
-    }
-}
-
-fn never_detected(tuning: &Tuning) -> String {
-    let detection = &tuning.chosen.detection;
-    let failures = if detection.failure == Failure::Hang { "hung nodes" } else { "crashes" };
-    format!("{} of the {failures} are never detected.", percent(detection.undetected))
-}
-
-/// What some goals ask for: `detect a crash within 30 s (p99) and survive 10 s`.
-fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
-    let text = |kind: &GoalKind| match kind {
-        GoalKind::Detection => goals.detection.map(|goal| {
-            format!(
-                "detect a crash within {} ({})",
-                format_seconds(goal.limit.seconds()),
-                goal.label()
-            )
-        }),
-        GoalKind::FalsePositives => goals.false_positives.map(|goal| {
-            format!("have less than {} per {}", counted(goal.limit, "false positive"), goal.unit())
-        }),
-        GoalKind::Survival => goals.survival.map(|goal| {
-            let what = goal.disturbance.map_or("faults", Disturbance::with_article);
-            format!("survive {what} of {}", format_seconds(goal.length.seconds()))
-        }),
-        GoalKind::Messages => goals
-            .messages
-            .map(|goal| format!("send less than {} a second", counted(goal.per_s, "message"))),
-    };
-    let texts: Vec<String> = kinds.iter().filter_map(text).collect();
-    list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
-}
-
-/// The values in which a setting differs from the current one: `session.timeout.ms=38000`,
-/// `a timeout of 9 s`.
-fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
-    let (before, after) = (&tuning.current.setting, &candidate.setting);
-    let changed = after.scenario.parameters_unlike(&before.scenario);
-    let mut texts: Vec<String> =
-        changed.filter_map(|(parameter, _)| parameter.assignment()).collect();
-    if texts.is_empty() {
-        // The change is not in a parameter of the system.
-        let in_words = |setting| {
-            ["an", "a"]
-                .into_iter()
-                .zip(times_of(setting))
-                .map(|(article, (name, value))| format!("{article} {name} of {value}"))
-                .collect()
-        };
-        let old: Vec<String> = in_words(before);
-        texts = in_words(after);
-        if texts != old {
-            texts.retain(|text| !old.contains(text));
-        }
-    }
-    list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
-}
-
-/// The lines of the recommendation. If a stall needs only some of them, these come first.
-fn lines_of_advice(tuning: &Tuning) -> Vec<String> {
-    let mut all = lines_to_paste(tuning, &tuning.chosen);
-    let Some(for_stall) = for_stall(tuning).filter(|one| !one.setting.assignments.is_empty())
-    else {
-        return all;
-    };
-    let first = lines_to_paste(tuning, for_stall);
-    all.retain(|line| !first.contains(line));
-    [first, vec!["# only for a pause or an outage".to_owned()], all].concat()
-}
-
-/// The lines that change in the configuration of the real system, or else the options for hbsim.
-/// The current setting has its whole configuration.
-fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
-    let setting = &candidate.setting;
-    let option = |set: &String| {
-        if set.contains('"') { format!("--set '{set}'") } else { format!("--set {set}") }
-    };
-    let is_parameter =
-        |set: &&String| setting.scenario.parameters.iter().any(|one| set.starts_with(&one.name));
-    let others = setting.assignments.iter().filter(|set| !is_parameter(set));
-    let changed = setting.scenario.parameters_unlike(&tuning.current.setting.scenario);
-    let lines = match setting.assignments.is_empty() {
-        true => setting.scenario.lines_to_paste(),
-        false => setting.scenario.lines_of(changed.map(|(parameter, _)| parameter)),
-    };
-    lines.into_iter().chain(others.map(option)).collect()
-}
-
-/// Where the false positives of the chosen setting come from, and how they depend on the
-/// conditions.
-fn rate_paragraph(tuning: &Tuning) -> String {
-    let (scenario, rate) = (&tuning.scenario, &tuning.chosen.risks.false_positives);
-    // A review has named the causes in its answer.
-    let causes =
-        causes_sentence(scenario, rate, "").filter(|_| tuning.goals.false_positives.is_some());
-    let at_once = at_once_sentence(scenario, rate).filter(|_| is_about_rates(tuning));
-    elsewhere_sentence(tuning)
-        .into_iter()
-        .chain(causes)
-        .chain(at_once)
-        .collect::<Vec<_>>()
-        .join(" ")
-}
-
-/// What to know about a setting that meets the goals.
-fn remarks(tuning: &Tuning) -> String {
-    let properties = tuning.scenario.topology_properties();
-    let shows_survival = tuning.goals.count() == 0 || tuning.goals.survival.is_some();
-    let by_chance = match properties.relays_heartbeats
-        && !properties.elects_leader
-        && shows_survival
-    {
-        true => " Nodes choose partners at random, so a few of 100 shorter faults do harm, too.",
-        false => "",
-    };
-    (rate_paragraph(tuning) + by_chance).trim_start().to_owned()
-}
-
-/// How much the rate depends on the conditions, with the reason for each large difference.
-fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
-    let Tuning { chosen, goals, scenario, elsewhere, .. } = tuning;
-    let own = &chosen.risks.false_positives;
-    let (factor, lowest) = (
-        goals.rate_or_default().unit_factor(own.members),
-        RateBasis::of(scenario).lowest_per_day(),
-    );
-    let per_day = |rate: &LongTermRate| rate.in_days(1.0).value.max(lowest);
-    let main_cause =
-        |rate: &LongTermRate| rate.causes.first().map_or(String::new(), |cause| cause.name.clone());
-    let text = |rate: &LongTermRate| {
-        let reason = match per_day(rate) / per_day(own) {
-            ratio if ratio >= LARGE_DIFFERENCE => format!(" ({})", main_cause(rate)),
-            ratio if ratio <= 1.0 / LARGE_DIFFERENCE => {
-                format!(" (no harm from {})", main_cause(own))
-            }
-            _ => String::new(),
-        };
-        rate_text(tuning, rate.per_s.value * factor) + &reason
-    };
-    let mut texts: Vec<(&str, String)> =
-        elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
-    let in_order = texts.clone();
-    texts.sort_by_key(|(_, text)| in_order.iter().position(|(_, first)| first == text));
-    let of_equal = |equal: &[(&str, String)]| {
-        format!(
-            "{} {}",
-            list_text(&Vec::from_iter(equal.iter().map(|(name, _)| *name))),
-            equal[0].1
-        )
-    };
-    let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
-    let without =
-        if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
-    match rates.is_empty() {
-        true => (scenario.has_estimated_faults() && is_about_rates(tuning))
-            .then(|| "Other conditions can give very different rates.".to_owned()),
-        false => {
-            Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", ")))
-        }
-    }
-}
-
-/// Why the goals are missed, and what it would take.
-fn options(tuning: &Tuning) -> Vec<String> {
-    let Tuning { chosen, goals, .. } = tuning;
-    let (mut reasons, mut options) = (Vec::new(), Vec::new());
-    if goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit.seconds()) {
-        reasons.push(why_too_slow(tuning));
-    }
-    if chosen.meets(GoalKind::FalsePositives, goals) == Some(false) {
-        reasons.push(rate_paragraph(tuning));
-        let (rate, limit) = (chosen.false_positives(goals), goals.rate_or_default().limit);
-        let cause = chosen.risks.false_positives.causes.first();
-        if (rate.value..=rate.high).contains(&limit) {
-            reasons.push("The false positives are too close to the goal to be sure.".to_owned());
-        } else if let Some(cause) =
-            cause.filter(|cause| chosen.baseline.works() && rate.high * (1.0 - cause.share) < limit)
-        {
-            options.push(format!(
-                "Option: avoid {}. The other false positives meet the goal.",
-                cause.name
-            ));
-        }
-    }
-    let is_only_about_rates = goals.count() == 1 && goals.false_positives.is_some();
-    if tuning.advice == Advice::NoSetting && is_only_about_rates {
-        options
-            .push("A longer interval was not tried. You can enter one as your setting.".to_owned());
-    }
-    if let Some(slower) = &tuning.slower {
-        let time = short_duration(slower.detection.time.high);
-        options.push(format!(
-            "Option: accept a detection time of {time}, with {}.",
-            changes_text(tuning, slower)
-        ));
-    }
-    if let Some(other) = &tuning.excluded {
-        let warnings: String = other
-            .setting
-            .warnings()
-            .iter()
-            .map(|warning| format!(" Warning: {warning}."))
-            .collect();
-        let (changes, missed) = (changes_text(tuning, other), other.misses(goals));
-        options.push(match missed[..] {
-            [] => format!("Option: {changes} would meet the goals.{warnings}"),
-            _ => format!(
-                "With {changes}, it is fast enough, but not shown to {}.{warnings}",
-                goals_text(tuning, &missed)
-            ),
-        });
-    }
-    [reasons, options].map(|sentences| sentences.join(" ").trim().to_owned()).to_vec()
-}
-
-fn why_too_slow(tuning: &Tuning) -> String {
-    let detection = &tuning.chosen.detection;
-    match detection.time.high {
-        f64::INFINITY if detection.undetected > 0.0 => {
-            format!("Cause: {}", never_detected(tuning))
-        }
-        f64::INFINITY
-            if tuning.goals.detection_or_default().statistic == Statistic::Quantile(1.0) =>
-        {
-            "Cause: no formula limits this detection time, and no simulation shows a \
-                maximum. Use p99 or p999."
-                .to_owned()
-        }
-        f64::INFINITY => "Cause: there are too few crashes for an upper limit. \
-            Add crashes or --replications."
-            .to_owned(),
-        _ if tuning.advice == Advice::CheckFailed => String::new(),
-        high => {
-            format!("The fastest advisable setting that was found needs {}.", short_duration(high))
-        }
-    }
-}
-
-/// The false positives of the chosen setting by cause, if there are several.
-fn chart(tuning @ Tuning { chosen, goals, scenario, .. }: &Tuning) -> Option<Chart> {
-    let (rate, total) = (&chosen.risks.false_positives, chosen.false_positives(goals));
-    if rate.causes.len() < 2 {
-        return None;
-    }
-    let of_cause = |share: f64| Estimate { value: share * total.value, interval: None };
-    // An interval would leave out the error of estimated frequencies.
-    let all = if scenario.has_estimated_faults() { of_cause(1.0) } else { total.into() };
-    let bars = rate.causes.iter().map(|cause| error_bar(&cause.name, "", of_cause(cause.share)));
-    Some(Chart {
-        title: causes_sentence(scenario, rate, "")?.trim_end_matches('.').to_owned(),
-        summary: format!("All causes together give {}.", rate_text(tuning, total.value)),
-        drawing: Drawing::ErrorBars {
-            x: number_axis(format!("false positives per {}", goals.rate_or_default().unit())),
-            bars: bars.chain([error_bar("all causes", "", all)]).collect(),
-        },
-    })
 }

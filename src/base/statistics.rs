@@ -31,13 +31,11 @@ mod means;
 mod poisson;
 mod quantiles;
 pub(crate) mod special;
-mod trend;
 mod weighted_sum;
 
 pub(crate) use means::{mean, ratio};
 pub(crate) use poisson::{count, expected_total_interval, rate};
 pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
-pub(crate) use trend::{CountAt, Trend};
 pub(crate) use weighted_sum::{WeightedSamples, weighted_sum};
 
 /// A value with its 95 % interval.
@@ -75,6 +73,30 @@ impl Bounds {
     pub fn times(self, factor: f64) -> Bounds {
         Bounds { low: self.low * factor, value: self.value * factor, high: self.high * factor }
     }
+
+    /// The larger of two unknown values.
+    pub(crate) fn max(self, other: Bounds) -> Bounds {
+        Bounds {
+            low: self.low.max(other.low),
+            value: self.value.max(other.value),
+            high: self.high.max(other.high),
+        }
+    }
+
+    /// The sum of two independent estimates.
+    pub(crate) fn plus(self, other: Bounds) -> Bounds {
+        let value = self.value + other.value;
+        Bounds {
+            low: value - libm::hypot(self.value - self.low, other.value - other.low),
+            value,
+            high: value + libm::hypot(self.high - self.value, other.high - other.value),
+        }
+    }
+
+    /// Whether both limits differ from the estimate by at most this share of it.
+    pub(crate) fn is_within(self, share: f64) -> bool {
+        (self.high - self.value).max(self.value - self.low) <= share * self.value
+    }
 }
 
 impl From<Option<Estimate>> for Bounds {
@@ -98,7 +120,7 @@ impl From<Bounds> for Estimate {
 pub(crate) const TAIL: f64 = 0.025;
 
 /// With fewer runs, the variance between them is too uncertain to correct an exact interval.
-const ENOUGH_RUNS: usize = 10;
+pub(crate) const ENOUGH_RUNS: usize = 10;
 
 /// With fewer events, the variance between runs is too uncertain to be used at all.
 const ENOUGH_EVENTS: u64 = 10;

@@ -23,19 +23,18 @@ use crate::model::sweep::split_axes;
 pub(super) struct TuneArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'never later
-    /// than 1m'
+    /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'p999 < 1m'
     #[arg(long, value_name = "GOAL")]
     detect: Option<DetectionGoal>,
     /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '<
     /// 0.1/node-year'
     #[arg(long, value_name = "GOAL")]
     false_positives: Option<FalsePositivesGoal>,
-    /// A fault of one node that must cause no false positive: 60s, or only 'stall 7m' (the
-    /// application), 'pause 30s' (the whole process) or 'outage 10s' (the network)
+    /// A fault of one node that must do no harm: 60s, or only 'stall 7m' (the application),
+    /// 'pause 30s' (the whole process), 'outage 10s' (the network) or 'start 45s'
     #[arg(long, value_name = "GOAL")]
     survive: Option<SurvivalGoal>,
-    /// How many messages the cluster may send: '< 100/s'. Only this goal makes the interval longer
+    /// How many messages the cluster may send: '< 100/s'
     #[arg(long, value_name = "GOAL")]
     messages: Option<MessagesGoal>,
     /// Do not change this setting; --set only says what you have. Can be repeated

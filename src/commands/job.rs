@@ -11,7 +11,7 @@ use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::TuneCommand;
 use super::{Experiment, Request, Workspace};
-use crate::analysis::tuning::{Goals, Margin};
+use crate::analysis::tuning::Goals;
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
 
@@ -52,8 +52,8 @@ impl Job {
                     detection: *detect,
                     false_positives: *false_positives,
                     survival: *survive,
-                    margin: Margin::Large,
                     messages: *messages,
+                    ..Goals::default()
                 };
                 Command::Tune(TuneCommand::prepare(scenario, goals, keep, over)?)
             }

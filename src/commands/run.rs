@@ -4,7 +4,7 @@ use super::{Detail, ScenarioInput, Workspace};
 use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
 use crate::analysis::runner::{Plan, Runner};
-use crate::analysis::sampling::{Effort, FaultSampler};
+use crate::analysis::sampling::{Effort, Trials};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
@@ -116,7 +116,7 @@ fn rate_changes(
         return Ok(Vec::new());
     };
     let sample = |scenario: &Scenario| {
-        let rate = FaultSampler::new(scenario, Effort::ROUGH, &workspace.control).rate();
+        let rate = Trials::new(scenario, Effort::ROUGH, &workspace.control).rate(None);
         workspace.check_interrupted().and(rate)
     };
     if let Some(changed) = LongTermRate::of_runs(records) {

@@ -1,74 +1,75 @@
 //! `tune`: reviews an interval and a timeout, and recommends others if they miss a goal.
 
-use super::{ConditionsInput, ScenarioInput, Workspace};
-use crate::analysis::runner::{Plan, RunId, Runner};
-use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::tuning::{
-    CascadeRisk, Evaluator, GoalKind, Goals, Margin, Risks, Settings, SurvivalGoal, Tuning, tune,
-};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Detail, ScenarioInput, Workspace};
+use crate::analysis::runner::RunId;
+use crate::analysis::sampling::{Effort, Trials};
+use crate::analysis::tuning::{CascadeRisk, Goals, Review, Reviewer, Settings, Steps, tune};
 use crate::answers::formats::Report;
-use crate::answers::{RateBasis, tuning_report, write_tuning};
+use crate::answers::{HarmCurve, RateBasis, TuningReport};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::{Scenario, built_in, full_path};
-
-/// A rough extrapolation can be ten times too high. It must not change the one digit that is shown
-/// of a rate.
-const MAX_SHARE_EXTRAPOLATED: f64 = 0.3;
-/// After a search, other conditions are only added if one rate takes at most this many seconds.
-/// They take six times as long.
-const MAX_COST_AFTER_SEARCH: f64 = 2.0;
+use crate::engine::control::RunControl;
+use crate::model::scenario::{Scenario, full_path};
 
 pub(super) struct TuneCommand {
-    input: ScenarioInput,
     settings: Settings,
-    /// The same without the limits of `--keep`, if there are any.
-    unrestricted: Option<Settings>,
+    /// The same with warnings, and without the limits of `--keep`.
+    unrestricted: Settings,
     goals: Goals,
 }
 
 impl TuneCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
-        goals: Goals,
+        mut goals: Goals,
         keep: &[String],
         over: &[Assignment],
     ) -> Result<TuneCommand, Error> {
-        goals.check(!over.is_empty() || !keep.is_empty())?;
+        if goals.count() == 0 && !(over.is_empty() && keep.is_empty()) {
+            let help = "add a goal such as --detect 30s, or review one setting with --set";
+            return Err(
+                Error::invalid("--keep and --over have no effect without a goal").with_help(help)
+            );
+        }
+
         let (mut document, files) = (input.document()?, input.input_files());
         let scenario = Scenario::read(&document, files.clone())?;
-        let is_asked_for =
-            input.conditions.is_some() || input.set.iter().any(|set| set.key == "conditions");
-        if !is_asked_for && scenario.conditions.is_none_or(|conditions| conditions.name == "quiet")
-        {
-            // Unlike with --in, latency and packet loss that the scenario states itself stay.
+        let has_own_world = input.conditions.is_some()
+            || input.set.iter().any(|set| set.key == "conditions")
+            || scenario.conditions.as_ref().is_some_and(|conditions| conditions.name != "quiet")
+            || scenario.faults.iter().any(|fault| !fault.stops_nodes() && fault.period().is_some());
+        if !has_own_world {
+            // On a perfect network, any timeout looks safe. Unlike with --in, latency and packet
+            // loss that the scenario states itself stay.
             document.set("conditions=zone")?;
         }
-        let in_full = |short: &Assignment| {
-            Ok(Assignment::new(
-                &full_path(&document, &short.key).map_err(Error::invalid)?,
-                &short.value,
-            ))
-        };
-        let [sets, over] = [&input.set[..], over]
-            .map(|all| all.iter().map(in_full).collect::<Result<Vec<_>, Error>>());
-        let (sets, over) = (sets?, over?);
-        let keep = keep.iter().map(|key| full_path(&document, key).map_err(Error::invalid));
-        let keep = keep.collect::<Result<Vec<_>, _>>()?;
-        let mut all = Settings::of(document, files)?;
-        sets.iter().for_each(|set| all.follow(&set.key));
-        check_claim(&goals, &all.current)?;
-        let goals = Goals {
-            margin: if all.current.is_measured() { Margin::Small } else { goals.margin },
-            ..goals
-        };
-        let mut settings = all.clone();
-        keep.iter().try_for_each(|key| settings.keep(key))?;
-        over.iter().try_for_each(|choice| settings.restrict(choice))?;
+        goals.shows_rate = has_own_world
+            || goals.false_positives.is_some()
+            || scenario.network.deliveries().any(|link| link.packet_loss() > 0.0);
+        goals.margin = Goals::margin_for(&scenario);
+
+        let in_full = |key: &str| full_path(&document, key).map_err(Error::invalid);
+        let mut settings = Settings::of(document.clone(), files)?;
+        for set in &input.set {
+            settings.follow(&in_full(&set.key)?);
+        }
+        check_claim(&goals, &settings.current)?;
+
+        let mut unrestricted = settings.clone();
+        unrestricted.allows_warnings = true;
+        for key in keep {
+            settings.keep(&in_full(key)?)?;
+        }
+        for choice in over {
+            let choice = Assignment::new(&in_full(&choice.key)?, &choice.value);
+            settings.restrict(&choice)?;
+            unrestricted.restrict(&choice)?;
+        }
         input.files = scenario.files;
-        let unrestricted = (!keep.is_empty() && over.is_empty()).then_some(all);
-        Ok(TuneCommand { input: input.clone(), settings, unrestricted, goals })
+        Ok(TuneCommand { settings, unrestricted, goals })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -76,63 +77,63 @@ impl TuneCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let mut steps = Steps { workspace, count: 0 };
-        let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;
-        self.add_other_conditions(&mut tuning, &mut steps)?;
-        let (scenario, detection_s) = (&tuning.scenario, tuning.chosen.detection.time.value);
-        if CascadeRisk::applies_to(scenario) && detection_s.is_finite() {
-            let id = RunId { combination: steps.count + 1, run: 0 };
-            tuning.cascade = workspace.sample(id, scenario, |control| {
-                CascadeRisk::find(scenario, detection_s, control)
-            })?;
-        }
+        let mut steps = NumberedSteps { workspace, count: 0 };
+        let tuning =
+            &tune(&mut Reviewer::new(&self.settings, self.goals, &mut steps), &self.unrestricted)?;
+        let scenario = &self.settings.with(&tuning.chosen.setting.assignments)?;
+        let cascade = steps.step(scenario, |control| {
+            CascadeRisk::find(scenario, tuning.chosen.detection.value, control)
+        })?;
+
+        let answer = TuningReport {
+            tuning,
+            scenario,
+            cascade,
+            assumes_worse_stall: self.settings.leaves_stalls_open(),
+            trials: Effort::FULL.trials,
+            curves: self.harm_curves(&tuning.chosen, workspace)?,
+        };
         workspace.check_interrupted()?;
-        let report = tuning_report(&tuning);
+        let report = answer.report();
         if let Some(folder) = &workspace.folder {
-            write_tuning(folder, &tuning, &report)?;
+            answer.write(folder, &report)?;
         }
         Ok(report)
     }
 
-    /// Adds what the same command would say with another `--in`, unless the conditions are the
-    /// user's own, or that takes too long. Two answers, or an option with its warnings, leave no
-    /// room for it.
-    fn add_other_conditions(
-        &self,
-        tuning: &mut Tuning,
-        steps: &mut Steps<'_>,
-    ) -> Result<(), Error> {
-        let own = tuning.scenario.conditions.as_ref().map_or("", |conditions| &conditions.name);
-        let has_two_answers =
-            tuning.for_stall.as_ref().is_some_and(|other| !other.setting.assignments.is_empty());
-        let misses_rate = tuning.chosen.meets(GoalKind::FalsePositives, &self.goals) == Some(false);
-        if !(tuning.meets_goals() || misses_rate)
-            || tuning.chosen.risks.is_expensive()
-            || self.goals.count() > 0 && tuning.chosen.risks.cost > MAX_COST_AFTER_SEARCH
-            || tuning.is_cut_short
-            || tuning.excluded.is_some()
-            || has_two_answers && self.goals.false_positives.is_none()
-            || built_in::find_conditions(own).is_none()
-        {
-            return Ok(());
-        }
-        for name in ["rack", "zone", "busy", "wan"].into_iter().filter(|name| *name != own) {
-            let mut input = self.input.clone();
-            input.conditions = Some(ConditionsInput::BuiltIn(name.to_owned()));
-            input.set.retain(|set| !set.key.starts_with("conditions"));
-            let changed =
-                |document| self.settings.read(&document, &tuning.chosen.setting.assignments);
-            // A value of --set may only fit the scenario's own network.
-            let Ok(scenario) = input.document().and_then(changed) else { continue };
-            let mut rate = steps.risks(&scenario, Effort::VALUE_ONLY)?.false_positives;
-            let is_shown = rate.in_days(1.0).value >= RateBasis::Estimated.lowest_per_day();
-            if is_shown && rate.extrapolated_per_s > MAX_SHARE_EXTRAPOLATED * rate.per_s.value {
-                rate =
-                    steps.risks(&scenario, Effort { proof: 0.0, ..Effort::FULL })?.false_positives;
+    /// Only a report with charts needs them.
+    fn harm_curves(&self, review: &Review, workspace: &Workspace) -> Result<Vec<HarmCurve>, Error> {
+        let mut curves = Vec::new();
+        for (&fault, &survived) in &review.survived {
+            if workspace.detail >= Detail::Sections
+                && survived.is_finite()
+                && review.breakdown.is_none()
+            {
+                let scenario = self.settings.worse_case(&review.setting, fault)?;
+                let points = Trials::new(&scenario, Effort::ROUGH, &workspace.control)
+                    .harm_by_length(fault, survived);
+                curves
+                    .push(HarmCurve { fault, points: workspace.check_interrupted().and(points)? });
             }
-            tuning.elsewhere.push((name, rate));
         }
-        Ok(())
+        Ok(curves)
+    }
+}
+
+/// Each step is stored under its number.
+struct NumberedSteps<'a> {
+    workspace: &'a mut Workspace,
+    count: u32,
+}
+
+impl Steps for NumberedSteps<'_> {
+    fn step<T: Serialize + DeserializeOwned>(
+        &mut self,
+        scenario: &Scenario,
+        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        self.count += 1;
+        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, simulate)
     }
 }
 
@@ -155,34 +156,4 @@ fn check_claim(goals: &Goals, scenario: &Scenario) -> Result<(), Error> {
     );
     Err(Error::invalid(reason)
         .with_help("use a goal of at least 0.1/year, or name the longest fault to survive"))
-}
-
-/// Simulates for the search. Each step is stored under its number, so that a search can be resumed.
-struct Steps<'a> {
-    workspace: &'a mut Workspace,
-    count: u32,
-}
-
-impl Evaluator for Steps<'_> {
-    fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error> {
-        self.count += 1;
-        let plan = Plan::of_step(self.count, vec![scenario]);
-        self.workspace.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
-        Ok(self.workspace.result(&plan, 0)?.records)
-    }
-
-    fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error> {
-        self.count += 1;
-        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
-            Risks::of(FaultSampler::new(scenario, effort, control))
-        })
-    }
-
-    fn survives(&mut self, scenario: &Scenario, goal: SurvivalGoal) -> Result<bool, Error> {
-        self.count += 1;
-        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
-            FaultSampler::new(scenario, Effort::FULL, control)
-                .survives(goal.disturbance, goal.length.seconds())
-        })
-    }
 }

@@ -77,7 +77,7 @@ pub(super) fn why(
             let prevents = |setting: &Setting| {
                 is_better_with(&setting.assignments, &|outcome| incident.is_prevented_in(outcome))
             };
-            explanation.add_remedy(scenario, settings.first_that_helps(prevents).as_ref());
+            explanation.add_remedy(scenario, settings.first_that_helps(0.0, prevents)?.as_ref());
         }
         IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
         _ => (),

@@ -14,6 +14,7 @@ mod delivery;
 pub(crate) mod key_numbers;
 mod link_overrides;
 pub(crate) mod partitions;
+pub(crate) mod raised_loss;
 pub(crate) mod receive_queue;
 mod stable_link;
 pub(crate) mod tcp;
@@ -46,10 +47,10 @@ pub(crate) struct Network<'a> {
     pub required_channels: u32,
     /// How nodes use their TCP connections.
     pub connections: ConnectionPolicy,
-    /// The share of the messages that never enter their TCP connection. Unlike lost packets, they
-    /// are not sent again, and hold up no others. Only fault sampling sets it, for gossip, which
-    /// has no fast path.
-    pub omitted_before_tcp: f64,
+    /// TCP waits this many times as long as it should before it sends again. Only trials set it.
+    pub retransmission_factor: f64,
+    /// Only trials set it. Then there is no fast path.
+    pub raised_loss: Option<raised_loss::RaisedLoss>,
 }
 
 /// How a link treats messages.
@@ -148,12 +149,13 @@ impl<'a> Network<'a> {
             channels: Vec::new(),
             required_channels: 1,
             connections: ConnectionPolicy::KERNEL,
-            omitted_before_tcp: 0.0,
+            retransmission_factor: 1.0,
+            raised_loss: None,
         }
     }
 
     /// The models of all links and channels.
-    pub(crate) fn link_models(&mut self) -> impl Iterator<Item = &mut LinkModel<'a>> {
+    fn link_models(&mut self) -> impl Iterator<Item = &mut LinkModel<'a>> {
         let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
         overrides.chain(&mut self.channels).chain([&mut self.default_link])
     }

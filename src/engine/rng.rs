@@ -56,8 +56,6 @@ pub enum RandomPurpose {
     FaultSample = 18,
     /// Which members stand for the others in gossip tables.
     FollowedMembers = 19,
-    /// Whether a message is omitted before TCP. Entity: the link; index: the send time.
-    Omission = 20,
 }
 
 /// All random numbers of one run.

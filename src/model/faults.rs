@@ -27,9 +27,7 @@ use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 pub(crate) use crash::CrashProfile;
 pub(crate) use duration::FaultDuration;
-pub(crate) use experiments::Failure;
 pub(crate) use monitor_lease::apply_monitor_lease;
-pub(crate) use recurrence::Recurrence;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use selector::{NodeSet, Target};
 pub(crate) use timing::{FaultTiming, StartTimes};
@@ -218,4 +216,9 @@ pub(crate) fn plan_all(
     }
     events.sort_by_key(|(time, _)| *time);
     events
+}
+
+/// The position of the fault to which a planned occurrence belongs.
+pub(crate) fn position_of_fault(fault_id: u64) -> usize {
+    (fault_id >> u32::BITS) as usize
 }

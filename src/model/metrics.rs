@@ -15,7 +15,7 @@ mod run_record;
 use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use long_term::LongTermRate;
-pub(crate) use long_term::{Disturbance, RateCause, RateSource, Survival};
+pub(crate) use long_term::{NodeFault, RateCause, RateSource};
 pub use metric::Metric;
 pub use run_record::RunRecord;
 pub(crate) use run_record::{PossibleEvents, RunSink};

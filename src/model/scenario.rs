@@ -5,6 +5,7 @@ mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
+mod independence;
 mod kinds;
 #[cfg(test)]
 mod manual_tests;
@@ -16,6 +17,7 @@ mod schema;
 mod short_names;
 mod steady_state;
 mod time_scale;
+mod timeout_keys;
 mod traffic;
 mod unused_links;
 mod warnings;

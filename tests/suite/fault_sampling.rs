@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use hbsim::Metric;
-use hbsim::internals::{Bounds, Document, RunControl, Scenario, sample_together};
+use hbsim::internals::{Bounds, Document, RunControl, Scenario, sample_rate};
 use serde_json::Value;
 
 use crate::program::{hbsim_ok, run};
@@ -146,7 +146,7 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
     assert!(table.iter().all(|(_, share, _)| *share >= 0.9));
 }
 
-/// These rates are too low for the first look at the time between faults. So they are extrapolated,
+/// These rates are too low for the first look at the time between faults. So they are weighted,
 /// or counted for longer.
 #[test]
 #[ignore = "long: run by .ci/all"]
@@ -173,44 +173,30 @@ fn the_rate_of_chance_losses_is_neither_too_low_nor_too_cautious() {
     }
 }
 
-/// Eight nodes with a heartbeat every second, whose faults occur once in 100 days.
-fn scenario(timeout: f64, loss: f64, faults: &[&str]) -> Scenario {
-    let faults: Vec<String> =
-        faults.iter().map(|fault| format!("{{ {fault}, mtbf = '100d' }}")).collect();
-    let text = format!(
-        "cluster.nodes = 8\ntopology.kind = 'centralized'\n\
-         detector = {{ kind = 'timeout', timeout = '{timeout}s' }}\n\
-         network = {{ loss = {loss}, latency = {{ kind = 'constant', value = '1ms' }} }}\n\
-         faults = [{}]",
-        faults.join(", ")
-    );
-    Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text)
-}
-
-/// In 100 days, for each node.
-fn sample(scenarios: &[&Scenario], metric: Metric) -> Vec<Bounds> {
-    let rates =
-        sample_together(scenarios, metric, &RunControl::default()).expect("nothing stops it");
-    rates.iter().map(|rate| rate.per_s.times(100.0 * 86_400.0 / 8.0)).collect()
+/// The false positives per second.
+fn sample(text: &str) -> Bounds {
+    let scenario =
+        Scenario::read(&Document::parse("test", text).expect(text), Path::new("")).expect(text);
+    sample_rate(&scenario, &RunControl::default()).expect("nothing stops it").per_s
 }
 
 #[test]
 fn sampled_rates_have_the_values_that_are_derived_by_hand() {
-    let outage = |length| format!("kind = 'partition', isolate = 'each', for = {length}");
-    let tail = outage("{ kind = 'exponential', mean = '400ms' }");
-    for (case, fault, metric, expected) in [
-        // The silence is 11 s: ten heartbeats are lost.
-        ("any metric that adds up", outage("'10s'"), Metric::FalseDowntime, 11.0 - 3.5),
-        (
-            "three heartbeats fall into half of the outages",
-            outage("'2500ms'"),
-            Metric::FalsePositives,
-            0.5,
-        ),
+    for (case, length, expected) in [
+        ("three heartbeats fall into half of the outages", "'2500ms'", 0.5),
         // An outage of 2 + x seconds contains three heartbeats with a probability of x.
-        ("the far tail", tail, Metric::FalsePositives, 0.4 * (libm::exp(-5.0) - libm::exp(-7.5))),
+        (
+            "the far tail",
+            "{ kind = 'exponential', mean = '400ms' }",
+            0.4 * (libm::exp(-5.0) - libm::exp(-7.5)),
+        ),
     ] {
-        let found = sample(&[&scenario(3.5, 0.0, &[&fault])], metric)[0];
+        let found = sample(&format!(
+            "cluster.nodes = 8\ntopology.kind = 'centralized'\n{TIMEOUT}\n\
+             network.latency = {{ kind = 'constant', value = '1ms' }}\n\
+             faults = [{{ kind = 'partition', isolate = 'each', mtbf = '100d', for = {length} }}]"
+        ))
+        .times(100.0 * 86_400.0 / 8.0);
         assert!(
             (found.value / expected - 1.0).abs() < 0.1,
             "{case}: {found:?} instead of {expected}"
@@ -218,74 +204,63 @@ fn sampled_rates_have_the_values_that_are_derived_by_hand() {
     }
 }
 
-/// No plain run could count these. An extrapolation by many powers of ten is not precise, but its
-/// upper limit holds.
+/// No plain run could count these.
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn extrapolated_rates_are_near_those_that_are_derived_by_hand() {
-    let network = |keys: &str| format!("topology.kind = 'centralized'\nnetwork = {{ {keys} }}");
-    let outages =
-        "faults = [{ kind = 'partition', isolate = 'each', mtbf = '1d', for = '1900ms' }]";
-    for (case, keys, timeout, per_heartbeat, factor) in [
-        ("three losses in a row", network("loss = 1e-3"), 3.5, 1e-9, 2.0),
-        ("the same, a thousand times rarer", network("loss = 1e-4"), 3.5, 1e-12, 3.0),
-        ("seven losses in a row", network("loss = 0.05"), 7.5, 0.95 * libm::pow(0.05, 7.0), 5.0),
+fn likelihood_ratios_give_the_rates_that_are_derived_by_hand() {
+    let (push, pull) = ("kind = 'centralized'", "kind = 'pull'");
+    let outages = |keys| format!("faults = [{{ kind = 'partition', isolate = 'each', {keys} }}]");
+    let next_to_loss = outages("mtbf = '1d', for = '1900ms'") + "\nnetwork.loss = 1e-4";
+    let in_a_row = outages("mtbf = '10m', for = { kind = 'uniform', min = '2s', max = '3.95s' }");
+    let bursts = "network.bursts = { good_to_bad = 0.001, bad_to_good = 0.5 }";
+    let tcp = "network = { transport = 'tcp', links = [{ from = 'all', to = 'm0', loss = 0.01 }] }";
+    let mut wrong = Vec::new();
+    for (case, topology, world, timeout, per_heartbeat) in [
+        ("three losses", push, "network.loss = 1e-3", 3.5, 1e-9),
+        ("the same, far rarer", push, "network.loss = 1e-4", 3.5, 1e-12),
+        ("seven losses", push, "network.loss = 0.05", 7.5, 0.95 * libm::pow(0.05, 7.0)),
+        ("five probes", pull, "network.loss = 0.01", 5.5, 0.9801 * libm::pow(0.0199, 5.0)),
+        ("a burst of twenty", push, bursts, 20.5, libm::exp2(-19.0) / 1e3),
+        // Two jitters differ by more than 0.18 s with a probability of 0.005.
         (
-            "a burst of twenty",
-            network("bursts = { good_to_bad = 0.001, bad_to_good = 0.5 }"),
-            20.5,
-            libm::exp2(-19.0) / 1e3,
-            10.0,
+            "two losses in a rare phase",
+            "kind = 'centralized', jitter = [-0.1, 0.1]",
+            "network.loss = 1e-4",
+            3.18,
+            5.1e-11,
         ),
-        // The difference of two latencies must exceed 18 times their mean.
-        (
-            "a late heartbeat",
-            network("latency = { kind = 'exponential', mean = '50ms' }"),
-            1.9,
-            libm::exp(-18.0) / 2.0,
-            3.0,
-        ),
-        // Nine of ten outages contain two heartbeats. Outages that meet each other add about a
-        // tenth.
-        (
-            "a loss next to an outage",
-            format!("{}\n{outages}", network("loss = 1e-4")),
-            3.5,
-            0.9 * 2e-4 / 86_400.0,
-            3.0,
-        ),
+        // TCP tries after 0, 0.2, 0.4, 0.8, 1.7 and 3.3 s.
+        ("five losses over TCP", push, tcp, 3.5, 1e-10),
+        // Nine of ten outages contain two heartbeats.
+        ("a loss next to an outage", push, &next_to_loss, 3.5, 0.9 * 2e-4 / 86_400.0),
+        // By numerical integration over lengths, gaps and phase.
+        ("three outages", push, &in_a_row, 9.5, 9.77e-10),
     ] {
-        let text = format!(
-            "cluster.nodes = 20\ndetector = {{ kind = 'timeout', timeout = '{timeout}s' }}\n{keys}"
-        );
-        let scenario = Scenario::read(&Document::parse("test", &text).expect(&text), Path::new(""))
-            .expect(&text);
-        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
-            .expect("nothing stops it");
-        let found = rates[0].per_s.times(1.0 / (20.0 * per_heartbeat));
-        assert!(
-            found.high >= 1.0 && (1.0 / factor..factor).contains(&found.value),
-            "{case}: {found:?} times the true rate"
-        );
+        let found = sample(&format!(
+            "cluster.nodes = 20\ntopology = {{ {topology} }}\n{world}\n\
+             detector = {{ kind = 'timeout', timeout = '{timeout}s' }}"
+        ))
+        .times(1.0 / (20.0 * per_heartbeat));
+        if found.high < 1.0 || !(0.5..2.0).contains(&found.value) {
+            wrong.push(format!("{case}: {found:?} times the true rate"));
+        }
     }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 /// Three of these outages must follow each other. Plain runs count 15 a month with a tenth of the
 /// time between them.
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn a_first_level_without_false_positives_does_not_end_an_extrapolation() {
+fn outages_that_follow_each_other_count_with_every_seed() {
     for seed in 1..=4 {
         let text = format!(
             "seed = {seed}\ncluster.nodes = 5\ntopology.kind = 'centralized'\n\
              detector = {{ kind = 'timeout', timeout = '7s' }}\n\
              faults = [{{ kind = 'partition', isolate = 'each', mtbf = '10m', for = '2500ms' }}]"
         );
-        let scenario = Scenario::read(&Document::parse("test", &text).expect(&text), Path::new(""))
-            .expect(&text);
-        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
-            .expect("nothing stops it");
-        assert!(rates[0].per_s.high * MONTH_S >= 15.0 / 1000.0, "seed {seed}: {:?}", rates[0]);
+        let rate = sample(&text);
+        assert!(rate.high * MONTH_S >= 15.0 / 1000.0, "seed {seed}: {:?}", rate);
     }
 }
 
@@ -302,15 +277,8 @@ fn gossip_that_misses_a_node_by_chance_counts_over_tcp_too() {
              seeds = 2, avoid = 'nobody', jitter = [-0.1, 0.2] }}\n\
              detector = {{ kind = 'timeout', timeout = '4500ms' }}\nverdict.confirm_after = '1s'"
         );
-        let scenario = Scenario::read(&Document::parse("test", &text).expect(&text), Path::new(""))
-            .expect(&text);
-        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
-            .expect("nothing stops it");
-        assert!(
-            (0.5..2.0).contains(&(rates[0].per_s.value / COUNTED_PER_S)),
-            "seed {seed}: {:?}",
-            rates[0]
-        );
+        let rate = sample(&text);
+        assert!((0.5..2.0).contains(&(rate.value / COUNTED_PER_S)), "seed {seed}: {:?}", rate);
     }
 }
 
@@ -341,30 +309,6 @@ fn a_cluster_that_cannot_elect_another_leader_has_no_false_positives() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn timeouts_that_share_their_traffic_have_the_same_rates_as_alone() {
-    let faults =
-        ["kind = 'pause', nodes = 'everybody', for = { kind = 'exponential', mean = '2s' }"];
-    let scenarios = [3.2, 3.5, 3.8, 20.0].map(|timeout| scenario(timeout, 0.001, &faults));
-    let alone = scenarios.each_ref().map(|scenario| sample(&[scenario], Metric::FalsePositives)[0]);
-    assert_eq!(sample(&scenarios.each_ref(), Metric::FalsePositives), alone);
-}
-
-#[test]
-fn detectors_that_differ_in_their_checks_have_the_same_rates_as_alone() {
-    let scenarios = ["1200ms", "1500ms"].map(|check| {
-        let text = format!(
-            "cluster.nodes = 8\ntopology.kind = 'centralized'\n\
-             detector = {{ kind = 'timeout', timeout = '3s', check = {{ every = '{check}' }} }}\n\
-             conditions = 'zone'"
-        );
-        Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text)
-    });
-    let alone = scenarios.each_ref().map(|scenario| sample(&[scenario], Metric::FalsePositives)[0]);
-    assert_eq!(sample(&scenarios.each_ref(), Metric::FalsePositives), alone);
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
 fn every_command_has_the_sampled_rate_in_its_answer_and_in_csv() {
     for command in
         [&["run"][..], &["sweep", "--sweep", "seed=1,2"], &["compare", "vrrp"], &["tune"]]
@@ -376,7 +320,7 @@ fn every_command_has_the_sampled_rate_in_its_answer_and_in_csv() {
         let rate = if has_table {
             " false positives per month"
         } else {
-            "The cluster has a false positive "
+            "he cluster has a false positive "
         };
         assert!(answer.contains(rate), "{text}");
         assert!(

@@ -6,7 +6,7 @@ use std::panic::resume_unwind;
 use std::sync::{Mutex, MutexGuard};
 
 use super::{Journal, Plan, Shard, WorkUnit};
-use crate::analysis::sampling::sample_together;
+use crate::analysis::sampling::sample_rate;
 use crate::analysis::single_run::run_together;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
@@ -142,11 +142,9 @@ impl Runner<'_> {
         );
         let mut records = records.ok_or_else(Error::interrupted)?;
         if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
-            let rates = sample_together(&scenarios, Metric::FalsePositives, &control)?;
-            records
-                .iter_mut()
-                .zip(rates)
-                .for_each(|(record, rate)| record.long_term = Some(Box::new(rate)));
+            for (record, scenario) in records.iter_mut().zip(scenarios) {
+                record.long_term = Some(Box::new(sample_rate(scenario, &control)?));
+            }
         }
         Ok(records)
     }

@@ -39,13 +39,6 @@ pub(crate) struct CascadeRisk {
 }
 
 impl CascadeRisk {
-    /// Whether nodes have a capacity, so that requests could pile up.
-    pub(crate) fn applies_to(scenario: &Scenario) -> bool {
-        scenario
-            .clients
-            .is_some_and(|clients| clients.with_backlog(Some(UNLIMITED)).backlog.is_some())
-    }
-
     /// The shortest pause that does harm; `None` if none does. One of `detection_s` is sure to be
     /// noticed.
     pub(crate) fn find(
@@ -53,6 +46,14 @@ impl CascadeRisk {
         detection_s: f64,
         control: &RunControl,
     ) -> Result<Option<CascadeRisk>, Error> {
+        // Requests can only pile up at nodes with a capacity.
+        let has_capacity = scenario
+            .clients
+            .is_some_and(|clients| clients.with_backlog(Some(UNLIMITED)).backlog.is_some());
+        if !has_capacity || detection_s.is_infinite() {
+            return Ok(None);
+        }
+
         for further in FURTHER_SECONDS {
             let risk = CascadeRisk::of_pause(scenario, detection_s + further, control)?;
             if risk.cascades + risk.lasting_collapses > 0 {

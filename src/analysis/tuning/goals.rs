@@ -5,10 +5,11 @@ use std::fmt;
 use crate::base::config::{closest_match, written_as_text};
 use crate::base::error::{Error, printable};
 use crate::base::units::time::Span;
-use crate::model::metrics::{DetectedBy, Disturbance, Statistic};
+use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
+use crate::model::scenario::Scenario;
 
 /// All goals. Each can be missing.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
@@ -18,28 +19,19 @@ pub(crate) struct Goals {
     pub survival: Option<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
-    /// How far a recommendation should stay from the goals for times.
-    pub margin: Margin,
+    /// The share by which a recommendation should stay away from the goals for times.
+    pub margin: f64,
+    /// Whether the rate of false positives is wanted, with or without a goal.
+    pub shows_rate: bool,
 }
 
-/// How much a real system may differ from its scenario.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Margin {
-    /// The scenario was compared with the running software.
-    Small,
-    /// It was not. Such scenarios detected a crash up to 11 % too soon with the defaults of their
-    /// system, and 18 to 29 % with short timeouts.
-    Large,
-}
-
-impl Margin {
-    pub(crate) fn share(self) -> f64 {
-        match self {
-            Margin::Small => 0.05,
-            Margin::Large => 0.2,
-        }
-    }
-}
+/// The margin for a scenario that was compared with the running software.
+const SMALL_MARGIN: f64 = 0.05;
+/// Others detected a crash up to 11 % too soon with the defaults of their system, and 18 to 29 %
+/// with short timeouts.
+const LARGE_MARGIN: f64 = 0.2;
+/// With packet loss, a simulation lacks a few replies. A rate at the limit must not pass for that.
+const MISSING_MESSAGES: f64 = 0.005;
 
 /// What a goal is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -68,29 +60,15 @@ impl Goals {
         given.into_iter().filter(|is_given| *is_given).count()
     }
 
-    /// Returns an error if the goals make no sense. `limits_search` says whether the user has
-    /// limited the values to try.
-    pub(crate) fn check(&self, limits_search: bool) -> Result<(), Error> {
-        if limits_search && self.count() == 0 {
-            let help = "add a goal such as --detect 30s, or review one setting with --set";
-            return Err(
-                Error::invalid("--keep and --over have no effect without a goal").with_help(help)
-            );
-        }
-        Ok(())
+    pub(crate) fn margin_for(scenario: &Scenario) -> f64 {
+        if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN }
     }
 
-    /// The seconds for detection that a recommendation may use, unless only the margin meets the
-    /// other goals.
-    pub(crate) fn detection_limit_with_margin(&self) -> f64 {
-        (1.0 - self.margin.share()) * self.detection_or_default().limit.seconds()
-    }
-
-    /// What a recommendation should survive. A survived length is rounded down already, which is a
-    /// small margin.
-    pub(super) fn survival_with_margin(&self) -> Option<SurvivalGoal> {
-        let factor = if self.margin == Margin::Large { 1.0 + self.margin.share() } else { 1.0 };
-        self.survival.map(|goal| SurvivalGoal { length: goal.length.scaled(factor), ..goal })
+    /// The length of a fault that must be survived.
+    pub(super) fn length_of(&self, fault: NodeFault) -> Span {
+        self.survival
+            .filter(|goal| goal.faults().contains(&fault))
+            .map_or(Span::ZERO, |goal| goal.length)
     }
 
     /// Says which statistic of the detection time is shown.
@@ -108,7 +86,7 @@ impl Goals {
 /// which stands for all kinds, or `stall 7m`, `pause 30s` and `outage 10s`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SurvivalGoal {
-    pub(crate) disturbance: Option<Disturbance>,
+    pub(crate) fault: Option<NodeFault>,
     pub(crate) length: Span,
 }
 
@@ -119,7 +97,7 @@ pub struct MessagesGoal {
 }
 
 /// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases),
-/// `mean < 5s` or `never later than 1m`.
+/// `mean < 5s` or `p999 < 1m`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct DetectionGoal {
     /// Who must have detected the crash.
@@ -151,15 +129,18 @@ const PERIODS: [(&str, f64); 6] = [
 ];
 const OBSERVERS: [(&str, DetectedBy); 3] =
     [("first", DetectedBy::First), ("majority", DetectedBy::Majority), ("all", DetectedBy::All)];
-const DISTURBANCES: [(&str, Disturbance); 3] =
-    [("stall", Disturbance::Stall), ("pause", Disturbance::Pause), ("outage", Disturbance::Outage)];
-const STATISTICS: [(&str, Statistic); 6] = [
+const FAULTS: [(&str, NodeFault); 4] = [
+    ("stall", NodeFault::Stall),
+    ("pause", NodeFault::Pause),
+    ("outage", NodeFault::Outage),
+    ("start", NodeFault::Start),
+];
+const STATISTICS: [(&str, Statistic); 5] = [
     ("mean", Statistic::Mean),
     ("p50", Statistic::Quantile(0.5)),
     ("p90", Statistic::Quantile(0.9)),
     ("p99", Statistic::Quantile(0.99)),
     ("p999", Statistic::Quantile(0.999)),
-    ("max", Statistic::Quantile(1.0)),
 ];
 
 impl DetectionGoal {
@@ -170,11 +151,10 @@ impl DetectionGoal {
         limit: Span::LONGEST,
     };
 
-    /// Parses `< 30s`, `never later than 1m` or `majority mean < 5s`.
+    /// Parses `< 30s`, `p999 < 1m` or `majority mean < 5s`.
     fn read(text: &str) -> Result<DetectionGoal, String> {
-        let example = "write it like \"< 30s\", \"mean < 5s\" or \"never later than 1m\"";
-        let text = text.replace("never later than", "max <");
-        let (left, right) = split_comparison(&text);
+        let example = "write it like \"< 30s\", \"mean < 5s\" or \"p999 < 1m\"";
+        let (left, right) = split_comparison(text);
         let mut goal = DetectionGoal::NONE;
         let mut words = left.split_whitespace().rev();
         if let Some(word) = words.next() {
@@ -247,22 +227,23 @@ impl FalsePositivesGoal {
 impl SurvivalGoal {
     /// Parses `60s` or `stall 7m`.
     fn read(text: &str) -> Result<SurvivalGoal, String> {
-        let example =
-            "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\"";
+        let example = "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\", \"start 45s\"";
         let (word, length) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
-        let disturbance = match word.trim_matches([' ', '=', ':']) {
+        let fault = match word.trim_matches([' ', '=', ':']) {
             "" => None,
-            word => Some(look_up(word, &DISTURBANCES, "a fault")?),
+            word => Some(look_up(word, &FAULTS, "a fault")?),
         };
         match length.parse().map_err(|error| format!("{error}; {example}"))? {
             Span::ZERO => Err(format!("the length must be greater than 0s; {example}")),
-            length => Ok(SurvivalGoal { disturbance, length }),
+            length => Ok(SurvivalGoal { fault, length }),
         }
     }
 
-    /// The same length for a stall alone.
-    pub(super) fn of_stall(self) -> SurvivalGoal {
-        SurvivalGoal { disturbance: Some(Disturbance::Stall), ..self }
+    /// The faults that it is about. A start only counts if it is named.
+    pub(super) fn faults(self) -> Vec<NodeFault> {
+        self.fault.map_or(vec![NodeFault::Outage, NodeFault::Pause, NodeFault::Stall], |fault| {
+            vec![fault]
+        })
     }
 }
 
@@ -270,9 +251,9 @@ written_as_text!(SurvivalGoal);
 
 impl fmt::Display for SurvivalGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.disturbance {
-            Some(disturbance) => {
-                write!(f, "{} {}", word_for(disturbance, &DISTURBANCES), self.length)
+        match self.fault {
+            Some(fault) => {
+                write!(f, "{} {}", word_for(fault, &FAULTS), self.length)
             }
             None => write!(f, "{}", self.length),
         }
@@ -293,10 +274,9 @@ impl MessagesGoal {
         }
     }
 
-    /// Whether a simulated rate is below it. A few replies are missing in any simulation with
-    /// packet loss.
-    pub(crate) fn allows(&self, per_s: f64) -> bool {
-        1.005 * per_s < self.per_s
+    /// The factor by which a simulated rate is too high.
+    pub(super) fn shortfall(self, per_s: f64) -> f64 {
+        (1.0 + MISSING_MESSAGES) * per_s / self.per_s
     }
 }
 
@@ -354,7 +334,6 @@ mod tests {
         for (text, meaning) in [
             ("< 30s", "p99 < 30s"),
             ("30s", "p99 < 30s"),
-            ("never later than 1m", "max < 1m"),
             ("mean<=500ms", "mean < 500ms"),
             (" majority   p90 <  5s ", "majority p90 < 5s"),
         ] {

@@ -1,17 +1,19 @@
 //! The result of a search for other programs.
 
+use std::collections::BTreeMap;
 use std::io;
 
 use serde::Serialize;
 
-use super::{answer, lines_to_paste};
-use crate::analysis::tuning::{Advice, Candidate, CascadeRisk, GoalKind, Tuning};
+use super::TuningReport;
+use crate::analysis::tuning::{CascadeRisk, GoalKind, Review, Tuning};
 use crate::answers::formats::{DataTable, Report, serialize_precisely};
 use crate::answers::write_scenario;
 use crate::base::files::ResultsFolder;
 use crate::base::statistics::Bounds;
 use crate::base::units::numbers::precise_number;
 use crate::model::detectors::in_one_unit;
+use crate::model::metrics::NodeFault;
 
 #[derive(Serialize)]
 struct Answer<'a> {
@@ -21,12 +23,8 @@ struct Answer<'a> {
     conditions: String,
     estimated_fault_rates: bool,
     kept: bool,
-    recommendation: Option<JsonSetting<'a>>,
-    best: Option<JsonSetting<'a>>,
-    for_stall: Option<JsonSetting<'a>>,
-    slower: Option<JsonSetting<'a>>,
-    excluded: Option<JsonSetting<'a>>,
-    current: JsonSetting<'a>,
+    #[serde(flatten)]
+    settings: BTreeMap<&'a str, Option<JsonSetting<'a>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cascade: Option<CascadeRisk>,
     notes: &'a [String],
@@ -39,16 +37,12 @@ struct JsonSetting<'a> {
     settings: Vec<String>,
     set: &'a [String],
     detection: Goal,
-    false_positives: Goal,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    failover_s_mean: Option<Number>,
-    survives_stall_s: Number,
-    survives_pause_s: Number,
-    survives_outage_s: Number,
+    false_positives: Option<Goal>,
+    #[serde(flatten)]
+    figures: BTreeMap<&'a str, Number>,
     misses: Vec<GoalKind>,
+    problem: Option<String>,
     causes: Vec<JsonCause<'a>>,
-    messages_per_s: Number,
-    bytes_per_s: Number,
     warnings: Vec<String>,
 }
 
@@ -72,136 +66,155 @@ struct JsonCause<'a> {
 #[derive(Serialize)]
 struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
-impl Goal {
-    fn of(goal: Option<impl ToString>, met: Option<bool>, unit: String, bounds: Bounds) -> Goal {
-        let [value, low, high] =
-            [bounds.value, bounds.low, bounds.high].map(|number| Number(Some(number)));
-        Goal { met, goal: goal.map(|goal| goal.to_string()), unit, value, low, high }
-    }
+/// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
+fn figures(review: &Review) -> [(&'static str, Option<f64>); 12] {
+    let survived = |fault| review.survived.get(&fault).copied();
+    let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
+    [
+        ("messages_per_s", Some(review.baseline.messages_per_s)),
+        ("bytes_per_s", Some(review.baseline.bytes_per_s)),
+        ("survives_stall_s", survived(NodeFault::Stall)),
+        ("survives_pause_s", survived(NodeFault::Pause)),
+        ("survives_outage_s", survived(NodeFault::Outage)),
+        ("survives_start_s", survived(NodeFault::Start)),
+        ("detects_kill_s", detected(NodeFault::Kill)),
+        ("detects_dead_machine_s", detected(NodeFault::DeadMachine)),
+        ("detects_stall_s", detected(NodeFault::Stall)),
+        ("detects_pause_s", detected(NodeFault::Pause)),
+        ("detects_outage_s", detected(NodeFault::Outage)),
+        ("no_coincidence_in_s", review.rate.as_ref().and_then(|rate| rate.no_coincidence_in_s)),
+    ]
 }
 
-impl<'a> JsonSetting<'a> {
-    fn of(tuning @ Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
-        let Candidate { setting, detection, risks, baseline } = candidate;
-        let [is_fast, is_safe] = [GoalKind::Detection, GoalKind::FalsePositives]
-            .map(|kind| candidate.meets(kind, goals));
+impl TuningReport<'_> {
+    fn named_settings(&self) -> [(&'static str, Option<&Review>); 6] {
+        let Tuning { meets_goals, chosen, current, faster, slower, excluded, .. } = self.tuning;
+        [
+            ("recommendation", meets_goals.then_some(chosen)),
+            ("best", (!meets_goals).then_some(chosen)),
+            ("current", Some(current)),
+            ("faster", faster.as_ref()),
+            ("slower", slower.as_ref()),
+            ("excluded", excluded.as_ref()),
+        ]
+    }
+
+    pub(super) fn object(&self) -> impl Serialize {
+        let scenario = self.scenario;
+        Answer {
+            answer: self.answer(),
+            scenario: &scenario.name,
+            nodes: scenario.cluster().members,
+            conditions: scenario.conditions_text(),
+            estimated_fault_rates: scenario.has_estimated_faults(),
+            kept: self.tuning.meets_goals && !self.is_changed(),
+            settings: self
+                .named_settings()
+                .map(|(name, review)| (name, review.map(|one| self.json_setting(one))))
+                .into(),
+            cascade: self.cascade,
+            notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
+        }
+    }
+
+    fn json_setting<'a>(&self, review: &'a Review) -> JsonSetting<'a> {
+        let (goals, setting) = (&self.tuning.goals, &review.setting);
+        let judged = |kind, goal: Option<String>, unit, bounds: Bounds| {
+            let [value, low, high] =
+                [bounds.value, bounds.low, bounds.high].map(|one| Number(Some(one)));
+            Goal {
+                met: review.shortfall(kind, goals).map(|factor| factor <= 1.0),
+                goal,
+                unit,
+                value,
+                low,
+                high,
+            }
+        };
         let rate_unit = format!("per {}", goals.rate_or_default().unit());
-        let causes = risks.false_positives.causes.iter();
+        let causes = review.rate.iter().flat_map(|rate| &rate.causes);
         JsonSetting {
             interval: in_one_unit(setting.interval()),
-            timeout: in_one_unit(setting.timeout()),
-            settings: lines_to_paste(tuning, candidate),
+            timeout: in_one_unit(setting.scenario.stated_timeout()),
+            settings: self.lines_to_paste(review),
             set: &setting.assignments,
-            detection: Goal::of(goals.detection, is_fast, "s".to_owned(), detection.time),
-            false_positives: Goal::of(
-                goals.false_positives,
-                is_safe,
-                rate_unit,
-                candidate.false_positives(goals),
+            detection: judged(
+                GoalKind::Detection,
+                goals.detection.map(|goal| goal.to_string()),
+                "s".to_owned(),
+                review.detection,
             ),
-            failover_s_mean: detection.failover.map(|seconds| Number(Some(seconds))),
-            survives_stall_s: Number(Some(risks.survival.stall)),
-            survives_pause_s: Number(Some(risks.survival.pause)),
-            survives_outage_s: Number(Some(risks.survival.outage)),
-            misses: candidate.misses(goals),
+            false_positives: review.false_positives(goals).map(|rate| {
+                judged(
+                    GoalKind::FalsePositives,
+                    goals.false_positives.map(|goal| goal.to_string()),
+                    rate_unit,
+                    rate,
+                )
+            }),
+            figures: figures(review)
+                .into_iter()
+                .filter(|(_, value)| value.is_some())
+                .map(|(name, value)| (name, Number(value)))
+                .collect(),
+            misses: review.misses(goals),
+            problem: review.breakdown.map(|breakdown| self.breakdown_text(breakdown)),
             causes: causes
                 .map(|cause| JsonCause { name: &cause.name, share: Number(Some(cause.share)) })
                 .collect(),
-            messages_per_s: Number(Some(baseline.messages_per_s)),
-            bytes_per_s: Number(Some(baseline.bytes_per_s)),
-            warnings: setting.warnings(),
+            warnings: self.warnings_of(review),
         }
     }
-}
 
-/// The result as a JSON object.
-pub(super) fn object(tuning: &Tuning) -> impl Serialize {
-    let (scenario, is_met) = (&tuning.scenario, tuning.meets_goals());
-    let setting = |candidate| JsonSetting::of(tuning, candidate);
-    Answer {
-        answer: answer(tuning),
-        scenario: &scenario.name,
-        nodes: scenario.cluster().members,
-        conditions: scenario.conditions_text(),
-        estimated_fault_rates: scenario.has_estimated_faults(),
-        kept: tuning.advice == Advice::Keep,
-        recommendation: is_met.then(|| setting(&tuning.chosen)),
-        best: (!is_met).then(|| setting(&tuning.chosen)),
-        for_stall: tuning.for_stall.as_ref().map(setting),
-        slower: tuning.slower.as_ref().map(setting),
-        excluded: tuning.excluded.as_ref().map(setting),
-        current: setting(&tuning.current),
-        cascade: tuning.cascade,
-        notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
-    }
-}
+    pub(super) fn data_table(&self) -> DataTable {
+        let goals = &self.tuning.goals;
+        let mut columns = ["setting", "interval_s", "timeout_s"].map(str::to_owned).to_vec();
+        for name in [
+            format!("detection_s_{}", goals.detection_or_default().label()),
+            format!("false_positives_per_{}", goals.rate_or_default().unit()),
+        ] {
+            columns
+                .extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
+        }
+        columns.extend(figures(&self.tuning.chosen).map(|(name, _)| name.to_owned()));
 
-/// The chosen setting, the current one, and the options.
-pub(super) fn table(tuning: &Tuning) -> DataTable {
-    let (detection, rate) = (tuning.goals.detection_or_default(), tuning.goals.rate_or_default());
-    let mut columns = [
-        "setting",
-        "interval_s",
-        "timeout_s",
-        "messages_per_s",
-        "survives_stall_s",
-        "survives_pause_s",
-        "survives_outage_s",
-    ]
-    .map(str::to_owned)
-    .to_vec();
-    for name in [
-        format!("detection_s_{}", detection.label()),
-        format!("false_positives_per_{}", rate.unit()),
-    ] {
-        columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
-    }
-    columns.extend(tuning.current.detection.failover.map(|_| "failover_s_mean".to_owned()));
-    let number =
-        |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
-    let row = |name: &str, candidate: &Candidate| {
-        let Candidate { setting, risks, baseline, .. } = candidate;
-        let setting = [
-            setting.interval().seconds(),
-            setting.timeout().seconds(),
-            baseline.messages_per_s,
-            risks.survival.stall,
-            risks.survival.pause,
-            risks.survival.outage,
-        ];
-        let results = [candidate.detection.time, candidate.false_positives(&tuning.goals)]
-            .map(|bounds| [bounds.value, bounds.low, bounds.high]);
-        let numbers =
-            setting.into_iter().chain(results.concat()).chain(candidate.detection.failover);
-        [name.to_owned()].into_iter().chain(numbers.map(number)).collect()
-    };
-    let mut rows =
-        vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
-    rows.push(row("current", &tuning.current));
-    rows.extend(tuning.for_stall.iter().map(|for_stall| row("for_stall", for_stall)));
-    rows.extend(tuning.slower.iter().map(|slower| row("slower", slower)));
-    rows.extend(tuning.excluded.iter().map(|excluded| row("excluded", excluded)));
-    DataTable::new(&columns, rows)
-}
+        let mut rows = Vec::new();
+        for (name, review) in self.named_settings() {
+            let Some(review) = review else { continue };
+            let times = [review.setting.interval(), review.setting.scenario.stated_timeout()];
+            let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
+            for bounds in [Some(review.detection), review.false_positives(goals)] {
+                numbers.extend(
+                    bounds.map_or([None; 3], |one| [one.value, one.low, one.high].map(Some)),
+                );
+            }
+            numbers.extend(figures(review).map(|(_, value)| value));
 
-/// Writes the result to a folder, with the recommended scenario if there is one.
-pub(crate) fn write_tuning(
-    folder: &ResultsFolder,
-    tuning: &Tuning,
-    report: &Report,
-) -> io::Result<()> {
-    folder.write("result.json", &report.to_json())?;
-    folder.write("settings.csv", &report.to_csv(true))?;
-    if !tuning.meets_goals() {
-        return Ok(());
+            let cells = numbers.into_iter().map(|number| match number {
+                Some(f64::INFINITY) => "inf".to_owned(),
+                _ => number.map_or(String::new(), precise_number),
+            });
+            rows.push([name.to_owned()].into_iter().chain(cells).collect());
+        }
+        DataTable::new(&columns, rows)
     }
-    let mut scenario = tuning.scenario.clone();
-    (scenario.about, scenario.notice, scenario.suggestion) =
-        (answer(tuning), String::new(), String::new());
-    write_scenario(
-        folder,
-        "recommended.toml",
-        &scenario.to_resolved_toml().map_err(io::Error::other)?,
-        &scenario.files,
-    )
+
+    /// Writes the result to a folder, with the recommended scenario if there is one.
+    pub(crate) fn write(&self, folder: &ResultsFolder, report: &Report) -> io::Result<()> {
+        folder.write("result.json", &report.to_json())?;
+        folder.write("settings.csv", &report.to_csv(true))?;
+        if !self.tuning.meets_goals {
+            return Ok(());
+        }
+
+        let mut scenario = self.scenario.clone();
+        (scenario.about, scenario.notice, scenario.suggestion) =
+            (self.answer(), String::new(), String::new());
+        write_scenario(
+            folder,
+            "recommended.toml",
+            &scenario.to_resolved_toml().map_err(io::Error::other)?,
+            &scenario.files,
+        )
+    }
 }

@@ -1,196 +1,201 @@
-//! The table of `hbsim tune`: the chosen setting beside the goals and the current one.
+//! The tables of `hbsim tune`: the chosen setting beside the goals, and what each fault does to it.
 
-use super::for_stall;
-use crate::analysis::tuning::{Advice, Candidate, GoalKind, Goals, Setting, Tuning};
+use super::{TuningReport, noun};
+use crate::analysis::tuning::{GoalKind, Review, Tuning};
 use crate::answers::formats::ReportTable;
 use crate::answers::long_term::{RateBasis, is_only_limit};
+use crate::base::statistics::Bounds;
 use crate::base::units::numbers::{
-    byte_rate, format_number, format_seconds, round_to_two_digits, round_with, short_duration,
-    short_number,
+    byte_rate, format_number, format_seconds, percent, round_with, short_duration, short_number,
 };
-use crate::model::metrics::Disturbance;
-use crate::model::scenario::Parameter;
+use crate::model::metrics::NodeFault;
 
-/// Lower rates are not shown, because something else will go wrong first.
-const NEGLIGIBLE: f64 = 0.001;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// A longer name of a parameter would make the table too wide.
-const LONGEST_NAME: usize = 28;
-/// With more changes, the answer would not fit on a screen.
-const MAX_SETTING_ROWS: usize = 2;
+const LONGEST_NAME: usize = 24;
 
-/// What a row shows.
-#[derive(Clone, Copy)]
-enum Row<'a> {
-    /// The parameter of the system at this position.
-    Parameter(usize, &'a str),
-    Interval,
-    Timeout,
-    Detection,
-    /// One kind of fault, or the worst.
-    Survival(Option<Disturbance>),
-    FalsePositives,
-    Messages,
-    Failover,
-}
-
-pub(super) fn comparison(tuning: &Tuning) -> ReportTable {
-    let Tuning { chosen, current, goals, .. } = tuning;
-    let rows = rows(tuning);
-    let cells = |candidate: &Candidate, is_main| {
-        rows.iter().map(|row| row.cell(tuning, candidate, is_main)).collect()
-    };
-    let is_current = chosen.setting.assignments.is_empty();
-    let for_stall = changed_for_stall(tuning);
-    let heading = match (is_current, tuning.meets_goals()) {
-        (true, _) => "your settings",
-        (false, true) if for_stall.is_some() => "for all",
-        (false, true) => "recommended",
-        (false, false) => "nearest",
-    };
-    let mut columns: Vec<(&str, Vec<String>)> =
-        vec![("", rows.iter().map(|row| row.label(goals)).collect())];
-    columns.extend(for_stall.map(|candidate| ("for a stall", cells(candidate, false))));
-    columns.push((heading, cells(chosen, for_stall.is_none())));
-    columns.extend(
-        (goals.count() > 0)
-            .then(|| ("goal", rows.iter().map(|row| row.judgement(tuning)).collect())),
-    );
-    columns.extend((!is_current).then(|| ("before", cells(current, false))));
-    let (headings, columns): (Vec<&str>, Vec<Vec<String>>) = columns.into_iter().unzip();
-    let row = |row: usize| columns.iter().map(|column| column[row].clone()).collect();
-    ReportTable::new(&headings, (0..rows.len()).map(row).collect())
-}
-
-fn changed_for_stall(tuning: &Tuning) -> Option<&Candidate> {
-    for_stall(tuning).filter(|candidate| !candidate.setting.assignments.is_empty())
-}
-
-/// A review has its main figures in the headline. An advice leaves out what neither changes nor has
-/// a goal.
-fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
-    let Tuning { chosen, current, goals, .. } = tuning;
-    let mut rows = setting_rows(tuning);
-    // The headline and the lines to paste have these values, too, and are long then.
-    if tuning.advice == Advice::Change
-        && (rows.len() > MAX_SETTING_ROWS || changed_for_stall(tuning).is_some())
-    {
-        rows.clear();
-    }
-    if goals.count() > 0 {
-        rows.push(Row::Detection);
-        rows.extend(for_stall(tuning).map(|_| Row::Survival(Some(Disturbance::Stall))));
-        rows.extend([
-            Row::Survival(goals.survival.and_then(|goal| goal.disturbance)),
-            Row::FalsePositives,
-        ]);
-    }
-    let is_current = chosen.setting.assignments.is_empty();
-    if is_current
-        || goals.messages.is_some()
-        || chosen.setting.interval() != current.setting.interval()
-    {
-        rows.push(Row::Messages);
-    }
-    rows.extend(chosen.detection.failover.map(|_| Row::Failover));
-    rows
-}
-
-/// The parameters that change, or else the interval and the timeout.
-fn setting_rows(tuning: &Tuning) -> Vec<Row<'_>> {
-    let [chosen, current] =
-        [&tuning.chosen, &tuning.current].map(|candidate| &candidate.setting.scenario);
-    let changed: Vec<&str> =
-        chosen.parameters_unlike(current).map(|(changed, _)| &*changed.name).collect();
-    let is_shown = |one: &Parameter| {
-        if changed.is_empty() { one.role.is_some() } else { changed.contains(&&*one.name) }
-    };
-    let shown = chosen.parameters.iter().enumerate().filter(|(_, one)| is_shown(one));
-    let rows = shown.map(|(position, one)| one.value.map(|_| Row::Parameter(position, &one.name)));
-    rows.collect::<Option<Vec<_>>>()
-        .filter(|rows| !rows.is_empty())
-        .unwrap_or(vec![Row::Interval, Row::Timeout])
-}
-
-impl Row<'_> {
-    fn label(self, goals: &Goals) -> String {
-        match self {
-            Row::Parameter(_, name) if name.len() > LONGEST_NAME => {
-                name.rsplit('.').next().unwrap_or(name).to_owned()
+impl TuningReport<'_> {
+    pub(super) fn goals_table(&self) -> ReportTable {
+        let Tuning { goals, meets_goals, chosen, current, .. } = self.tuning;
+        let mut rows = self.setting_rows();
+        for kind in GoalKind::ALL {
+            let (label, goal, is_shown) = match kind {
+                GoalKind::Detection => (
+                    format!("detection time ({})", goals.detection_or_default().label()),
+                    goals
+                        .detection
+                        .map(|goal| format!("< {}", format_seconds(goal.limit.seconds()))),
+                    self.is_changed(),
+                ),
+                GoalKind::FalsePositives => (
+                    "false positives".to_owned(),
+                    goals.false_positives.map(|goal| goal.to_string()),
+                    goals.shows_rate,
+                ),
+                GoalKind::Survival => (
+                    format!(
+                        "survives {} of",
+                        goals.survival.and_then(|goal| goal.fault).map_or("any fault", noun)
+                    ),
+                    goals.survival.map(|goal| format_seconds(goal.length.seconds())),
+                    false,
+                ),
+                GoalKind::Messages => (
+                    "messages".to_owned(),
+                    goals.messages.map(|goal| goal.to_string()),
+                    !self.is_changed() || chosen.setting.interval() != current.setting.interval(),
+                ),
+            };
+            if is_shown || goal.is_some() {
+                let verdict = if chosen.misses(goals).contains(&kind) { "not met" } else { "met" };
+                rows.push([
+                    label,
+                    self.cell(kind, chosen),
+                    goal.map_or(String::new(), |goal| format!("{goal}: {verdict}")),
+                    self.cell(kind, current),
+                ]);
             }
-            Row::Parameter(_, name) => name.to_owned(),
-            Row::Interval => "interval".to_owned(),
-            Row::Timeout => "timeout".to_owned(),
-            Row::Detection => format!("detection time ({})", goals.detection_or_default().label()),
-            Row::Survival(Some(kind)) => format!("survives {} of", kind.with_article()),
-            Row::Survival(None) => "survives any fault of".to_owned(),
-            Row::FalsePositives => "false positives".to_owned(),
-            Row::Messages => "messages".to_owned(),
-            Row::Failover => "failover time (mean)".to_owned(),
         }
-    }
 
-    /// Only the main column has all upper limits and the bytes.
-    fn cell(self, tuning: &Tuning, candidate: &Candidate, is_main: bool) -> String {
-        let Candidate { setting, baseline, .. } = candidate;
-        match self {
-            Row::Parameter(position, _) => {
-                let parameter = &setting.scenario.parameters[position];
-                parameter.value.map_or("-".to_owned(), |value| parameter.format(value))
-            }
-            Row::Interval => format_seconds(setting.interval().seconds()),
-            Row::Timeout => format_seconds(setting.timeout().seconds()),
-            Row::Detection => detection_cell(&tuning.goals, candidate, is_main),
-            Row::Survival(kind) => match candidate.risks.survival.of(kind) {
-                f64::INFINITY => "any length".to_owned(),
-                seconds => format_seconds(seconds),
-            },
-            Row::FalsePositives => false_positives_cell(tuning, candidate, is_main),
-            Row::Messages if is_main => {
-                format!(
-                    "{}/s, {}",
-                    short_number(baseline.messages_per_s),
-                    byte_rate(baseline.bytes_per_s)
-                )
-            }
-            Row::Messages => format!("{}/s", short_number(baseline.messages_per_s)),
-            Row::Failover => candidate.detection.failover.map(in_seconds).unwrap_or_default(),
-        }
-    }
-
-    /// The goal, and whether the chosen setting meets it.
-    fn judgement(self, Tuning { chosen, goals, .. }: &Tuning) -> String {
-        let judged = match self {
-            Row::Detection => {
-                let limit = goals
-                    .detection
-                    .map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
-                limit.zip(chosen.meets(GoalKind::Detection, goals))
-            }
-            Row::Survival(kind) => goals.survival.map(|goal| {
-                let seconds = goal.length.seconds();
-                (format_seconds(seconds), chosen.risks.survival.of(kind) >= seconds)
-            }),
-            Row::FalsePositives => goals
-                .false_positives
-                .map(|goal| goal.to_string())
-                .zip(chosen.meets(GoalKind::FalsePositives, goals)),
-            Row::Messages => goals
-                .messages
-                .map(|goal| goal.to_string())
-                .zip(chosen.meets(GoalKind::Messages, goals)),
-            Row::Parameter(..) | Row::Interval | Row::Timeout | Row::Failover => None,
+        let (heading, columns) = match (self.is_changed(), meets_goals) {
+            (false, _) => ("your settings", if goals.count() == 0 { 2 } else { 3 }),
+            (true, true) => ("recommended", 4),
+            (true, false) => ("nearest", 4),
         };
-        judged.map_or(String::new(), |(goal, is_met)| {
-            format!("{goal}: {}", if is_met { "met" } else { "not met" })
-        })
+        ReportTable::new(
+            &["", heading, "goal", "before"][..columns],
+            rows.iter().map(|row| row[..columns].to_vec()).collect(),
+        )
+    }
+
+    /// The parameters that change, or else the interval and the timeout.
+    fn setting_rows(&self) -> Vec<[String; 4]> {
+        let both @ [chosen, current] =
+            [&self.tuning.chosen, &self.tuning.current].map(|review| &review.setting.scenario);
+        let row = |name: &str, [new, old]: [String; 2]| [name.to_owned(), new, String::new(), old];
+
+        let mut rows = Vec::new();
+        for (new, old) in chosen.parameters.iter().zip(&current.parameters) {
+            let is_shown =
+                if self.is_changed() { new.value != old.value } else { new.role.is_some() };
+            if is_shown && new.value.is_some() {
+                let last_part =
+                    new.name.rsplit('.').next().filter(|_| new.name.len() > LONGEST_NAME);
+                rows.push(row(
+                    last_part.unwrap_or(&new.name),
+                    [new, old]
+                        .map(|one| one.value.map_or("-".to_owned(), |value| one.format(value))),
+                ));
+            }
+        }
+        if rows.is_empty() {
+            rows.push(row(
+                "interval",
+                both.map(|one| format_seconds(one.heartbeat_timing().interval.seconds())),
+            ));
+            rows.push(row(
+                "timeout",
+                both.map(|one| format_seconds(one.stated_timeout().seconds())),
+            ));
+        }
+        rows
+    }
+
+    /// The same rows for every system.
+    pub(super) fn faults_table(&self) -> ReportTable {
+        let Tuning { chosen, goals, .. } = self.tuning;
+        let row = |fault| {
+            let detection = chosen.detections.get(&fault).map(|one| match one.undetected {
+                _ if fault == NodeFault::Stall && self.assumes_worse_stall => "unknown".to_owned(),
+                0.0 => with_upper_limit(one.time),
+                1.0 => "never".to_owned(),
+                share => format!("never in {}", percent(share)),
+            });
+            vec![
+                row_name(fault).to_owned(),
+                detection.unwrap_or_default(),
+                chosen.survived.get(&fault).copied().map_or(String::new(), length_text),
+            ]
+        };
+        let detected = format!("detected within ({})", goals.detection_or_default().label());
+        ReportTable::new(
+            &["a node is", &detected, "survived up to"],
+            NodeFault::ALL.map(row).to_vec(),
+        )
+    }
+
+    /// What a setting has of what a goal is about.
+    pub(super) fn cell(&self, kind: GoalKind, review: &Review) -> String {
+        let goals = &self.tuning.goals;
+        match kind {
+            GoalKind::Detection => match goals.detection_or_default().limit.seconds() {
+                limit if (review.detection.value..review.detection.high).contains(&limit) => {
+                    format!("at most {}", in_seconds(review.detection.high))
+                }
+                _ => in_seconds(review.detection.value),
+            },
+            GoalKind::Survival => review.survival(goals).map_or(String::new(), length_text),
+            GoalKind::Messages if self.is_changed() => {
+                format!("{}/s", short_number(review.baseline.messages_per_s))
+            }
+            GoalKind::Messages => format!(
+                "{}/s, {}",
+                short_number(review.baseline.messages_per_s),
+                byte_rate(review.baseline.bytes_per_s)
+            ),
+            GoalKind::FalsePositives => match review.false_positives(goals) {
+                // Nodes that are out of service have no false positives.
+                Some(rate) if review.breakdown.is_none() || rate.value > 0.0 => {
+                    self.rate_cell(rate)
+                }
+                _ => "unknown".to_owned(),
+            },
+        }
+    }
+
+    fn rate_cell(&self, rate: Bounds) -> String {
+        let (goal, basis) = (self.tuning.goals.rate_or_default(), RateBasis::of(self.scenario));
+        let lowest = basis.lowest_per_day() * goal.unit_factor(self.scenario.cluster().members)
+            / SECONDS_PER_DAY;
+        if rate.high < lowest.min(goal.limit) {
+            format!("< 1 in {} years", basis.longest_years())
+        } else if is_only_limit(rate) || (rate.value..rate.high).contains(&goal.limit) {
+            format!("at most {}", self.rate_text(rate.high, f64::ceil))
+        } else if basis == RateBasis::Estimated {
+            // An interval would leave out the error of the estimates. A rate that is next to the
+            // goal is rounded away from it.
+            let away = if rate.value < goal.limit { f64::floor } else { f64::ceil };
+            let is_next = round_with(rate.value, basis.digits(), f64::round) == goal.limit;
+            self.rate_text(rate.value, if is_next { away } else { f64::round })
+        } else {
+            format!(
+                "{} (<{})",
+                self.rate_text(rate.value, f64::round),
+                format_number(round_with(rate.high, basis.digits(), f64::ceil))
+            )
+        }
+    }
+
+    /// A rate in the unit of the goal: `0.25/month`.
+    pub(super) fn rate_text(&self, rate: f64, round: fn(f64) -> f64) -> String {
+        let rounded = round_with(rate, RateBasis::of(self.scenario).digits(), round);
+        format!("{}/{}", format_number(rounded), self.tuning.goals.rate_or_default().unit())
     }
 }
 
-/// The interval and the timeout, with the names that hbsim gives them.
-pub(super) fn times_of(setting: &Setting) -> Vec<(String, String)> {
-    let own = [("interval", setting.interval()), ("timeout", setting.timeout())];
-    own.map(|(name, span)| (name.to_owned(), format_seconds(span.seconds()))).to_vec()
+pub(super) fn row_name(fault: NodeFault) -> &'static str {
+    match fault {
+        NodeFault::Kill => "killed",
+        NodeFault::DeadMachine => "dead with its machine",
+        NodeFault::Pause => "frozen (pause)",
+        NodeFault::Stall => "stalled (stall)",
+        NodeFault::Outage => "cut off (outage)",
+        NodeFault::Start => "starting (start)",
+    }
+}
+
+fn length_text(seconds: f64) -> String {
+    if seconds.is_finite() { format_seconds(seconds) } else { "any length".to_owned() }
 }
 
 /// Long times are in seconds, like the goal.
@@ -201,78 +206,10 @@ fn in_seconds(time: f64) -> String {
     }
 }
 
-/// Without `has_limit`, an upper limit is only shown if the estimate would seem to meet a goal that
-/// is missed.
-fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> String {
-    let (time, limit) = (candidate.detection.time, goals.detection_or_default().limit.seconds());
-    // More digits show on which side of the goal a time is.
-    let duration = |time: f64| {
-        if in_seconds(time) == in_seconds(limit) { format_seconds(time) } else { in_seconds(time) }
-    };
-    match [time.value, time.high].map(duration) {
-        [value, high]
-            if value == high || !(has_limit || (time.value..=time.high).contains(&limit)) =>
-        {
-            value
-        }
+fn with_upper_limit(time: Bounds) -> String {
+    match [time.value, time.high].map(in_seconds) {
+        [value, high] if value == high => value,
         [value, _] if time.high.is_infinite() => format!("{value} or more"),
         [value, high] => format!("{value}, at most {high}"),
-    }
-}
-
-/// A rate in the unit of the goal: `0.25/month`.
-pub(super) fn rate_text(tuning @ Tuning { goals, scenario, .. }: &Tuning, rate: f64) -> String {
-    let (goal, basis) = (goals.rate_or_default(), RateBasis::of(scenario));
-    if basis == RateBasis::Estimated {
-        if rate < lowest_rate(tuning) {
-            return format!("< 1 in {} years", basis.longest_years());
-        }
-        // A rate below the goal must not seem to miss it.
-        let nearest = round_with(rate, basis.digits(), f64::round);
-        let is_misleading = rate < goal.limit && nearest >= goal.limit;
-        let rounded =
-            if is_misleading { round_with(rate, basis.digits(), f64::floor) } else { nearest };
-        return format!("{}/{}", format_number(rounded), goal.unit());
-    }
-    let negligible = NEGLIGIBLE * goal.limit.min(1.0);
-    // More digits show on which side of the goal a rate is.
-    let rounded =
-        Some(round_to_two_digits(rate)).filter(|rounded| *rounded != goal.limit).unwrap_or(rate);
-    match rate < negligible {
-        true => format!("< {}/{}", format_number(negligible), goal.unit()),
-        false => format!("{}/{}", format_number(rounded), goal.unit()),
-    }
-}
-
-/// The lowest rate that is claimed, in the unit of the goal.
-pub(super) fn lowest_rate(Tuning { goals, scenario, .. }: &Tuning) -> f64 {
-    let unit_factor = goals.rate_or_default().unit_factor(scenario.cluster().members);
-    RateBasis::of(scenario).lowest_per_day() * unit_factor / SECONDS_PER_DAY
-}
-
-/// The same as for the detection time.
-fn false_positives_cell(tuning: &Tuning, candidate: &Candidate, has_limit: bool) -> String {
-    let goals = &tuning.goals;
-    let rate = candidate.false_positives(goals);
-    let decides = (rate.value..=rate.high).contains(&goals.rate_or_default().limit);
-    match [rate.value, rate.high].map(|rate| rate_text(tuning, rate)) {
-        // Nodes that are out of service have no false positives.
-        _ if !candidate.baseline.works() && rate.value == 0.0 => "unknown".to_owned(),
-        [value, high] if value == high => value,
-        [value, high] if tuning.scenario.has_estimated_faults() => {
-            match is_only_limit(rate) || value.starts_with('<') {
-                true => format!("< {high}"),
-                false => value,
-            }
-        }
-        [value, high]
-            if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') =>
-        {
-            format!("at most {high}")
-        }
-        [value, high] if has_limit || decides => {
-            format!("{value}, at most {}", high.split('/').next().unwrap_or_default())
-        }
-        [value, _] => value,
     }
 }

@@ -26,7 +26,6 @@ pub(crate) use limits::{order_ranks, poisson_limits};
 #[cfg(test)]
 pub(crate) use normal::log_normal_tail;
 pub(crate) use normal::{normal_cdf, normal_quantile, normal_quantile_of_depth};
-pub(super) use root::rising_root;
 pub(crate) use student::student_quantile;
 
 /// Above this shape, the Wilson–Hilferty cube root is as precise as a sum of terms, about 10

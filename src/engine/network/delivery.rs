@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
+use super::raised_loss::{Draw, RaisedDraws};
 use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
 };
@@ -30,7 +31,7 @@ pub(crate) struct NetworkState<'a> {
 
 /// Features that most networks do not use.
 struct NetworkExtras {
-    omission: RandomSource,
+    raised: Option<RaisedDraws>,
     overrides: LinkOverrides,
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
@@ -55,7 +56,7 @@ impl<'a> NetworkState<'a> {
     /// The network before the first message.
     pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
         let extras = NetworkExtras {
-            omission: streams.of(RandomPurpose::Omission),
+            raised: network.raised_loss.clone().map(RaisedDraws::new),
             overrides: LinkOverrides::new(&network.overrides),
             regions: regions_by_node(network.regions),
             burst_states: BurstStates::new(streams),
@@ -107,13 +108,24 @@ impl<'a> NetworkState<'a> {
         let link_model = self.link(attempt.ends, attempt.channel);
         let quality = self.extras.degradations.link_quality(attempt.ends);
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
-        // The state of the link must advance with every message, even if another loss applies.
-        let channel_id = attempt.channel_stream_id();
-        let lost_in_burst = link_model.bursts.is_some_and(|bursts| {
-            self.extras.burst_states.loses(&bursts, channel_id, entity, index)
-        });
         let loss = quality.loss(link_model.loss);
-        if lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss) {
+        let is_lost = if let Some(raised) = &mut self.extras.raised {
+            raised.loses(
+                attempt,
+                message_key.time,
+                loss,
+                link_model.bursts,
+                self.loss.at(entity, index),
+            )
+        } else {
+            // The state of the link must advance with every message, even if another loss applies.
+            let channel_id = attempt.channel_stream_id();
+            let lost_in_burst = link_model.bursts.is_some_and(|bursts| {
+                self.extras.burst_states.loses(&bursts, channel_id, entity, index)
+            });
+            lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss)
+        };
+        if is_lost {
             return Delivery::Lost;
         }
         let mut random = self.latency.at(entity, index);
@@ -121,22 +133,40 @@ impl<'a> NetworkState<'a> {
         Delivery::Arrives(latency)
     }
 
-    /// Whether a message never enters its TCP connection: see [`Network::omitted_before_tcp`].
-    pub(crate) fn omits(&self, link: Link, message_key: MessageKey) -> bool {
-        let share = self.network.omitted_before_tcp;
-        share > 0.0
-            && self.extras.omission.at(link.stream_id(), message_key.stream_index()).chance(share)
+    /// The draws of [`Network::raised_loss`].
+    pub(crate) fn into_raised_draws(self) -> Vec<Draw> {
+        self.extras.raised.map_or(Vec::new(), |raised| raised.draws)
     }
 
     /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both
     /// losses, so that the fast path needs no second one.
     pub(crate) fn loses_acknowledgement(
-        &self,
+        &mut self,
         attempt: SendAttempt,
         message_key: MessageKey,
     ) -> bool {
+        if self.extras.raised.is_some() {
+            return self.loses_raised_acknowledgement(attempt, message_key);
+        }
+
         let loss = self.round_trip_loss(attempt.ends, attempt.channel);
         loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
+    }
+
+    #[cold]
+    fn loses_raised_acknowledgement(
+        &mut self,
+        attempt: SendAttempt,
+        message_key: MessageKey,
+    ) -> bool {
+        let back = [attempt.ends[1], attempt.ends[0]];
+        let loss =
+            self.extras.degradations.link_quality(back).loss(self.link(back, attempt.channel).loss);
+        let random = self.loss.at(!attempt.stream_id(), message_key.stream_index());
+        self.extras
+            .raised
+            .as_mut()
+            .is_some_and(|raised| raised.loses(attempt, message_key.time, loss, None, random))
     }
 
     /// The probability that a packet or its acknowledgement is lost, without bursts.
@@ -205,8 +235,10 @@ impl<'a> NetworkState<'a> {
     fn update_is_plain(&mut self) {
         let Network { default_link, overrides, channels, regions, .. } = self.network;
         let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
-        self.is_plain =
-            default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
+        self.is_plain = default_link.is_plain()
+            && is_uniform
+            && self.extras.degradations.is_empty()
+            && self.extras.raised.is_none();
     }
 
     /// The model of a link.

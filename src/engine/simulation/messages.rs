@@ -99,11 +99,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             // TCP sends again what is lost or blocked, so it handles partitions itself.
             let [from, to] = self.sender_and_receiver(&in_flight);
             if self.transit.network.transport([from, to], channel) != Transport::Udp {
-                if self.transit.network.omits(link, message_key) {
-                    self.lose_in_network(in_flight);
-                } else {
-                    self.send_by_tcp(channel, in_flight, position);
-                }
+                self.send_by_tcp(channel, in_flight, position);
                 continue;
             }
 

@@ -204,6 +204,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 }
                 _ => handshake_timeout(stall.retransmissions),
             };
+            let timeout = timeout.scaled(self.setup.network.retransmission_factor);
             stall.retransmit_at = Some(self.now + timeout);
             self.continue_at(self.now + timeout, id, TcpEvent::Retransmit(direction));
         }

@@ -5,14 +5,6 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
 
-/// What observers should detect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Failure {
-    /// The whole machine is down, so that no connection is refused.
-    Crash,
-    Hang,
-}
-
 impl FaultConfig {
     /// A pause of one member that starts within this range.
     pub(crate) fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
@@ -32,10 +24,9 @@ impl FaultConfig {
         }))
     }
 
-    /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a
+    /// A crash that lasts for `length`. Each of the nodes has its own time within `first`, and a
     /// new one after `every`.
-    pub(crate) fn repeated_failure(
-        failure: Failure,
+    pub(crate) fn repeated_crash(
         nodes: Target,
         first: MinMax<Span>,
         every: Span,
@@ -43,9 +34,6 @@ impl FaultConfig {
     ) -> FaultConfig {
         let schedule =
             FaultSchedule { nodes, timing: FaultTiming::within(first, Some(every), length) };
-        match failure {
-            Failure::Crash => FaultConfig::Crash(Crash::of_machine(schedule)),
-            Failure::Hang => FaultConfig::Hang(Hang { schedule }),
-        }
+        FaultConfig::Crash(Crash::of_machine(schedule))
     }
 }

@@ -40,6 +40,18 @@ impl FaultConfig {
         }
     }
 
+    /// The same, if it occurs at the same times in every run.
+    pub(crate) fn fixed_period(&self) -> Option<Span> {
+        match self {
+            FaultConfig::Replay(log) => log.offset.and(Some(log.period)),
+            _ => self
+                .failure_timing()
+                .or(self.disturbance_timing())
+                .filter(|timing| !timing.is_random())?
+                .period(),
+        }
+    }
+
     /// Whether a measured time contains it about as often as the long term does. All runs have
     /// fixed times in common, so more runs do not make up for a difference.
     pub(crate) fn is_typical_in(&self, measured: Range<Span>) -> bool {

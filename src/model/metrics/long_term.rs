@@ -4,14 +4,17 @@ use serde::{Deserialize, Serialize};
 
 use super::RunRecord;
 use crate::base::statistics::{self, Bounds, Interval, TAIL};
+use crate::engine::protocol::{FaultEffect, PauseScope};
 
 /// How fast a count grows in the whole cluster, in a time that is long enough for all rare faults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LongTermRate {
     /// The rate per second.
     pub per_s: Bounds,
-    /// The part of it that is extrapolated from runs with more bad luck.
-    pub extrapolated_per_s: f64,
+    /// Set if long runs of this many seconds had no coincidence. Rarer ones are not in the rate.
+    pub no_coincidence_in_s: Option<f64>,
+    /// Whether it includes rarer coincidences on one link after all, from likelihood ratios.
+    pub has_weighted_losses: bool,
     /// Its causes, the largest first.
     pub causes: Vec<RateCause>,
     /// About the most that one fault adds, among the main causes.
@@ -49,48 +52,45 @@ pub struct RateCause {
     pub share: f64,
 }
 
-/// A fault that a living node should survive.
+/// What can happen to one node: the rows of a review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Disturbance {
+pub(crate) enum NodeFault {
+    /// The process is gone, and its host refuses connections.
+    Kill,
+    /// Nothing answers.
+    DeadMachine,
+    /// The whole process is frozen.
+    Pause,
     /// The application does no work, but the process runs.
     Stall,
-    /// The whole process is paused.
-    Pause,
     /// The node is cut off from all others.
     Outage,
+    /// The process was killed, and its application starts again.
+    Start,
 }
 
-impl Disturbance {
-    pub(crate) const ALL: [Disturbance; 3] =
-        [Disturbance::Stall, Disturbance::Pause, Disturbance::Outage];
+impl NodeFault {
+    pub(crate) const ALL: [NodeFault; 6] = [
+        NodeFault::Kill,
+        NodeFault::DeadMachine,
+        NodeFault::Pause,
+        NodeFault::Stall,
+        NodeFault::Outage,
+        NodeFault::Start,
+    ];
 
-    /// What a sentence calls it.
-    pub(crate) fn with_article(self) -> &'static str {
-        match self {
-            Disturbance::Stall => "a stall",
-            Disturbance::Pause => "a pause",
-            Disturbance::Outage => "an outage",
-        }
+    /// Whether it ends by itself, so that a node can survive it.
+    pub(crate) fn is_temporary(self) -> bool {
+        !matches!(self, NodeFault::Kill | NodeFault::DeadMachine)
     }
-}
 
-/// The longest faults of one node that cause no false positive, in seconds. They are infinite if no
-/// length does.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Survival {
-    pub stall: f64,
-    pub pause: f64,
-    pub outage: f64,
-}
-
-impl Survival {
-    /// What is survived of one kind, or else of all.
-    pub(crate) fn of(self, disturbance: Option<Disturbance>) -> f64 {
-        match disturbance {
-            Some(Disturbance::Stall) => self.stall,
-            Some(Disturbance::Pause) => self.pause,
-            Some(Disturbance::Outage) => self.outage,
-            None => self.stall.min(self.pause).min(self.outage),
+    pub(crate) fn effect(self) -> FaultEffect {
+        match self {
+            NodeFault::Kill | NodeFault::Start => FaultEffect::Crash { refuses_connections: true },
+            NodeFault::DeadMachine => FaultEffect::Crash { refuses_connections: false },
+            NodeFault::Pause => FaultEffect::pause(PauseScope::Process),
+            NodeFault::Stall => FaultEffect::pause(PauseScope::Application),
+            NodeFault::Outage => FaultEffect::outage(),
         }
     }
 }
@@ -120,7 +120,7 @@ impl LongTermRate {
         Some(match is_too_low || is_too_high {
             true => LongTermRate {
                 per_s: sampled.counted_in(records, TAIL)?,
-                extrapolated_per_s: 0.0,
+                no_coincidence_in_s: None,
                 causes: Vec::new(),
                 source,
                 ..*sampled

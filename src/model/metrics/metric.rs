@@ -296,15 +296,6 @@ impl Metric {
         }
     }
 
-    /// The value of a count or a sum in one run.
-    pub(crate) fn total_in(self, run: &RunRecord) -> f64 {
-        match self.formula() {
-            Total(count) | RareCount(count) => count(run) as f64,
-            Sum(value) => value(run),
-            _ => panic!("{self:?} does not add up"),
-        }
-    }
-
     /// Whether it has a meaning in these runs.
     pub(super) fn applies_to(self, records: &[RunRecord]) -> bool {
         records.iter().any(self.definition().applies)

@@ -275,7 +275,8 @@ fn a_count_replaces_a_sampled_rate_only_if_the_runs_can_refute_it() {
     ] {
         let sampled = LongTermRate {
             per_s: Bounds { low: 0.05, value: 0.1, high: 0.2 },
-            extrapolated_per_s: 0.0,
+            no_coincidence_in_s: None,
+            has_weighted_losses: false,
             causes: Vec::new(),
             at_once: 1.0,
             source: RateSource::Sampled { faults: 1, covers_runs, is_covered_by_runs },

@@ -280,7 +280,8 @@ impl NetworkConfig {
             channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
             required_channels: self.required_channels.unwrap_or(1),
             connections: self.connections(),
-            omitted_before_tcp: 0.0,
+            retransmission_factor: 1.0,
+            raised_loss: None,
         }
     }
 

@@ -1,7 +1,7 @@
 //! The rate of fault sampling agrees with what plain runs count.
 
 use hbsim::Metric;
-use hbsim::internals::{Bounds, Estimates, RunControl, Scenario, run_alone, sample_together};
+use hbsim::internals::{Bounds, Estimates, RunControl, Scenario, run_alone, sample_rate};
 
 use super::{Generated, are_rare, for_each_scenario};
 use crate::slice::{is_exhaustive, slice};
@@ -94,9 +94,9 @@ fn is_rare(
 
 fn compare(generated: &Generated, messages: f64) -> Comparison {
     let (scenario, control) = (&generated.scenario, RunControl::default());
-    let rates =
-        sample_together(&[scenario], Metric::FalsePositives, &control).expect("nothing stops it");
-    let sampled = rates[0].per_s;
+    let rate = sample_rate(scenario, &control).expect("nothing stops it");
+    let sampled =
+        Bounds { high: rate.per_s.high + beyond_reach(rate.no_coincidence_in_s), ..rate.per_s };
     let Count { count, per_s: counted } =
         count_false_positives(&generated.for_plain_runs().scenario, messages);
     assert!(
@@ -132,4 +132,12 @@ pub(super) fn count_false_positives(scenario: &Scenario, messages: f64) -> Count
         count: count.value,
         per_s: count.times(1.0 / runs.iter().map(|run| run.counted_s).sum::<f64>()),
     }
+}
+
+/// The rate that coincidences can have if so many seconds had none. A sampled rate says that it
+/// does not include them.
+pub(super) fn beyond_reach(seconds: Option<f64>) -> f64 {
+    /// The upper limit of a count of zero.
+    const UNSEEN: f64 = 3.0;
+    seconds.map_or(0.0, |seconds| UNSEEN / seconds)
 }

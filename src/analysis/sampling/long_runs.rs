@@ -1,0 +1,126 @@
+//! Counts coincidences in plain runs of the whole scenario. Only the faults that do harm alone are
+//! left out, because their trials have counted them.
+
+use std::collections::BTreeMap;
+
+use super::rate::{FREQUENT, Ladder, MINOR_SHARE, MOST_EFFORT};
+use super::recurring::Occurrences;
+use super::trials::{Run, Trials, longest_fixed_period};
+use crate::base::error::Error;
+use crate::base::statistics::{self, Bounds, ENOUGH_RUNS};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::FaultEvent;
+use crate::model::faults::{FaultConfig, position_of_fault};
+
+/// No run is longer than this many reaction times, so that its faults fit into memory.
+const LONGEST_RUN: f64 = 2000.0;
+/// Without a coincidence in 30 days, the runs end.
+const LONGEST_SEARCH: f64 = 30.0 * 86_400.0;
+
+/// What the long runs have shown.
+pub(super) struct Count {
+    /// If there was no false positive, nothing is known of the rate, and all three are zero.
+    pub per_s: Bounds,
+    pub seconds: f64,
+    /// About how many false positives come together.
+    pub at_once: f64,
+}
+
+impl Trials<'_> {
+    /// `by_single_faults` is the rest of the rate. Nothing needs to be counted that is far below
+    /// it.
+    pub(super) fn count_in_long_runs(
+        &mut self,
+        ladders: &[Ladder],
+        by_single_faults: f64,
+    ) -> Result<Count, Error> {
+        let (faults, longest): (Vec<_>, Vec<_>) = self.harmless_parts(ladders).into_iter().unzip();
+        let period = longest_fixed_period(&faults).max(self.scale.gap);
+        // A frequent fault has had no trials, so even a single monitor must have it several times.
+        let has_frequent = ladders.iter().any(|one| self.is_frequent(&one.fault));
+        let shortest_search =
+            if has_frequent { MOST_EFFORT * FREQUENT * self.reaction } else { 0.0 };
+
+        let (before, mut length, mut runs) = (self.heartbeats, self.longest_fault(), Vec::new());
+        loop {
+            let whole_periods = (length / period).ceil() * period;
+            let mut run = self.next_run(whole_periods, &faults);
+            leave_out_longer(&mut run, &longest);
+            let outcome = self.simulate(&run)?.outcome;
+            runs.push((outcome.false_positives, whole_periods));
+
+            // A cluster that loses its nodes for good would seem the safer the longer it runs.
+            if outcome.false_positives == 0 {
+                length = (2.0 * length).min(LONGEST_RUN * self.reaction);
+            }
+
+            let rate = statistics::rate(&runs).expect("runs take time");
+            let per_s =
+                Bounds { low: rate.interval.low, value: rate.value, high: rate.interval.high };
+            let effort = (self.heartbeats - before) / self.effort.heartbeats;
+            let is_done = if rate.count == 0 {
+                effort >= 1.0
+                    || rate.exposure >= LONGEST_SEARCH
+                    || per_s.high < MINOR_SHARE * by_single_faults
+            } else {
+                let is_precise = per_s.high - per_s.value
+                    < self.effort.precision * (per_s.value + by_single_faults);
+                runs.len() >= 2 * ENOUGH_RUNS && is_precise
+                    || runs.len() >= ENOUGH_RUNS && effort >= MOST_EFFORT / 2.0
+            };
+            if is_done && rate.exposure >= shortest_search {
+                let per_s = if rate.count == 0 { per_s.times(0.0) } else { per_s };
+                return Ok(Count { per_s, seconds: rate.exposure, at_once: rate.dispersion });
+            }
+        }
+    }
+
+    /// Each recurring fault with the length above which it is left out. A log only keeps the events
+    /// that are harmless.
+    fn harmless_parts(&self, ladders: &[Ladder]) -> Vec<(FaultConfig, f64)> {
+        let mut parts = Vec::new();
+        for of_fault in ladders.chunk_by(|one, other| one.fault.position == other.fault.position) {
+            let (mut fault, mut longest) =
+                (self.scenario.faults[of_fault[0].fault.position].in_first_period(), f64::INFINITY);
+            for ladder in of_fault {
+                if let (FaultConfig::Replay(log), Occurrences::Logged(all)) =
+                    (&mut fault, &ladder.fault.occurrences)
+                {
+                    for series in all.iter().take_while(|one| one.size > ladder.harmful_above()) {
+                        log.events
+                            .retain(|event| series.events.iter().all(|one| one.at != event.at));
+                    }
+                } else {
+                    longest = longest.min(ladder.harmful_above());
+                }
+            }
+
+            // A run could not wait for the phase of a rare fault at fixed times.
+            if fault.fixed_period().map_or(0.0, Span::seconds)
+                < MOST_EFFORT * FREQUENT * self.reaction
+                || of_fault.iter().any(|one| self.is_frequent(&one.fault))
+            {
+                parts.push((fault, longest));
+            }
+        }
+        parts
+    }
+}
+
+/// Removes the occurrences of each fault that are longer than its entry in `longest`.
+fn leave_out_longer(run: &mut Run<'_>, longest: &[f64]) {
+    let mut periods = BTreeMap::new();
+    for (time, event) in &run.planned {
+        let period = periods.entry(event.fault_id()).or_insert(*time..Time::AFTER_ANY_RUN);
+        if let FaultEvent::End { .. } = event {
+            period.end = *time;
+        }
+    }
+
+    run.planned.retain(|(_, event)| {
+        let period = &periods[&event.fault_id()];
+        longest
+            .get(position_of_fault(event.fault_id()))
+            .is_none_or(|longest| (period.end - period.start).seconds() <= *longest)
+    });
+}

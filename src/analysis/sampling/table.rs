@@ -1,0 +1,373 @@
+//! The table of faults: how soon each is detected, and up to which length it does no harm.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use super::Effort;
+use super::trials::{Injection, Run, Trials, one_by_one};
+use crate::base::error::Error;
+use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
+use crate::base::units::numbers::round_with;
+use crate::base::units::time::{Span, Time};
+use crate::engine::outcome::history::Status;
+use crate::engine::outcome::run_outcome::Outcome;
+use crate::engine::protocol::FaultTarget;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::simulation::EngineOutput;
+use crate::model::faults::FaultConfig;
+use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
+
+/// Real timers are off by up to this share. Linux sent a retransmission 1.1 % late, and that
+/// decided whether OpenSearch removed a node.
+pub(crate) const TIMER_ERROR: f64 = 0.03;
+/// The next shorter length on the ladder is this share of a harmful one.
+const STEP_DOWN: f64 = 0.97;
+/// The ladder of shorter lengths has one rung for this many trials of a promise.
+const TRIALS_PER_RUNG: usize = 5;
+/// A fault that is shorter than this share of an interval is no promise worth making.
+const SHORTEST_FAULT: f64 = 0.02;
+/// Failures that stay undetected are tried again for this many times as long.
+const LONGER_WAIT: f64 = 8.0;
+/// Up to this many times the usual failures are simulated, while a goal lies within the interval.
+const MOST_BATCHES: usize = 8;
+/// A fault that returns less often than once in so many reaction times cannot move a p99.
+const TOO_RARE_TO_DELAY: f64 = 100.0;
+/// A chart of harm has this many lengths.
+const LENGTHS_IN_CHART: u32 = 12;
+
+/// How soon a fault that lasts is detected.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Detection {
+    pub time: Bounds,
+    /// The share of the trials in which it never was.
+    pub undetected: f64,
+}
+
+/// What the cluster does without faults.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Baseline {
+    pub messages_per_s: f64,
+    pub bytes_per_s: f64,
+    /// The shares of the time without a leader, and with a node marked down.
+    pub leaderless: f64,
+    pub marked_down: f64,
+}
+
+/// The nodes of one role, of which each is a target of its own.
+type Role = [Vec<FaultTarget>];
+
+impl<'a> Trials<'a> {
+    pub(crate) fn baseline(&mut self) -> Result<Baseline, Error> {
+        let length = self.longest_fault().max(self.effort.trials as f64 * self.scale.gap);
+        let run = self.next_run(length, &[]);
+        let EngineOutput { outcome, traffic, .. } = self.simulate(&run)?;
+
+        let share = |nanos: u128| nanos as f64 / Span::from_seconds(length).nanos() as f64;
+        // One node that is always marked down would hardly show in the average of many.
+        let nodes = match outcome.stuck_down {
+            0 => self.scenario.watched_nodes().into(),
+            stuck => stuck,
+        };
+        Ok(Baseline {
+            messages_per_s: traffic.sent.iter().sum::<u64>() as f64 / length,
+            bytes_per_s: traffic.bytes as f64 / length,
+            leaderless: share(outcome.leadership.unwrap_or_default().leaderless_nanos),
+            marked_down: (share(outcome.false_downtime_nanos) / nodes as f64).min(1.0),
+        })
+    }
+
+    /// The detection time of a member, or of the leader if there is one. Faults that recur stay,
+    /// because they delay real verdicts, too. `limits` should lie outside of the interval.
+    pub(crate) fn detection(
+        &mut self,
+        fault: NodeFault,
+        by: DetectedBy,
+        statistic: Statistic,
+        limits: &[f64],
+    ) -> Result<Detection, Error> {
+        let members = &self.roles(fault)[0];
+        let mut recurring = self.scenario.faults_that_delay_verdicts();
+        recurring.retain(|one| {
+            one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * self.reaction
+        });
+        let (batch, batches) = match statistic {
+            _ if self.effort == Effort::ROUGH => (self.effort.trials, 1),
+            Statistic::Quantile(level) => (
+                (observations_to_bound(level) as usize)
+                    .next_multiple_of(Effort::ROUGH.trials)
+                    .max(self.effort.trials),
+                MOST_BATCHES,
+            ),
+            Statistic::Mean => (self.effort.trials, MOST_BATCHES),
+        };
+
+        let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
+        loop {
+            let times = self.detection_times(fault, members, by, &recurring)?;
+            count += times.len();
+            undetected += times.iter().filter(|time| time.is_infinite()).count();
+            let ends_batch = count % batch < times.len();
+            runs.push(times);
+
+            let is_blind = undetected == count && count >= ENOUGH_RUNS;
+            if ends_batch || is_blind {
+                let time = statistic_of(&runs, statistic);
+                let is_open = time.value.is_finite() && time.high.is_infinite()
+                    || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
+                if !is_open || count >= batches * batch {
+                    return Ok(Detection { time, undetected: undetected as f64 / count as f64 });
+                }
+            }
+        }
+    }
+
+    /// The detection times in one run. They are infinite if there is no verdict.
+    fn detection_times(
+        &mut self,
+        fault: NodeFault,
+        members: &Role,
+        by: DetectedBy,
+        recurring: &[FaultConfig],
+    ) -> Result<Vec<f64>, Error> {
+        let wait = self.unnoticed(fault) + self.scale.cycle + self.reaction;
+        let mut run = self.next_run(LONGER_WAIT * wait, recurring);
+        self.add_faults(&mut run, fault, members, 2.0 * LONGER_WAIT * wait, self.at_once(members));
+
+        let mut times = Vec::new();
+        for length in [wait, LONGER_WAIT * wait] {
+            run.measured.end = run.measured.start + length;
+            let output = self.simulate(&run)?;
+            let of_fault = |one: &Injection| {
+                detection_time(&output, one.target, run.time(one.during.start), by)
+            };
+            times = run
+                .injected
+                .iter()
+                .map(|one| of_fault(one).map_or(f64::INFINITY, Span::seconds))
+                .collect();
+            if times.iter().all(|time| time.is_finite()) {
+                break;
+            }
+        }
+        Ok(times)
+    }
+
+    /// The longest fault that does no harm at a node of any role; infinite if none does. It is
+    /// `known` to lie in a range.
+    pub(crate) fn longest_survived(
+        &mut self,
+        fault: NodeFault,
+        known: Range<f64>,
+    ) -> Result<f64, Error> {
+        let shorter = |length| round_with(STEP_DOWN * length, 2, f64::floor);
+        let longest = (self.unnoticed(fault) + self.longest_fault()).max(known.start);
+        let mut length =
+            if known.end.is_finite() { shorter(known.end.min(longest)) } else { longest };
+        for role in self.roles(fault) {
+            let mut harmful = self.first_harmful_length(fault, &role, length)?;
+            if harmful.is_none() && length < longest {
+                harmful = self.does_harm(fault, &role, length)?.then_some(length);
+            }
+            while let Some(too_long) = harmful {
+                length = shorter(too_long);
+                if length <= known.start.max(SHORTEST_FAULT * self.scale.gap) {
+                    return Ok(known.start);
+                }
+                harmful = self.does_harm(fault, &role, length)?.then_some(length);
+            }
+        }
+        Ok(if length < longest { length.max(known.start) } else { f64::INFINITY })
+    }
+
+    /// Whether no fault up to this length does harm at a node of any role.
+    pub(crate) fn survives(&mut self, fault: NodeFault, length: f64) -> Result<bool, Error> {
+        for role in self.roles(fault) {
+            if self.does_harm(fault, &role, length)?
+                || self.first_harmful_length(fault, &role, length)?.is_some()
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Lengths from `survived` on, each with the share of the trials that harm the worst role.
+    pub(crate) fn harm_by_length(
+        &mut self,
+        fault: NodeFault,
+        survived: f64,
+    ) -> Result<Vec<[f64; 2]>, Error> {
+        let mut points = vec![[survived, 0.0]];
+        let step =
+            survived.max(self.scale.longest_timeout + self.scale.gap) / f64::from(LENGTHS_IN_CHART);
+        for number in 1..=LENGTHS_IN_CHART {
+            let (length, mut worst) = (survived + f64::from(number) * step, 0);
+            for role in self.roles(fault) {
+                let mut harmed = 0;
+                for _ in 0..self.effort.trials {
+                    harmed += usize::from(self.is_harmed(fault, &role, length, 1)?);
+                }
+                worst = worst.max(harmed);
+            }
+
+            points.push([length, worst as f64 / self.effort.trials as f64]);
+            if worst == self.effort.trials {
+                break;
+            }
+        }
+        Ok(points)
+    }
+
+    /// Climbs a ladder of lengths. A bisection would not do: a monitor that is replaced in a long
+    /// pause may only do harm after a shorter one.
+    fn first_harmful_length(
+        &mut self,
+        fault: NodeFault,
+        role: &Role,
+        longest: f64,
+    ) -> Result<Option<f64>, Error> {
+        let at_once = self.at_once(role);
+        let rungs = (self.effort.trials / at_once / TRIALS_PER_RUNG).max(ENOUGH_RUNS);
+        for rung in 1..=rungs {
+            let length = longest * rung as f64 / rungs as f64;
+            if self.is_harmed(fault, role, length, at_once)? {
+                return Ok(Some(length));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether any of the trials of this length does harm.
+    fn does_harm(&mut self, fault: NodeFault, role: &Role, length: f64) -> Result<bool, Error> {
+        let at_once = self.at_once(role);
+        for _ in 0..self.effort.trials.div_ceil(at_once) {
+            if self.is_harmed(fault, role, length, at_once)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether one run with some of these faults does harm. No packet is lost by chance in it.
+    fn is_harmed(
+        &mut self,
+        fault: NodeFault,
+        role: &Role,
+        length: f64,
+        count: usize,
+    ) -> Result<bool, Error> {
+        let mut run = self.next_run(0.0, &[]);
+        run.network = run.network.without_loss();
+        // For a cluster whose timers all run fast, the fault lasts longer.
+        let length = length * timer_factor(&mut run);
+
+        let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
+            self.add_faults(&mut run, fault, role, self.reaction, count);
+            run.startup = Span::from_seconds(length);
+            run.measured.end += length;
+            |outcome| outcome.restarts.unwrap_or_default().repeated
+        } else {
+            self.add_faults(&mut run, fault, role, length, count);
+            |outcome| {
+                outcome.false_positives
+                    + outcome.leadership.unwrap_or_default().unnecessary_elections
+            }
+        };
+        Ok(self.added_harm(run, harm)? > 0.0)
+    }
+
+    /// Gives the fault to nodes that are far apart, each in a phase of its own.
+    fn add_faults(
+        &self,
+        run: &mut Run<'a>,
+        fault: NodeFault,
+        role: &Role,
+        length: f64,
+        count: usize,
+    ) {
+        run.network.retransmission_factor = timer_factor(run);
+        let first = run.random.below(role.len() as u32) as usize;
+        for number in 0..count {
+            let target = role[(first + number * role.len() / count) % role.len()][0];
+            let start = run.random.fraction() * self.scale.cycle;
+            self.inject(
+                run,
+                Injection { during: start..start + length, target, effect: fault.effect() },
+            );
+        }
+    }
+
+    /// The roles that can have a fault. Without an action, nothing interrupts a start.
+    fn roles(&self, fault: NodeFault) -> Vec<Vec<Vec<FaultTarget>>> {
+        let cluster = self.scenario.cluster();
+        let nodes = match fault {
+            NodeFault::Pause | NodeFault::Outage => cluster.nodes(),
+            NodeFault::Start if self.scenario.restart_policy().is_none() => 0,
+            _ => cluster.members,
+        };
+        self.by_role(&one_by_one((0..nodes).map(NodeId)))
+    }
+
+    /// How many trials of a role share a run, which saves its warm-up. An interval needs several
+    /// runs.
+    fn at_once(&self, role: &Role) -> usize {
+        match role[0][..] {
+            [FaultTarget::Node(node)] if self.scenario.cluster().is_member(node) => {
+                (self.scenario.independent_members() as usize).min(Effort::ROUGH.trials)
+            }
+            _ => 1,
+        }
+    }
+
+    /// The time before which nothing reacts to a fault.
+    fn unnoticed(&self, fault: NodeFault) -> f64 {
+        self.scenario
+            .stall_noticed_after()
+            .filter(|_| fault == NodeFault::Stall)
+            .map_or(0.0, Span::seconds)
+    }
+}
+
+fn timer_factor(run: &mut Run<'_>) -> f64 {
+    1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0)
+}
+
+/// How long it took until a fault that began at this time was detected.
+fn detection_time(
+    output: &EngineOutput,
+    target: FaultTarget,
+    start: Time,
+    by: DetectedBy,
+) -> Option<Span> {
+    if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
+        return crash.detection(by.detection_time(crash));
+    }
+
+    // Only crashes have records. Without a leader, the fault has hit nobody.
+    let history = output.history.as_ref()?;
+    let node = match target {
+        FaultTarget::Node(node) => Some(node),
+        _ => history
+            .nodes()
+            .find(|(_, periods)| {
+                periods
+                    .iter()
+                    .any(|(status, period)| *status != Status::MarkedDown && period.start == start)
+            })
+            .map(|(node, _)| node),
+    };
+    let Some(node) = node else { return Some(Span::ZERO) };
+    let verdict = history.marked_down(node).find(|period| period.end > start)?;
+    Some(verdict.start.max(start) - start)
+}
+
+fn statistic_of(runs: &[Vec<f64>], statistic: Statistic) -> Bounds {
+    Bounds::from(match statistic {
+        Statistic::Quantile(level) => statistics::quantile(runs, level),
+        Statistic::Mean if runs.concat().contains(&f64::INFINITY) => None,
+        Statistic::Mean => statistics::ratio(&Vec::from_iter(
+            runs.iter().map(|run| (run.iter().sum(), run.len() as f64)),
+        )),
+    })
+}

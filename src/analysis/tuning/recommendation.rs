@@ -1,0 +1,279 @@
+//! The rule of `hbsim tune`. Settings that meet the goals stay. Otherwise one value is varied after
+//! the other: the timeout, the timeout with other intervals, and each other parameter.
+//!
+//! Along each of these lines, the answer is the longest value that is fast enough or, if speed is
+//! no goal, the shortest one that is safe enough. A few trials first find one without a margin,
+//! and then improve it. Many trials with fresh seeds confirm it.
+
+use super::goals::{GoalKind, Goals};
+use super::review::{Breakdown, Review, Reviewer, Steps};
+use super::settings::{Line, Setting, Settings};
+use crate::analysis::sampling::Effort;
+use crate::analysis::search::{boundary, side};
+use crate::base::error::Error;
+use crate::base::units::numbers::sort_by_number;
+use crate::base::units::time::Span;
+use crate::model::metrics::NodeFault;
+
+/// Round values are about this factor apart. A smaller advantage may come from rounding.
+const CLEARLY: f64 = 1.1;
+/// The interval shrinks until the detection time holds this many heartbeats. More only cost
+/// messages.
+const MOST_HEARTBEATS: f64 = 50.0;
+
+/// The result of a search.
+pub(crate) struct Tuning {
+    pub goals: Goals,
+    pub meets_goals: bool,
+    /// The recommendation, or else the nearest setting. Only its table is complete.
+    pub chosen: Review,
+    pub current: Review,
+    /// Without a recommendation: the setting that comes nearest to the goal for the detection time,
+    /// and one that meets all others.
+    pub faster: Option<Review>,
+    pub slower: Option<Review>,
+    /// Without a recommendation: one that has warnings, or changes a value of `--keep`.
+    pub excluded: Option<Review>,
+}
+
+/// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted`
+/// has the settings that are only named as an option.
+pub(crate) fn tune(
+    reviewer: &mut Reviewer<'_, impl Steps>,
+    unrestricted: &Settings,
+) -> Result<Tuning, Error> {
+    let (settings, goals) = (reviewer.settings, reviewer.goals);
+    let current = reviewer.review(&settings.unchanged()?, &[])?;
+    let mut search = Search {
+        reviewer,
+        current: &current,
+        limit: goals.detection.map(|goal| goal.limit.seconds()),
+    };
+    let is_kept = current.misses(&goals).is_empty() && settings.allows_current();
+    // If not one crash is detected, the cluster lacks something that no timeout gives it.
+    let needs_search =
+        !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
+    let found = if needs_search { search.recommend(settings)? } else { None };
+
+    let [mut faster, mut slower, mut excluded] = [None, None, None];
+    if needs_search && found.is_none() {
+        excluded = search.recommend(unrestricted)?;
+        faster = search.fastest(settings)?;
+        if search.limit.take().is_some() && goals.count() > 1 {
+            slower = search.recommend(settings)?;
+        }
+    }
+    let [faster, slower, excluded] = [faster, slower, excluded]
+        .map(|one| one.map(|setting| reviewer.review(&setting, &[])).transpose());
+    let (faster, slower, excluded) = (faster?, slower?, excluded?);
+
+    // The nearest setting misses no goal by more than the current one does.
+    let is_no_worse = |other: &&Review| {
+        other.breakdown.is_none()
+            && GoalKind::ALL.into_iter().all(|kind| {
+                other.shortfall(kind, &goals)
+                    <= current.shortfall(kind, &goals).map(|own| own.max(1.0))
+            })
+    };
+    let nearest = faster.iter().chain(&slower).find(is_no_worse).unwrap_or(&current);
+    let chosen = reviewer.review(found.as_ref().unwrap_or(&nearest.setting), &NodeFault::ALL)?;
+
+    let is_current = chosen.setting.assignments.is_empty();
+    let meets_goals =
+        chosen.breakdown.is_none() && chosen.misses(&goals).is_empty() && (is_kept || !is_current);
+    let current = if is_current { chosen.clone() } else { current };
+    Ok(Tuning { goals, meets_goals, chosen, current, faster, slower, excluded })
+}
+
+struct Search<'s, 'a, S> {
+    reviewer: &'s mut Reviewer<'a, S>,
+    current: &'s Review,
+    /// The seconds within which a failure must be detected.
+    limit: Option<f64>,
+}
+
+/// What a few trials suggest.
+struct Proposal {
+    margin: f64,
+    /// The suggested setting, and then those that meet its goal with more room.
+    settings: Vec<Setting>,
+    detection: f64,
+}
+
+impl<S: Steps> Search<'_, '_, S> {
+    /// The first setting that has the full margin, or else the first with most of it.
+    fn recommend(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
+        let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::new());
+        for rivals in self.lines(settings) {
+            for line in &rivals {
+                let all = self.settings_along(settings, line);
+                for margin in [0.0, full_margin / 2.0, full_margin] {
+                    let Some(proposal) = self.propose(&all, margin)? else { break };
+                    proposals.push(proposal);
+                }
+            }
+
+            let mut best =
+                Vec::from_iter(proposals.extract_if(.., |one| one.margin == full_margin));
+            let fastest = best.iter().map(|one| one.detection).fold(f64::INFINITY, f64::min);
+            best.sort_by_key(|one| one.detection > CLEARLY * fastest);
+            if let Some(found) = self.first_confirmed(&best)? {
+                return Ok(Some(found));
+            }
+        }
+
+        sort_by_number(&mut proposals, |one| -one.margin);
+        self.first_confirmed(&proposals)
+    }
+
+    /// The lines in the order of the rule. Of those in one group, the fastest setting wins.
+    fn lines(&self, settings: &Settings) -> Vec<Vec<Line>> {
+        let (goals, scale) = (self.reviewer.goals, settings.current.time_scale());
+        let shortest = self.limit.unwrap_or(scale.longest_timeout) / MOST_HEARTBEATS;
+        let cheap = goals.messages.map_or(0.0, |goal| {
+            goal.shortfall(self.current.baseline.messages_per_s)
+                * self.current.setting.interval().seconds()
+        });
+        let longest = goals
+            .survival
+            .filter(|_| self.limit.is_none())
+            .map_or(0.0, |goal| goal.length.seconds());
+        let intervals = settings.intervals.ladder(shortest.max(cheap), longest, cheap);
+
+        let fixed = settings.raised_limits(&goals);
+        let mut groups = vec![vec![Line::only(fixed.clone())]];
+        groups.extend(
+            intervals.iter().map(|interval| vec![settings.timeout_line(*interval, &fixed)]),
+        );
+
+        let mut others = settings.other_lines(&fixed);
+        if self.limit.is_some() {
+            others.retain(|line| !self.settings_along(settings, line).is_empty());
+            for interval in intervals {
+                groups.extend(others.iter().map(|line| vec![line.with_interval(interval)]));
+            }
+        } else {
+            groups[1].extend(others);
+        }
+        groups.push(vec![settings.interval_line(&fixed)]);
+        groups
+    }
+
+    /// The settings of a line that could help.
+    fn settings_along(&self, settings: &Settings, line: &Line) -> Vec<Setting> {
+        let goals = self.reviewer.goals;
+        let (detection, survival) =
+            (goals.detection.map(|goal| goal.limit), goals.survival.map(|goal| goal.length));
+        let mut all = settings.along(line, detection.max(survival).unwrap_or_default().seconds());
+
+        let current = &self.current.setting;
+        let heartbeats = |one: &Setting| one.wait() / one.interval().seconds();
+        all.retain(|one| {
+            one.interval() >= current.interval()
+                || heartbeats(one) <= MOST_HEARTBEATS.max(heartbeats(current))
+        });
+
+        // A parameter that changes no timeout can still be a deadline that a fault must not miss.
+        let has_same_wait = all.len() > 1 && all[all.len() - 1].wait() < CLEARLY * all[0].wait();
+        if has_same_wait && (survival.is_none() || detection.is_some()) {
+            all.clear();
+        }
+        // Without a goal for speed, there is no reason to shorten anything.
+        if self.limit.is_none() && !line.is_chosen() {
+            let shortest =
+                self.current.setting.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
+            all.retain(|one| one.is_round && one.wait() >= shortest);
+        }
+        all
+    }
+
+    /// With a margin, only settings count that people would choose.
+    fn propose(&mut self, all: &[Setting], margin: f64) -> Result<Option<Proposal>, Error> {
+        let is_usual =
+            |one: &&Setting| one.is_round && !one.has_few_heartbeats(&self.current.setting);
+        let mut settings =
+            Vec::from_iter(all.iter().filter(|one| margin == 0.0 || is_usual(one)).cloned());
+        if let Some(limit) = self.limit {
+            settings.truncate(self.count_fast_enough(&settings, (1.0 - margin) * limit)?);
+            settings.reverse();
+        } else {
+            let values = Vec::from_iter(settings.iter().map(|one| one.value));
+            let first_safe = boundary(&values, 0.0, |position| {
+                self.reviewer.is_safe(&settings[position], Effort::ROUGH, margin).map(side)
+            })?;
+            settings.drain(..first_safe);
+        }
+
+        let Some(first) = settings.first() else { return Ok(None) };
+        if !self.reviewer.is_safe(first, Effort::ROUGH, margin)?
+            || self.reviewer.breakdown(first, Effort::ROUGH)?.is_some()
+        {
+            return Ok(None);
+        }
+        Ok(Some(Proposal { margin, detection: self.detection(first, Effort::ROUGH)?, settings }))
+    }
+
+    /// How many of these settings seem to detect a failure within `limit`.
+    fn count_fast_enough(&mut self, settings: &[Setting], limit: f64) -> Result<usize, Error> {
+        let waits = Vec::from_iter(settings.iter().map(Setting::wait));
+        boundary(&waits, limit, |position| {
+            Ok(self.detection(&settings[position], Effort::ROUGH)? - limit)
+        })
+    }
+
+    /// Many trials find what few have missed. So each proposal may move on, in growing steps.
+    fn first_confirmed(&mut self, proposals: &[Proposal]) -> Result<Option<Setting>, Error> {
+        for Proposal { margin, settings, .. } in proposals {
+            let positions =
+                std::iter::successors(Some(0), |position| Some(position + 1 + position / 2));
+            for setting in positions.map_while(|position: usize| settings.get(position)) {
+                if let Some(limit) = self.limit
+                    && self.detection(setting, Effort::FULL)? > (1.0 - margin) * limit
+                {
+                    continue;
+                }
+
+                let is_safe = self.reviewer.is_safe(setting, Effort::FULL, *margin)?;
+                if is_safe
+                    && self
+                        .reviewer
+                        .review(setting, &[])?
+                        .misses(&self.reviewer.goals)
+                        .iter()
+                        .all(|kind| *kind == GoalKind::Detection && self.limit.is_none())
+                {
+                    return Ok(Some(setting.clone()));
+                }
+                if is_safe || self.limit.is_some() {
+                    break;
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The first round setting that is fast enough, or else the fastest of all.
+    fn fastest(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
+        let Some(limit) = self.limit else { return Ok(None) };
+        let (mut fastest, mut shortest) = (None, self.current.detection.value);
+        for line in self.lines(settings).iter().flatten() {
+            let mut all = self.settings_along(settings, line);
+            all.retain(|one| one.is_round);
+            let count = self.count_fast_enough(&all, limit / CLEARLY.sqrt())?;
+            let Some(setting) = all.get(count.saturating_sub(1)) else { continue };
+            if count > 0 {
+                return Ok(Some(setting.clone()));
+            }
+
+            let time = self.detection(setting, Effort::ROUGH)?;
+            if CLEARLY * time < shortest {
+                (fastest, shortest) = (Some(setting.clone()), time);
+            }
+        }
+        Ok(fastest)
+    }
+
+    fn detection(&mut self, setting: &Setting, effort: Effort) -> Result<f64, Error> {
+        Ok(effort.decisive(self.reviewer.slowest_detection(setting, effort)?))
+    }
+}

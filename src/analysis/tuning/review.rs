@@ -1,0 +1,319 @@
+//! What a setting delivers. Only the cells of its table that are asked for are simulated, and none
+//! twice.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::goals::{GoalKind, Goals};
+use super::settings::{Setting, Settings};
+use crate::analysis::sampling::{Baseline, Detection, Effort, Trials};
+use crate::base::error::Error;
+use crate::base::statistics::Bounds;
+use crate::base::units::time::Span;
+use crate::engine::control::RunControl;
+use crate::model::metrics::{LongTermRate, NodeFault};
+use crate::model::scenario::Scenario;
+
+/// Heavy packet loss costs a working cluster a few percent of its time. The rate shows that.
+const TOLERATED_SHARE_LOST: f64 = 0.05;
+/// Crashes must always be detected. Some checks cannot see the other faults.
+const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
+
+/// Stores the result of each step, so that a search can be resumed.
+pub(crate) trait Steps {
+    fn step<T: Serialize + DeserializeOwned>(
+        &mut self,
+        scenario: &Scenario,
+        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+    ) -> Result<T, Error>;
+}
+
+/// Why a setting meets no goal.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Breakdown {
+    /// For this share of the time, even without faults.
+    NoLeader(f64),
+    MarkedDown(f64),
+    /// In this share of the trials.
+    Undetected(NodeFault, f64),
+    RestartLoop,
+}
+
+/// A setting with its table. Times are in seconds.
+#[derive(Clone, Debug)]
+pub(crate) struct Review {
+    pub setting: Setting,
+    pub baseline: Baseline,
+    pub breakdown: Option<Breakdown>,
+    /// The slowest of the failures that the goal is about.
+    pub detection: Bounds,
+    pub detections: BTreeMap<NodeFault, Detection>,
+    /// The longest harmless lengths. They are infinite if no length did harm.
+    pub survived: BTreeMap<NodeFault, f64>,
+    pub rate: Option<LongTermRate>,
+}
+
+impl Review {
+    /// The false positives in the unit of the goal.
+    pub(crate) fn false_positives(&self, goals: &Goals) -> Option<Bounds> {
+        self.rate
+            .as_ref()
+            .map(|rate| rate.per_s.times(goals.rate_or_default().unit_factor(rate.members)))
+    }
+
+    /// What is survived of all the faults that the goal names.
+    pub(crate) fn survival(&self, goals: &Goals) -> Option<f64> {
+        goals.survival?.faults().iter().map(|fault| self.survived[fault]).reduce(f64::min)
+    }
+
+    /// The factor by which it misses a goal; `None` without that goal. Up to 1, the goal is met.
+    pub(crate) fn shortfall(&self, kind: GoalKind, goals: &Goals) -> Option<f64> {
+        let factor = match kind {
+            GoalKind::Detection => self.detection.high / goals.detection?.limit.seconds(),
+            GoalKind::FalsePositives => {
+                self.false_positives(goals)?.high / goals.false_positives?.limit
+            }
+            GoalKind::Survival => goals.survival?.length.seconds() / self.survival(goals)?,
+            GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
+        };
+        Some(if self.breakdown.is_some() { f64::INFINITY } else { factor })
+    }
+
+    /// The goals that it is not shown to meet.
+    pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
+        GoalKind::ALL.into_iter().filter(|kind| self.shortfall(*kind, goals) > Some(1.0)).collect()
+    }
+}
+
+/// A cell of the table.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cell {
+    Baseline,
+    Detection(NodeFault),
+    Survives(NodeFault, Span),
+    Survived(NodeFault),
+    Rate { is_full: bool },
+}
+
+/// Has cells simulated, and remembers them by their setting and their number of trials.
+pub(crate) struct Reviewer<'a, S> {
+    pub(super) settings: &'a Settings,
+    pub(super) goals: Goals,
+    steps: &'a mut S,
+    cells: BTreeMap<(Vec<String>, usize, Cell), Box<dyn Any>>,
+}
+
+impl<'a, S: Steps> Reviewer<'a, S> {
+    pub(crate) fn new(settings: &'a Settings, goals: Goals, steps: &'a mut S) -> Self {
+        Reviewer { settings, goals, steps, cells: BTreeMap::new() }
+    }
+
+    /// The cells that the goals need, and the rows of `further` faults.
+    pub(super) fn review(
+        &mut self,
+        setting: &Setting,
+        further: &[NodeFault],
+    ) -> Result<Review, Error> {
+        let (goals, effort) = (self.goals, Effort::FULL);
+        let mut review = Review {
+            setting: setting.clone(),
+            baseline: self.baseline(setting)?,
+            breakdown: self.breakdown(setting, effort)?,
+            detection: self.slowest_detection(setting, effort)?,
+            detections: BTreeMap::new(),
+            survived: BTreeMap::new(),
+            rate: None,
+        };
+
+        for fault in NodeFault::ALL {
+            if further.contains(&fault) && fault != NodeFault::Start {
+                review.detections.insert(fault, self.detection(setting, effort, fault)?);
+            }
+            let goal = goals.survival.filter(|goal| goal.faults().contains(&fault));
+            if goal.is_some() || further.contains(&fault) && fault.is_temporary() {
+                review
+                    .survived
+                    .insert(fault, self.survived(setting, fault, goal.map(|goal| goal.length))?);
+            }
+        }
+
+        if goals.shows_rate {
+            let decides = goals.false_positives.is_some()
+                && review.breakdown.is_none()
+                && review.misses(&goals).is_empty();
+            review.rate = Some(self.rate(setting, if decides { effort } else { Effort::USUAL })?);
+        }
+        Ok(review)
+    }
+
+    /// The longest harmless length. It agrees with the trials that have judged a goal.
+    fn survived(
+        &mut self,
+        setting: &Setting,
+        fault: NodeFault,
+        goal: Option<Span>,
+    ) -> Result<f64, Error> {
+        // In a cluster that is down already, a fault finds nothing to harm.
+        if without_faults(self.baseline(setting)?).is_some() {
+            return Ok(0.0);
+        }
+
+        let mut known = 0.0..f64::INFINITY;
+        let with_margin = goal.map(|goal| goal.scaled(1.0 + self.goals.margin));
+        for length in [with_margin, goal].into_iter().flatten() {
+            if self.survives(setting, Effort::FULL, fault, length)? {
+                known.start = length.seconds();
+                break;
+            }
+            known.end = length.seconds();
+        }
+        self.cell(setting, Effort::FULL, Cell::Survived(fault), |trials| {
+            trials.longest_survived(fault, known)
+        })
+    }
+
+    pub(super) fn breakdown(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+    ) -> Result<Option<Breakdown>, Error> {
+        if let Some(breakdown) = without_faults(self.baseline(setting)?) {
+            return Ok(Some(breakdown));
+        }
+        for fault in CRASHES {
+            let undetected = self.detection(setting, effort, fault)?.undetected;
+            if undetected > 0.0 {
+                return Ok(Some(Breakdown::Undetected(fault, undetected)));
+            }
+        }
+        Ok((!self.can_start(setting, effort)?).then_some(Breakdown::RestartLoop))
+    }
+
+    /// That of a crash, of a freeze if the check can see it, and of a hang if the scenario has one.
+    pub(super) fn slowest_detection(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+    ) -> Result<Bounds, Error> {
+        let has_hang = setting.scenario.faults.iter().any(|fault| fault.kind() == "hang");
+        let mut times = Vec::new();
+        for fault in CRASHES
+            .into_iter()
+            .chain([NodeFault::Pause])
+            .chain(has_hang.then_some(NodeFault::Stall))
+        {
+            let Detection { time, undetected } = self.detection(setting, effort, fault)?;
+            times.extend((fault != NodeFault::Pause || undetected < 1.0).then_some(time));
+        }
+        Ok(times.into_iter().reduce(Bounds::max).expect("crashes count"))
+    }
+
+    /// Whether it meets the goals that a longer timeout helps with. Survival needs this margin.
+    pub(super) fn is_safe(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+        margin: f64,
+    ) -> Result<bool, Error> {
+        if let Some(goal) = self.goals.survival {
+            for fault in goal.faults() {
+                if !self.survives(setting, effort, fault, goal.length.scaled(1.0 + margin))? {
+                    return Ok(false);
+                }
+            }
+        }
+
+        let baseline = self.baseline(setting)?;
+        let is_costly =
+            self.goals.messages.is_some_and(|goal| goal.shortfall(baseline.messages_per_s) > 1.0);
+        if is_costly || without_faults(baseline).is_some() || !self.can_start(setting, effort)? {
+            return Ok(false);
+        }
+        let Some(limit) = self.rate_limit() else { return Ok(true) };
+        Ok(effort.decisive(self.rate(setting, effort)?.per_s) <= limit)
+    }
+
+    fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
+        self.cell(setting, Effort::FULL, Cell::Baseline, |trials| trials.baseline())
+    }
+
+    fn detection(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+        fault: NodeFault,
+    ) -> Result<Detection, Error> {
+        let goal = self.goals.detection_or_default();
+        let limits = [1.0, 1.0 - self.goals.margin].map(|share| share * goal.limit.seconds());
+        self.cell(setting, effort, Cell::Detection(fault), |trials| {
+            trials.detection(fault, goal.detected_by, goal.statistic, &limits)
+        })
+    }
+
+    fn can_start(&mut self, setting: &Setting, effort: Effort) -> Result<bool, Error> {
+        self.survives(setting, effort, NodeFault::Start, setting.scenario.members.startup)
+    }
+
+    fn survives(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+        fault: NodeFault,
+        length: Span,
+    ) -> Result<bool, Error> {
+        self.cell(setting, effort, Cell::Survives(fault, length), |trials| {
+            trials.survives(fault, length.seconds())
+        })
+    }
+
+    fn rate(&mut self, setting: &Setting, effort: Effort) -> Result<LongTermRate, Error> {
+        let limit = self.rate_limit();
+        self.cell(setting, effort, Cell::Rate { is_full: effort == Effort::FULL }, |trials| {
+            trials.rate(limit)
+        })
+    }
+
+    /// The false positives per second that the goal allows.
+    fn rate_limit(&self) -> Option<f64> {
+        let members = self.settings.current.cluster().members;
+        self.goals.false_positives.map(|goal| goal.limit / goal.unit_factor(members))
+    }
+
+    fn cell<T>(
+        &mut self,
+        setting: &Setting,
+        effort: Effort,
+        cell: Cell,
+        simulate: impl FnOnce(&mut Trials<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error>
+    where
+        T: Clone + Serialize + DeserializeOwned + 'static,
+    {
+        let key = (setting.assignments.clone(), effort.trials, cell);
+        if let Some(known) = self.cells.get(&key).and_then(|known| known.downcast_ref::<T>()) {
+            return Ok(known.clone());
+        }
+
+        let scenario = match cell {
+            Cell::Survives(fault, _) | Cell::Survived(fault) => {
+                self.settings.worse_case(setting, fault)?
+            }
+            _ => self.settings.with(&setting.assignments)?,
+        };
+        let result = self
+            .steps
+            .step(&scenario, |control| simulate(&mut Trials::new(&scenario, effort, control)))?;
+        self.cells.insert(key, Box::new(result.clone()));
+        Ok(result)
+    }
+}
+
+fn without_faults(Baseline { leaderless, marked_down, .. }: Baseline) -> Option<Breakdown> {
+    if leaderless >= TOLERATED_SHARE_LOST {
+        return Some(Breakdown::NoLeader(leaderless));
+    }
+    (marked_down >= TOLERATED_SHARE_LOST).then_some(Breakdown::MarkedDown(marked_down))
+}

@@ -1,0 +1,58 @@
+//! What affects the verdict on a node, besides its own faults. Experiments are planned with that.
+
+use super::Scenario;
+use crate::model::faults::FaultConfig;
+use crate::model::topologies::DetectionModel;
+
+/// If one of this many members is silent, the others hardly lack the news that it would pass on.
+const MEMBERS_PER_SILENT_ONE: u32 = 10;
+
+impl Scenario {
+    /// How many members can have a fault at once, and hardly change the verdicts on each other.
+    pub(crate) fn independent_members(&self) -> u32 {
+        let cluster = self.cluster();
+        let needs_each_peer = match self.topology_model().detection {
+            DetectionModel::Observers { observers, quorum, .. } => {
+                cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
+            }
+            _ => false,
+        };
+        if needs_each_peer || self.limits_verdicts() || self.load().is_some() {
+            return 1;
+        }
+
+        // A monitor judges each member alone, unless their messages queue.
+        let are_judged_alone = cluster.non_members() > 0 && self.members.capacity.is_none();
+        (cluster.members / if are_judged_alone { 2 } else { MEMBERS_PER_SILENT_ONE }).max(1)
+    }
+
+    /// Whether the verdict on a member only depends on the link to its one observer.
+    pub(crate) fn one_link_decides(&self) -> bool {
+        matches!(self.topology_model().detection, DetectionModel::Observers { observers: 1, .. })
+            && !self.limits_verdicts()
+            && self.load().is_none()
+    }
+
+    /// The faults that recur, except failures of members. Nodes that have left can raise the alarm
+    /// of a limit, so then repeated leaves count.
+    pub(crate) fn faults_that_delay_verdicts(&self) -> Vec<FaultConfig> {
+        let can_delay = |fault: &&FaultConfig| match fault {
+            FaultConfig::Leave(_) => {
+                self.limits_verdicts()
+                    && fault.starts_nodes()
+                    && fault.period().or(fault.fixed_period()).is_some()
+            }
+            _ if fault.stops_nodes()
+                && !fault.implementation().affects_observers(&self.cluster()) =>
+            {
+                false
+            }
+            _ => fault.period().is_some(),
+        };
+        self.faults.iter().filter(can_delay).map(FaultConfig::in_first_period).collect()
+    }
+
+    pub(crate) fn limits_verdicts(&self) -> bool {
+        self.verdict.policy.is_some_and(|policy| policy.limit.is_some())
+    }
+}
