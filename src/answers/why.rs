@@ -56,7 +56,7 @@ pub(crate) enum IncidentKind<'a> {
 
 /// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a
 /// test.
-type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
+type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome, &Outcome) -> bool) -> bool;
 
 /// The explanation.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -195,7 +195,9 @@ impl<'a> Incident<'a> {
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
         let is_wrong = |other: &WrongOpinion| {
             other.pair == wrong_opinion.pair
-                && other.start <= wrong_opinion.end
+                && (other.start <= wrong_opinion.end
+                    || other.last_heartbeat.is_some()
+                        && other.last_heartbeat == wrong_opinion.last_heartbeat)
                 && other.end >= wrong_opinion.start
         };
         known && !outcome.wrong_opinions.iter().any(is_wrong)

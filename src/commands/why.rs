@@ -9,15 +9,12 @@ use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;
 use crate::answers::{Incident, IncidentKind};
 use crate::base::error::Error;
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::EventFilter;
 use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::{Cause, Outcome};
 use crate::engine::protocol::observers::Authority;
 use crate::model::scenario::Scenario;
-
-/// In runs with more events, suggestions are not tested, because that would take too long.
-const MAX_EVENTS_TO_TRY: f64 = 2e7;
 
 /// What to explain. Numbers start at 1.
 #[derive(Clone, Copy)]
@@ -55,44 +52,52 @@ pub(super) fn why(
     let incident = Incident { scenario, run, number, kind, outcome, history };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
-    let is_expensive = RunCost::of(scenario).events > MAX_EVENTS_TO_TRY;
-    let is_better_with = |changes: &[String], is_better: &dyn Fn(&Outcome) -> bool| {
-        // Settings that are invalid for this scenario are not suggested.
-        let Ok(scenario) = &read_with(input, changes) else { return false };
-        is_expensive
-            || run_in_detail(scenario, run, None, &control)
-                .is_some_and(|other| is_better(&other.outcome))
+    // A suggestion is tried until the incident is over, however long the run is.
+    let until = match kind {
+        IncidentKind::WrongOpinion(opinion) => {
+            opinion.end.just_after().since_start().min(scenario.duration)
+        }
+        IncidentKind::Crash(_) => scenario.duration,
     };
+    let mut settings = Settings::of(input.document()?, input.input_files())?;
+    settings.allows_warnings = true;
+    let outcome_with = |changes: &[String], further: Span| {
+        let duration = (until + further).min(scenario.duration);
+        let changed = Scenario { duration, ..settings.with(changes).ok()? };
+        Some(run_in_detail(&changed, run, None, &control)?.outcome)
+    };
+
     // Users of a real system can only change its parameters.
     let has_parameters =
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
-    let uses_parameters = has_parameters && !is_expensive;
-    let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
-        !uses_parameters && is_better_with(&[setting.to_owned()], is_better)
+    let helps = |setting: &str, is_better: &dyn Fn(&Outcome, &Outcome) -> bool| {
+        !has_parameters
+            && outcome_with(&[setting.to_owned()], Span::ZERO)
+                .zip(outcome_with(&[], Span::ZERO))
+                .is_some_and(|(after, before)| is_better(&before, &after))
     };
     let mut explanation = incident.explain(&events, &helps);
     match kind {
-        IncidentKind::WrongOpinion(_) if uses_parameters => {
-            let settings = Settings::of(input.document()?, input.input_files())?;
+        IncidentKind::WrongOpinion(opinion) => {
             let prevents = |setting: &Setting| {
-                is_better_with(&setting.assignments, &|outcome| incident.is_prevented_in(outcome))
+                // A longer timeout could just delay the opinion.
+                let wait = Span::from_seconds(setting.scenario.time_scale().longest_timeout);
+                outcome_with(&setting.assignments, wait)
+                    .is_some_and(|other| incident.is_prevented_in(&other))
             };
-            explanation.add_remedy(scenario, settings.first_that_helps(0.0, prevents)?.as_ref());
+            let remedy =
+                settings.first_that_helps((opinion.end - opinion.start).seconds(), prevents)?;
+            explanation.add_remedy(scenario, remedy.as_ref());
         }
         IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
-        _ => (),
+        IncidentKind::Crash(_) => (),
     }
+
     if control.must_stop() {
         Err(Error::interrupted())
     } else {
         Ok(Report { warnings: scenario.replaced.clone(), ..explanation.to_report() })
     }
-}
-
-fn read_with(input: &ScenarioInput, changes: &[String]) -> Result<Scenario, Error> {
-    let mut document = input.document()?;
-    changes.iter().try_for_each(|change| document.set(change))?;
-    Scenario::read(&document, input.input_files())
 }
 
 /// Returns an error if there is no run with this number.

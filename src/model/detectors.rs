@@ -2,31 +2,31 @@
 //!
 //! To add a detector:
 //!
-//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`Advice`]. [`timeout`]
-//!    is the shortest example.
+//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`DetectorFacts`].
+//!    [`timeout`] is the shortest example.
 //! 2. Add a line to the list below. This also declares the module.
 //!
 //! `docs/internals/architecture.md` contains a complete example.
 //!
 //! [`Detector`]: crate::engine::protocol::Detector
 
-mod advice;
 mod any;
 mod arrival_estimate;
+mod facts;
 mod options;
 mod silence;
 mod window;
 
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
-pub(crate) use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
 pub(crate) use any::{AnyDetector, DynDetector};
+pub(crate) use facts::{DetectorFacts, TimeoutKey, in_one_unit, rounded_up};
 pub(crate) use options::DetectorConfig;
 pub(crate) use silence::{SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats};
 
 crate::family! {
     /// The detector that `kind` in the `[detector]` table names.
-    pub enum DetectorKind, a "detector" read with HeartbeatTiming, seen as dyn Advice;
+    pub enum DetectorKind, a "detector" read with HeartbeatTiming, seen as dyn DetectorFacts;
     "timeout" => timeout::Timeout,
     "misses" => misses::Misses,
     "unanswered" => unanswered::Unanswered,

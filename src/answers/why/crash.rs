@@ -380,12 +380,9 @@ impl CrashExplanation<'_, '_> {
         );
     }
 
-    /// Says what a shorter timeout would save, and which timeout would have been too short for the
-    /// heartbeats before the crash.
+    /// Says which timeout would have been too short for the heartbeats before the crash.
     fn timeout_advice(&self) -> String {
         let context = self.context;
-        let interval = context.scenario.heartbeat_timing().interval;
-        let setting = context.scenario.detector.kind.implementation().to_detect_sooner(interval);
         let arrivals: Vec<Time> = context
             .events
             .iter()
@@ -400,7 +397,7 @@ impl CrashExplanation<'_, '_> {
         let longest_gap = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max();
         match (longest_gap, context.observer) {
             (Some(gap), Some(observer)) => format!(
-                "Most of it was the timeout: {setting}. The longest gap between the last {} \
+                "Most of it was the timeout. The longest gap between the last {} \
                  messages that {} received from {} was {}, and a timeout shorter than that causes \
                  wrong opinions.",
                 arrivals.len(),
@@ -408,7 +405,7 @@ impl CrashExplanation<'_, '_> {
                 context.subject(),
                 format_duration(gap),
             ),
-            _ => format!("Most of it was the timeout: {setting}, but causes more wrong opinions."),
+            _ => "Most of it was the timeout. A shorter one causes more wrong opinions.".to_owned(),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Says what to change in the names of a real system.
+//! Says what to change, in the names of a real system if there is one.
 
 use super::IncidentReport;
 use crate::analysis::tuning::Setting;
@@ -8,19 +8,26 @@ use crate::model::scenario::{Parameter, ParameterRole, Scenario};
 impl IncidentReport {
     /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
     pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
-        let Some(Setting { scenario: changed, .. }) = remedy else {
-            return self
-                .explanation
-                .push("No single setting of this system would have prevented it.".to_owned());
+        let Some(Setting { scenario: changed, assignments, .. }) = remedy else {
+            let none = "No single longer timeout that was tried would have prevented it.";
+            return self.explanation.extend(self.settings.is_empty().then(|| none.to_owned()));
         };
+
         let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
-        let values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        let mut values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        if values.is_empty() {
+            values.clone_from(assignments);
+        }
         let names = list_text(&Vec::from_iter(values.iter().map(String::as_str)));
-        self.explanation.push(format!("{names} would have prevented it in this run."));
+        self.explanation.push(format!(
+            "{names} would have prevented it in this run. For other runs, ask hbsim tune."
+        ));
+
+        let quoted = |value: &String| {
+            if value.contains([' ', '"']) { format!("'{value}'") } else { value.clone() }
+        };
+        self.settings.push(values.iter().map(quoted).collect::<Vec<_>>().join(" --set "));
         self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
-        let quoted =
-            |value: &String| if value.contains(' ') { format!("'{value}'") } else { value.clone() };
-        self.settings = vec![values.iter().map(quoted).collect::<Vec<_>>().join(" --set ")];
         self.lines_to_paste = changed.lines_of(parameters());
     }
 

@@ -38,9 +38,7 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
         ),
         _ => return None,
     };
-    let before = harm(incident.outcome);
-    (before > 0 && helps(&setting, &|outcome| harm(outcome) < before))
-        .then_some(Remedy { text, setting })
+    helps(&setting, &|before, after| harm(after) < harm(before)).then_some(Remedy { text, setting })
 }
 
 /// A faster observer: one with spare capacity or, if messages come in bursts, up to eight times as
@@ -61,5 +59,5 @@ pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Optio
         ),
         setting: format!("cluster.capacity.per_message={time}"),
     });
-    remedies.find(|remedy| helps(&remedy.setting, &|outcome| incident.is_prevented_in(outcome)))
+    remedies.find(|remedy| helps(&remedy.setting, &|_, outcome| incident.is_prevented_in(outcome)))
 }

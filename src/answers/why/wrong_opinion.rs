@@ -187,16 +187,16 @@ impl WrongOpinionExplanation<'_, '_> {
                 "A partition looks like a crash. A quorum helps only if most observers can still \
                  reach the node. {} A timeout that outlasts the partition also delays the \
                  detection of every crash.",
-                self.timeout_advice(settings)
+                self.end_of_silence()
             ),
-            (None, _) => self.timeout_advice(settings),
+            (None, _) => self.end_of_silence(),
         };
         vec![reason, advice]
     }
 
     /// Whether the wrong opinion does not happen with this setting.
     fn is_prevented_by(&self, setting: &str) -> bool {
-        (self.helps)(setting, &|outcome| self.incident.is_prevented_in(outcome))
+        (self.helps)(setting, &|_, outcome| self.incident.is_prevented_in(outcome))
     }
 
     /// When the silence that led to the wrong opinion began for the detector.
@@ -216,9 +216,8 @@ impl WrongOpinionExplanation<'_, '_> {
         self.context.suspected.unwrap_or(self.wrong_opinion.start)
     }
 
-    /// Says which longer timeout would have prevented the wrong opinion, and adds the setting for
-    /// it.
-    fn timeout_advice(&self, settings: &mut Vec<String>) -> String {
+    /// Says how long the subject was silent.
+    fn end_of_silence(&self) -> String {
         let (context, observer, subject) = (self.context, &self.observer, &self.subject);
         let is_heartbeat = |event: &Event| match event {
             Event::HeartbeatReceived { pair, .. } => context.is_observer(pair.observer),
@@ -234,10 +233,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let Some(returned) = next.map(|logged| logged.at) else {
             let silent_for = format_duration(self.wrong_opinion.end - silent_since);
             if context.subject_is_killed(self.wrong_opinion.end) {
-                return format!(
-                    "{subject} was killed after {silent_for} of silence, so it is unknown which \
-                     timeout would have been enough."
-                );
+                return format!("{subject} was killed after {silent_for} of silence.");
             }
             return format!(
                 "No heartbeat from {subject} arrived while {observer} considered it dead, so only \
@@ -245,47 +241,13 @@ impl WrongOpinionExplanation<'_, '_> {
             );
         };
         let silent_for = format_duration(returned.max(silent_since) - silent_since);
-        let text = format!(
+        format!(
             "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of \
-             silence",
+             silence.",
             format_time(returned)
-        );
-        let Some(silence) = context.silence else { return format!("{text}.") };
-        // The observer measures its timeout with its own clock.
-        let clock_speed = 1.0 + self.clock_drift() / 1e6;
-        let timeout = silence.deadline.max(silence.since) - silence.since;
-        // A heartbeat is still in time while the suspicion waits for its confirmation.
-        let confirmation =
-            context.scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
-        let confirmed = silence.deadline + confirmation;
-        let extra = returned.max(confirmed) - confirmed;
-        let longer_timeout = context.scenario.detector.kind.implementation().to_wait_longer(
-            timeout.fraction(clock_speed),
-            extra.fraction(clock_speed),
-            context.scenario.heartbeat_timing().interval,
-        );
-        match longer_timeout.assignment.filter(|setting| self.is_prevented_by(setting)) {
-            Some(setting) => {
-                settings.push(setting);
-                format!("{text}: {} would have prevented it.", longer_timeout.description)
-            }
-            None => format!("{text}."),
-        }
+        )
     }
 
-    /// How fast the clock of the observer ran when it declared the subject dead, in ppm.
-    fn clock_drift(&self) -> f64 {
-        let now = self.wrong_opinion.start;
-        let drifts = self.context.periods.iter().map(|period| match &period.event {
-            Event::FaultStarted(fault) if fault.node == self.context.observer => match fault.effect
-            {
-                FaultEffect::ClockDrift { ppm } if period.from <= now && now < period.until => ppm,
-                _ => 0.0,
-            },
-            _ => 0.0,
-        });
-        drifts.sum()
-    }
 
     fn relayed(&self) -> String {
         let (context, subject, now) = (self.context, &self.subject, self.wrong_opinion.start);

@@ -15,7 +15,7 @@
 
 use super::arrival_estimate::{ArrivalEstimate, offset_time};
 use super::window::Window;
-use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
+use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::base::config::default;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
@@ -89,32 +89,7 @@ impl Detector for Bertier {
     }
 }
 
-impl Advice for Bertier {
-    /// Suggests a larger `phi`; without a number if it would have to be more than 20 times as
-    /// large.
-    fn to_wait_longer(
-        &self,
-        silence_timeout: Span,
-        extra: Span,
-        interval: Span,
-    ) -> SuggestedSetting {
-        const MAX_FACTOR: f64 = 20.0;
-        let margin = silence_timeout.seconds() - interval.seconds();
-        let factor = 1.25 * (1.0 + extra.seconds() / margin);
-        if !(1.0..=MAX_FACTOR).contains(&factor) {
-            return SuggestedSetting { description: "a larger phi".to_owned(), assignment: None };
-        }
-        let phi = libm::ceil(10.0 * self.phi * factor) / 10.0;
-        SuggestedSetting {
-            description: format!("a phi of at least {phi} instead of {}", self.phi),
-            assignment: Some(format!("detector.phi={phi}")),
-        }
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        "a smaller phi makes the margin smaller in proportion".to_owned()
-    }
-
+impl DetectorFacts for Bertier {
     fn learns(&self) -> bool {
         true
     }

@@ -12,9 +12,7 @@
 
 use super::arrival_estimate::ArrivalEstimate;
 use super::window::Window;
-use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
-};
+use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::{default, required};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
@@ -56,15 +54,7 @@ impl Detector for Chen {
     }
 }
 
-impl Advice for Chen {
-    fn to_wait_longer(&self, _: Span, extra: Span, _: Span) -> SuggestedSetting {
-        SuggestedSetting::longer_duration("margin", self.margin, extra)
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        "a margin 1s shorter saves 1s".to_owned()
-    }
-
+impl DetectorFacts for Chen {
     fn learns(&self) -> bool {
         true
     }

@@ -15,8 +15,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
-    SuggestedSetting, TimeoutKey,
+    DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
+    TimeoutKey,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
@@ -220,27 +220,7 @@ impl Detector for Misses {
     }
 }
 
-impl Advice for Misses {
-    fn to_wait_longer(&self, _: Span, extra: Span, interval: Span) -> SuggestedSetting {
-        let more = extra.nanos().div_ceil(interval.nanos()).max(1);
-        let misses = u64::from(self.misses) + more;
-        SuggestedSetting {
-            description: format!("{misses} misses instead of {}", self.misses),
-            assignment: Some(format!("detector.misses={misses}")),
-        }
-    }
-
-    fn to_detect_sooner(&self, interval: Span) -> String {
-        match (self.misses, self.margin) {
-            (1, Span::ZERO) => format!("more frequent heartbeats save up to {interval}"),
-            (1, _) => "a margin 1s shorter saves 1s".to_owned(),
-            _ if self.probe_timeout.is_some() => {
-                format!("one miss fewer saves at least {interval}")
-            }
-            _ => format!("one miss fewer saves {interval}"),
-        }
-    }
-
+impl DetectorFacts for Misses {
     fn probes_to_miss(&self) -> Option<u32> {
         self.probe_timeout.map(|_| self.misses)
     }

@@ -13,7 +13,7 @@
 mod latency_window;
 
 use self::latency_window::LatencyWindow;
-use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
+use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::base::config::{TableReader, default, optional, required};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
@@ -152,31 +152,7 @@ impl Detector for Percentile {
     }
 }
 
-impl Advice for Percentile {
-    /// A higher `min` always helps, but it cannot exceed `timeout`. Beyond that, `timeout` must
-    /// rise.
-    fn to_wait_longer(&self, silence_timeout: Span, extra: Span, _: Span) -> SuggestedSetting {
-        if silence_timeout < self.timeout && silence_timeout + extra < self.timeout {
-            SuggestedSetting::longer_duration(
-                "min",
-                self.min,
-                (silence_timeout + extra).max(self.min) - self.min,
-            )
-        } else {
-            SuggestedSetting::longer_duration(
-                "timeout",
-                self.timeout,
-                (silence_timeout + extra).max(self.timeout) - self.timeout,
-            )
-        }
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        "a lower max limits the timeout, a longer window raises it less often, and a lower min \
-         lets it fall further"
-            .to_owned()
-    }
-
+impl DetectorFacts for Percentile {
     fn learns(&self) -> bool {
         true
     }

@@ -21,12 +21,12 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use super::advice::HEARTBEATS_TO_LEARN;
 use super::arrival_estimate::nanos_of;
+use super::facts::HEARTBEATS_TO_LEARN;
 use super::window::{Window, value_of};
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting,
-    TimeoutKey, rounded_up,
+    DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey,
+    rounded_up,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
@@ -206,28 +206,7 @@ impl Detector for Phi {
     }
 }
 
-impl Advice for Phi {
-    fn to_wait_longer(&self, _: Span, extra: Span, _: Span) -> SuggestedSetting {
-        SuggestedSetting::longer_duration("acceptable_pause", self.acceptable_pause, extra)
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        let saved = self.factor - self.distribution.factor(self.threshold / 2.0);
-        let unit = if self.distribution.has_deviation() {
-            "standard deviations of the intervals"
-        } else {
-            "mean intervals"
-        };
-        let mut threshold = format!("half the threshold saves {saved:.1} {unit}");
-        if let Some(min) = self.min_deviation.filter(|min| *min > Span::ZERO) {
-            threshold.push_str(&format!(", at least {}", rounded_up(min.scaled(saved))));
-        }
-        if self.acceptable_pause == Span::ZERO {
-            return threshold;
-        }
-        format!("an acceptable_pause 1s shorter saves 1s, and {threshold}")
-    }
-
+impl DetectorFacts for Phi {
     fn learns(&self) -> bool {
         true
     }

@@ -3,7 +3,7 @@
 //! A longer timeout tolerates more lost and late heartbeats. Each second more delays detection by a
 //! second.
 
-use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
+use super::{DetectorFacts, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::required;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
@@ -43,15 +43,7 @@ impl Detector for Timeout {
     }
 }
 
-impl Advice for Timeout {
-    fn to_wait_longer(&self, _: Span, extra: Span, _: Span) -> SuggestedSetting {
-        SuggestedSetting::longer_duration("timeout", self.timeout, extra)
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        "a timeout 1s shorter saves 1s".to_owned()
-    }
-
+impl DetectorFacts for Timeout {
     fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         Some(SilenceBeforeSuspicion::of(self.timeout))
     }

@@ -5,8 +5,8 @@
 //! says when the detector hears of a missing reply.
 
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
-    SuggestedSetting, TimeoutKey,
+    DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats,
+    TimeoutKey,
 };
 use crate::base::config::{TableReader, required};
 use crate::base::units::time::{Span, Time};
@@ -92,15 +92,7 @@ impl Detector for Unanswered {
     }
 }
 
-impl Advice for Unanswered {
-    fn to_wait_longer(&self, _: Span, extra: Span, _: Span) -> SuggestedSetting {
-        SuggestedSetting::longer_duration("timeout", self.timeout, extra)
-    }
-
-    fn to_detect_sooner(&self, _: Span) -> String {
-        "a timeout 1s shorter saves 1s".to_owned()
-    }
-
+impl DetectorFacts for Unanswered {
     fn probes_to_miss(&self) -> Option<u32> {
         Some(1)
     }

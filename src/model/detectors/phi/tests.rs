@@ -287,30 +287,3 @@ fn the_timeout_without_faults_is_known_in_advance() {
         assert_eq!(found, known.map(SilenceBeforeSuspicion::of), "{keys}");
     }
 }
-
-#[test]
-fn the_advice_is_a_longer_pause_or_a_lower_threshold() {
-    let phi_with_pause = phi("acceptable_pause = '3s'");
-    let setting = phi_with_pause.to_wait_longer(Span::SECOND, Span::from_millis(420), Span::SECOND);
-    assert_eq!(setting.description, "an acceptable pause of at least 3.42s instead of 3s");
-    assert_eq!(setting.assignment.as_deref(), Some("detector.acceptable_pause=3.42s"));
-    for (keys, sooner) in [
-        ("", "half the threshold saves 1.9 standard deviations of the intervals, at least 190ms"),
-        (
-            "min_deviation = '1s'",
-            "half the threshold saves 1.9 standard deviations of the intervals, at least 1.893s",
-        ),
-        (
-            "min_deviation = '0s'",
-            "half the threshold saves 1.9 standard deviations of the intervals",
-        ),
-        ("distribution = 'exponential'", "half the threshold saves 9.2 mean intervals"),
-        (
-            "acceptable_pause = '3s'",
-            "an acceptable_pause 1s shorter saves 1s, and half the threshold saves 1.9 standard \
-             deviations of the intervals, at least 190ms",
-        ),
-    ] {
-        assert_eq!(phi(keys).to_detect_sooner(Span::SECOND), sooner);
-    }
-}

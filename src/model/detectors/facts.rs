@@ -7,22 +7,9 @@ use crate::base::units::time::Span;
 /// From this many heartbeats, a standard deviation is known within a tenth.
 pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
-/// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about
-/// it.
-pub(crate) trait Advice: DynDetector {
-    /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`.
-    /// `interval` is the time between heartbeats.
-    fn to_wait_longer(
-        &self,
-        silence_timeout: Span,
-        extra: Span,
-        interval: Span,
-    ) -> SuggestedSetting;
-
-    /// What a lower setting saves, as a clause: `one miss fewer saves 5s`.
-    fn to_detect_sooner(&self, interval: Span) -> String;
-
-    /// The key that `hbsim tune` varies as the timeout.
+/// What is known about a detector without a run. Every method has a default.
+pub(crate) trait DetectorFacts: DynDetector {
+    /// The key that a search varies as the timeout.
     fn timeout_key(&self) -> TimeoutKey {
         TimeoutKey::Duration("verdict.confirm_after")
     }
@@ -106,30 +93,6 @@ pub(crate) enum TimeoutKey {
     },
     /// `detector.misses` for whole intervals, and `detector.margin` for the rest.
     MissesAndMargin,
-}
-
-/// A setting that would have prevented a wrong opinion.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct SuggestedSetting {
-    /// For a sentence: `a timeout of at least 3.42s instead of 3s`.
-    pub description: String,
-    /// For `--set`: `detector.timeout=3.42s`. `None` if no single key is sure to be enough.
-    pub assignment: Option<String>,
-}
-
-impl SuggestedSetting {
-    /// Suggests to raise the duration `key` from `current` by at least `extra`.
-    pub(crate) fn longer_duration(key: &str, current: Span, extra: Span) -> SuggestedSetting {
-        let value = in_one_unit(rounded_up(current + extra));
-        let article = if key.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
-        SuggestedSetting {
-            description: format!(
-                "{article} {} of at least {value} instead of {current}",
-                key.replace('_', " ")
-            ),
-            assignment: Some(format!("detector.{key}={value}")),
-        }
-    }
 }
 
 /// Rounds up to whole milliseconds, or to whole microseconds below 100 ms.
