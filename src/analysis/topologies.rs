@@ -17,7 +17,7 @@ use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::protocol::cluster::NodeRole;
 use crate::model::faults::FaultConfig;
-use crate::model::metrics::{Estimates, Metric, Statistic};
+use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;
 use short_runs::short_runs;
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::{ScenarioInput, Session};
-use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::run_in_detail;
 use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;

@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::process::Command;
 
-use hbsim::Metric;
 use hbsim::internals::{Bounds, Document, RunControl, Scenario, sample_rate};
 use serde_json::Value;
 

@@ -11,7 +11,7 @@ use crate::analysis::single_run::run_together;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
 use crate::model::detectors::AnyDetector;
-use crate::model::metrics::{Metric, RunRecord, RunSink};
+use crate::model::metrics::{RunRecord, RunSink};
 use crate::model::scenario::Scenario;
 
 /// A plan, or one shard of it, ready to run.

@@ -4,9 +4,7 @@
 
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
-use crate::engine::protocol::Latency;
 use crate::model::faults::{FaultConfig, Target};
-use crate::model::metrics::Statistic;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
 

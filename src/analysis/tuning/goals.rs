@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::base::config::{closest_match, written_as_text};
-use crate::base::error::{Error, printable};
+use crate::base::error::printable;
 use crate::base::units::time::Span;
 use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
 use crate::model::scenario::Scenario;
@@ -227,7 +227,8 @@ impl FalsePositivesGoal {
 impl SurvivalGoal {
     /// Parses `60s` or `stall 7m`.
     fn read(text: &str) -> Result<SurvivalGoal, String> {
-        let example = "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\", \"start 45s\"";
+        let example = "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage \
+            10s\", \"start 45s\"";
         let (word, length) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
         let fault = match word.trim_matches([' ', '=', ':']) {
             "" => None,

@@ -24,10 +24,7 @@ use serde::{Deserialize, Serialize};
 use super::arrival_estimate::nanos_of;
 use super::facts::HEARTBEATS_TO_LEARN;
 use super::window::{Window, value_of};
-use super::{
-    DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey,
-    rounded_up,
-};
+use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};

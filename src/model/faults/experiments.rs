@@ -1,6 +1,6 @@
 //! The faults of an experiment that hbsim plans itself.
 
-use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Hang, Pause, Target};
+use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Pause, Target};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;

@@ -38,6 +38,14 @@ impl Reader {
         if line.starts_with('#') || line.contains("DUP!") {
             return Ok(());
         }
+        if line.matches("seq=").count().max(line.matches("TTL=").count()) > 1 {
+            return Err(Refusal::SharedLine);
+        }
+        // On Windows, a command begins and ends with such a line, in any language.
+        if !self.is_numbered && line.trim_end().ends_with(':') {
+            self.address = None;
+        }
+
         let (sequence, round_trip) = (sequence_number(line), round_trip(line));
         let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
         if line.contains("PING ") && line.contains("bytes") || line.contains("PING6(") {

@@ -58,6 +58,7 @@ pub(super) enum Stamp {
 /// Why a log is not read. Skipping the line could hide a silence.
 pub(super) enum Refusal {
     SecondHost,
+    SharedLine,
     OutOfOrder,
     TooManyLosses,
     TooManyPings,
@@ -81,6 +82,10 @@ impl Refusal {
             Refusal::SecondHost => (
                 format!("has a reply of a second host in line {line}"),
                 "write the pings of each host to a file of its own, and give all files to --ping",
+            ),
+            Refusal::SharedLine => (
+                format!("has several replies in line {line}"),
+                "put each reply on a line of its own, because the others would count as lost",
             ),
             Refusal::OutOfOrder => (
                 format!(

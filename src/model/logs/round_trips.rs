@@ -4,6 +4,8 @@ use super::{
     Log, LogEntry, LogEvent, Position, file_error, fping, median, ping, prometheus, sorted,
 };
 use crate::base::config::FileError;
+use crate::base::statistics::TAIL;
+use crate::base::statistics::special::poisson_limits;
 use crate::base::units::numbers::{counted, short_duration, sort_by_number};
 use crate::model::logs::ReplayKind;
 
@@ -17,6 +19,8 @@ const MAX_CHANCE: f64 = 0.001;
 const LOSSES_OF_A_PERIOD: usize = 6;
 const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
 
+/// Fewer single losses do not show how often chance brings several in a row.
+const LOSSES_FOR_RATE: usize = 20;
 /// With pings this far apart, a single loss can hide an outage that matters.
 const COARSE_SECONDS: f64 = 5.0;
 
@@ -154,12 +158,47 @@ impl PingLog {
         )
     }
 
+    /// The groups of lost pings that are outages, the longest first. Packet loss also hits several
+    /// pings in a row by chance. It will do so in a simulation, too, so those would count twice.
+    fn unexplained_losses(&self) -> Vec<&[Ping]> {
+        let mut groups = Vec::from_iter(self.losses());
+        let periods = self.lossy_periods();
+        let loss_in_period = |lost: &[Ping]| {
+            let (period, _) = periods
+                .iter()
+                .find(|(one, _)| (0.0..one.length).contains(&(lost[0].sent.at - one.start.at)))?;
+            period.loss.map(|one_way| one_way * (2.0 - one_way))
+        };
+        let scattered = groups.iter().filter(|lost| loss_in_period(lost).is_none()).count();
+        let usual_loss = scattered as f64 / self.round_trips().count() as f64;
+        let losses = Vec::from_iter(
+            groups
+                .iter()
+                .filter(|lost| lost.len() == 1)
+                .map(|lost| loss_in_period(lost).unwrap_or(usual_loss)),
+        );
+
+        groups.retain(|lost| lost.len() > 1);
+        groups.sort_by_cached_key(|lost| {
+            (std::cmp::Reverse(lost.len()), loss_in_period(lost).is_none())
+        });
+        let mut outages = Vec::new();
+        for alike in groups.chunk_by(|one, other| one.len() == other.len()) {
+            let further = (alike[0].len() - 1) as f64;
+            let expected: f64 = losses.iter().map(|loss| libm::pow(*loss, further)).sum();
+            if losses.len() < LOSSES_FOR_RATE {
+                outages.extend(alike);
+            } else if expected < poisson_limits(alike.len() as f64, TAIL).low {
+                outages.extend(&alike[expected as usize..]);
+            }
+        }
+        outages
+    }
+
     /// The `limit` longest outages, and the number of all other lost pings.
     pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
-        let mut losses: Vec<&[Ping]> = self.losses().collect();
-        losses.sort_by_key(|lost| std::cmp::Reverse(lost.len()));
-        let (outages, others) =
-            losses.split_at(losses.partition_point(|lost| lost.len() > 1).min(limit));
+        let mut outages = self.unexplained_losses();
+        outages.truncate(limit);
         let interval = self.interval();
         let event = |lost: &&[Ping]| {
             // An outage may have begun right after the last reply. Several of about the same length
@@ -169,7 +208,8 @@ impl PingLog {
             let outage = self.outage(lost);
             LogEvent { start: outage.start.plus(-margin), length: outage.length + margin, ..outage }
         };
-        (outages.iter().map(event).collect(), others.iter().map(|lost| lost.len()).sum())
+        let lost = self.losses().flatten().count() - outages.iter().copied().flatten().count();
+        (outages.iter().map(event).collect(), lost)
     }
 
     /// The periods in which losses are much more frequent than on average, each with the number of
@@ -261,14 +301,17 @@ impl PingLog {
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
         let lost: usize = self.losses().map(<[Ping]>::len).sum();
-        let outages = self.losses().filter(|lost| lost.len() > 1).count();
+        let outages = self.unexplained_losses();
         let losses = match self.outages(2).0.first() {
             None if lost == 0 => "None was lost.".to_owned(),
+            None if self.losses().count() < lost => {
+                format!("{lost} lost. Chance explains those in a row.")
+            }
             None => format!("{lost} lost, never 2 in a row."),
             Some(longest) => format!(
                 "{lost} lost, {} of them in {}. Longest outage: {} {}.",
-                lost + outages - self.losses().count(),
-                counted(outages as f64, "outage"),
+                outages.concat().len(),
+                counted(outages.len() as f64, "outage"),
                 short_duration(longest.length),
                 longest.source
             ),

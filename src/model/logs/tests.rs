@@ -274,6 +274,10 @@ fn a_line_that_could_hide_a_silence_is_refused_with_its_number() {
             "log has a reply of a second host in line 2",
         ),
         (
+            reply(5001, 1).trim_end().to_owned() + &reply(5002, 1),
+            "log has several replies in line 2",
+        ),
+        (
             reply(5000, 1),
             "log has a sequence number in line 2 that does not fit the lines before it",
         ),
@@ -540,4 +544,28 @@ fn a_few_lines_cannot_stand_for_millions_of_pings() {
         let error = PingLog::read("log", &text).expect_err("it is damaged");
         assert_eq!(error.reason, format!("log has more than 260000 lost pings up to line {line}"));
     }
+}
+
+#[test]
+fn pings_that_are_lost_in_a_row_are_an_outage_unless_chance_explains_them() {
+    for (case, one_in, in_a_row, outages) in [
+        ("a pair among many losses", 200, 2, 0),
+        ("a pair among few", 5000, 2, 1),
+        ("four among many", 200, 4, 1),
+    ] {
+        let has_reply =
+            |number: &usize| number % one_in != 100 && !(450..450 + in_a_row).contains(number);
+        let text: String = (1..=43_200).filter(has_reply).map(|number| reply(number, 1)).collect();
+        assert_eq!(PingLog::read("log", &text).expect(case).outages(10).0.len(), outages, "{case}");
+    }
+}
+
+#[test]
+fn windows_commands_to_different_hosts_are_joined() {
+    let command = |host| {
+        format!("Pinging {host} with 32 bytes of data:\n")
+            + &format!("Reply from {host}: bytes=32 time=9ms TTL=57\n").repeat(2)
+    };
+    let log = PingLog::read("log", &(command("192.0.2.1") + &command("192.0.2.2")));
+    assert_eq!(log.expect("it is read").round_trips().count(), 4);
 }
