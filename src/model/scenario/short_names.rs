@@ -12,6 +12,9 @@ const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 
 /// A word in the place of one of these tables is its kind.
 const WITH_KINDS: [&str; 2] = ["topology", "detector"];
+/// The keys whose short names also work for a real system.
+const SAME_IN_ALL_SYSTEMS: [&str; 5] =
+    ["cluster.nodes", "topology.interval", "detector.timeout", "network.loss", "network.latency"];
 
 /// The path that `topology=gossip` stands for. Any other stays as it is.
 pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
@@ -47,7 +50,7 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     if is_path || settings.iter().any(|setting| setting.name == key) {
         return Ok(key.to_owned());
     }
-    let paths: Vec<String> = tables
+    let mut paths: Vec<String> = tables
         .iter()
         .filter(|table| match root.get(&[table.name.to_owned()]) {
             Some(written @ Value { kind: ValueKind::Table(_), .. }) => table
@@ -61,6 +64,8 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
         })
         .map(|table| format!("{}.{key}", table.name))
         .collect();
+    // A real system can mean something else by the name of an inner key, as HAProxy by `retries`.
+    paths.retain(|path| settings.is_empty() || SAME_IN_ALL_SYSTEMS.contains(&path.as_str()));
     let mut paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
     // It may be meant for a kind that another option sets. For a real system, a later error lists
     // its own settings.
