@@ -25,13 +25,12 @@ pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> Engin
 }
 
 /// Built-in scenarios in which the fast path counts most heartbeats.
-const MOSTLY_COUNTED: [&str; 14] = [
+const MOSTLY_COUNTED: [&str; 13] = [
     "data-centres",
     "first",
     "kubernetes-node",
     "kafka-consumer",
     "haproxy",
-    "haproxy-http",
     "elasticsearch",
     "redis-sentinel",
     "bfd",

@@ -33,6 +33,8 @@ const LONGEST_DETECTION_S: f64 = 400.0;
 struct Preset {
     /// A file beside `experiments.toml`, if the system has no preset.
     scenario: Option<PathBuf>,
+    /// A preset with another name, and the parameter that turns it into this system.
+    variant_of: Option<(String, String)>,
     /// The faults in which verdicts about other nodes are compared, too.
     #[serde(default)]
     others: Vec<String>,
@@ -42,6 +44,16 @@ struct Preset {
     warmup_s: f64,
     aftermath_s: f64,
     settings: BTreeMap<String, Setting>,
+}
+
+impl Preset {
+    /// The built-in scenario for a system with this name, and all changes to it.
+    fn built_in<'a>(&'a self, name: &'a str, changes: &[String]) -> (&'a str, Vec<String>) {
+        match &self.variant_of {
+            Some((base, change)) => (base, [std::slice::from_ref(change), changes].concat()),
+            None => (name, changes.to_vec()),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -149,7 +161,10 @@ impl Experiment<'_> {
 
     /// The preset or the file, with changes.
     fn model(&self, changes: &[String]) -> Scenario {
-        let Some(path) = &self.preset.scenario else { return scenario(self.name, changes) };
+        let Some(path) = &self.preset.scenario else {
+            let (name, changes) = self.preset.built_in(self.name, changes);
+            return scenario(name, &changes);
+        };
         let text =
             fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         let folder = path.parent().expect("it is a file");
@@ -449,14 +464,16 @@ fn own_scenario_agrees_with_its_samples() {
 #[test]
 fn the_servers_were_started_with_the_lines_that_hbsim_prints() {
     for (name, preset) in presets() {
-        for Setting { mut set, lines, .. } in
-            preset.settings.into_values().filter(|setting| setting.lines.is_some())
-        {
+        for Setting { set, lines, .. } in preset.settings.values() {
+            let Some(mut lines) = lines.clone() else { continue };
+            let (name, mut set) = preset.built_in(&name, set);
             // These are for the fault of the experiment.
             set.retain(|change| !change.starts_with("faults."));
-            let mut printed = scenario(&name, &set).lines_to_paste();
+            let mut printed = scenario(name, &set).lines_to_paste();
             printed.retain(|line| !line.starts_with('#'));
-            assert_eq!(Some(printed), lines, "{name}");
+            // The kind of check is given, and hbsim only names it in a comment.
+            lines.retain(|line| line != "option httpchk");
+            assert_eq!(printed, lines, "{name}");
         }
     }
 }

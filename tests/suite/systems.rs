@@ -162,19 +162,23 @@ const NETWORKS: &[Row] = &[
     ("haproxy", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
     ("haproxy", &["fastinter=500"], 40, Cluster, Bounds(1.0, 2.0, 3.0)),
-    ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
+    ("haproxy", &["option=httpchk"], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     // A connection fails after inter, and a reply after the timeout of the check. A rare crash
     // between the two takes 5 + 2 × 4 s.
     (
-        "haproxy-http",
-        &["timeout check=5s", "faults.0.connections=time-out"],
+        "haproxy",
+        &["option=httpchk", "timeout check=5s", "faults.0.connections=time-out"],
         40,
         Cluster,
         Bounds(10.0, 11.0, 13.0),
     ),
     (
-        "haproxy-http",
-        &["timeout check=5s", "faults=[{kind='hang',nodes='each',at={between=['1m','8m']}}]"],
+        "haproxy",
+        &[
+            "option=httpchk",
+            "timeout check=5s",
+            "faults=[{kind='hang',nodes='each',at={between=['1m','8m']}}]",
+        ],
         20,
         Cluster,
         Bounds(19.0, 20.0, 21.0),

@@ -45,7 +45,7 @@ for (const [system, goals, options] of [
   ["kafka-consumer", "detect=2&false-positives=1&per=year", "--detect 2s --false-positives 1/year"],
   ["kubernetes-node", "detect=40&false-positives=1", "--detect 40s --false-positives 1/month"],
   ["kubernetes-liveness", "survive=60", "--survive 60s"],
-  ["haproxy-http", "survive=20&fault=stall&nodes=5", "--survive stall=20s --nodes 5"],
+  ["consul-check", "survive=20&fault=stall&nodes=5", "--survive stall=20s --nodes 5"],
   ["haproxy", "detect=5&nodes=10", "--detect 5s --nodes 10"],
   ["etcd-raft", "survive=3&in=rack", "--survive 3s --in rack"],
   ["zookeeper-session", "false-positives=1&in=busy", "--false-positives 1/month --in busy"],

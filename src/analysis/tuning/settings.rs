@@ -252,7 +252,7 @@ impl Settings {
         self.current
             .parameters
             .iter()
-            .filter(|one| one.role.is_none() && one.value.is_some())
+            .filter(|one| one.role.is_none() && one.value.is_some() && one.words.is_empty())
             .map(Axis::of_parameter)
             .collect()
     }

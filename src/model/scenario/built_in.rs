@@ -187,7 +187,6 @@ pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/tikv-region",
     "systems/tikv-store",
     "systems/haproxy",
-    "systems/haproxy-http",
     "systems/consul-check",
     "systems/bfd",
     "systems/vrrp",

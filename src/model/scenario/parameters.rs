@@ -48,6 +48,9 @@ crate::table! {
         pub max: Option<f64> = optional(),
         /// The key of the scenario that it stands for, or a formula of several keys.
         equals: Formula = required("detector.timeout"),
+        /// What it accepts instead of numbers. `default` is then a position in this list, from 0.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub words: Vec<Words> = config::default(Vec::new()),
         /// Other keys that depend on parameters.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         sets: Vec<DependentKey> = config::default(Vec::new()),
@@ -88,6 +91,16 @@ crate::table! {
         to: Formula = required("session.timeout.ms / 8"),
         /// A condition for parameters.
         when: Option<Formula> = optional().or("always"),
+    }
+}
+
+crate::table! {
+    /// Values of a parameter that mean the same for a simulation.
+    pub(crate) struct Words {
+        /// Their names in the documentation of the system.
+        names: Vec<Description> = required("[\"httpGet\", \"grpc\"]"),
+        /// The value of the key in `equals`.
+        means: String = required("application"),
     }
 }
 
@@ -145,7 +158,10 @@ impl PathLookup for Values {
 impl Parameter {
     /// A value as the system writes it: `20s`, `20000`.
     pub(crate) fn format(&self, value: f64) -> String {
-        precise_number(value) + self.written_unit()
+        match self.words.get(value as usize) {
+            Some(words) => Vec::from_iter(words.names.iter().map(|name| &*name.0)).join(" or "),
+            None => precise_number(value) + self.written_unit(),
+        }
     }
 
     /// Its name and its value: `session.timeout.ms=45000`.
@@ -196,6 +212,9 @@ impl Parameter {
     }
 
     fn with_unit(&self, number: f64) -> FormulaValue {
+        if let Some(words) = self.words.get(number as usize) {
+            return FormulaValue::Text(words.means.clone());
+        }
         match self.unit {
             Some(unit) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
             None => FormulaValue::Number(number),
@@ -206,6 +225,9 @@ impl Parameter {
         match value {
             FormulaValue::Number(number) => Some(*number),
             FormulaValue::Duration(nanos) => Some(nanos / self.unit?.nanos() as f64),
+            FormulaValue::Text(text) => {
+                Some(self.words.iter().position(|words| words.means == *text)? as f64)
+            }
             _ => None,
         }
     }
@@ -219,6 +241,10 @@ impl Parameter {
 
     /// The number that the user wrote, or what is wrong with it.
     fn accept(&self, written: &Value) -> Result<f64, String> {
+        if !self.words.is_empty() {
+            return self.accept_word(written);
+        }
+
         let number = written
             .lookup(&[])
             .and_then(|value| self.without_unit(&value))
@@ -241,6 +267,17 @@ impl Parameter {
             Some(number) => return Ok(number),
         };
         Err(format!("`{}` must be {expected}", self.name))
+    }
+
+    fn accept_word(&self, written: &Value) -> Result<f64, String> {
+        let text = if let ValueKind::Text(text) = &written.kind { text } else { "" };
+        let is_written = |name: &Description| name.0.eq_ignore_ascii_case(text);
+        let position = self.words.iter().position(|words| words.names.iter().any(is_written));
+        position.map(|position| position as f64).ok_or_else(|| {
+            let all =
+                Vec::from_iter((0..self.words.len()).map(|position| self.format(position as f64)));
+            format!("`{}` must be {}", self.name, all.join(" or "))
+        })
     }
 }
 
@@ -416,10 +453,12 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
 }
 
 impl Scenario {
-    /// The same scenario with the defaults of the system.
+    /// The same scenario with the default numbers of the system.
     pub(crate) fn with_default_parameters(&self) -> Result<Scenario, Error> {
-        let mut changed =
-            self.parameters.iter().filter(|parameter| parameter.changed_value().is_some());
+        let mut changed = self
+            .parameters
+            .iter()
+            .filter(|one| one.changed_value().is_some() && one.words.is_empty());
         self.changed(|document| {
             changed.try_for_each(|Parameter { name, default, .. }| {
                 document.set(&format!("{name}={default}"))
@@ -486,9 +525,13 @@ impl Scenario {
         let (mut places, values) = (Vec::<Vec<String>>::new(), Values::of(&self.parameters));
         for parameter in parameters {
             let Some(value) = parameter.usable_value() else { continue };
+            let text = if parameter.words.is_empty() {
+                precise_number(value)
+            } else {
+                parameter.format(value)
+            };
             for [place, line] in parameter.lines(&values) {
-                let (heading, line) =
-                    (format!("# {place}"), line.replace("{}", &precise_number(value)));
+                let (heading, line) = (format!("# {place}"), line.replace("{}", &text));
                 match places.iter_mut().find(|lines| lines[0] == heading) {
                     Some(lines) if lines.contains(&line) => (),
                     Some(lines) => lines.push(line),

@@ -264,7 +264,7 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
         ),
         ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
         (
-            "haproxy-http --nodes 4 --survive stall=20s",
+            "haproxy --set option=httpchk --nodes 4 --survive stall=20s",
             "timeout check=6000ms",
             "timeout check 6000ms",
         ),

@@ -213,7 +213,8 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "\nmax.poll.interval.ms=60000",
         ),
         (
-            "haproxy-http --set faults.0={kind='pause',nodes='n0',at='1m',for='20s'}",
+            "haproxy --set option=httpchk --set \
+             faults.0={kind='pause',nodes='n0',at='1m',for='20s'}",
             "Try: --set fall=",
             "default-server fall",
         ),

@@ -133,6 +133,7 @@ impl FormulaValue {
             FormulaValue::Duration(nanos @ 0.0..) => {
                 Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
             }
+            FormulaValue::Text(text) => Ok(ValueKind::Text(text)),
             other => Err(format!("the result is {}", other.describe())),
         }
     }

@@ -17,11 +17,14 @@ fn read(system: &str, sets: &str) -> Result<Scenario, String> {
 #[test]
 fn every_parameter_agrees_with_the_keys_of_its_system() {
     for system in built_in::SYSTEMS {
-        let unchanged = read(system.path, "").expect(system.path);
-        for parameter in &unchanged.parameters {
+        // The plain check of HAProxy refuses a timeout for replies.
+        let base = if system.name() == "haproxy" { "option=httpchk " } else { "" };
+        let unchanged = read(system.path, base.trim()).expect(system.path);
+        for parameter in unchanged.parameters.iter().filter(|one| one.words.is_empty()) {
             let (name, default) = (&parameter.name, parameter.default);
             let with = |value: f64| {
-                read(system.path, &format!("{}={value}", parameter.name_in_formulas())).expect(name)
+                read(system.path, &format!("{base}{}={value}", parameter.name_in_formulas()))
+                    .expect(name)
             };
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             // Twice as much would break a rule of the system.
@@ -37,7 +40,9 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
             };
             let change =
                 format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
-            assert_eq!(with(value).changed_parameters()[0], change);
+            let mut changed = with(value).changed_parameters();
+            changed.retain(|one| !unchanged.changed_parameters().contains(one));
+            assert_eq!(changed[0], change);
         }
     }
 }
@@ -47,11 +52,16 @@ fn a_parameter_sets_the_keys_that_depend_on_it() {
     for (system, parameters, keys) in [
         ("kafka-consumer", "session.timeout.ms=20s", "detector.timeout=20s"),
         ("kafka-consumer", "session.timeout.ms=20000 detector.timeout=9s", "detector.timeout=9s"),
-        ("haproxy-http", "inter=1s", "topology.interval=1s topology.probe_timeout=1s"),
         (
-            "haproxy-http",
-            "timeout_check=5s inter=1s",
-            "topology.interval=1s topology.probe_timeout=5s topology.connect_within=1s",
+            "haproxy",
+            "option=httpchk inter=1s",
+            "cluster.heartbeats_by=application topology.interval=1s topology.probe_timeout=1s",
+        ),
+        (
+            "haproxy",
+            "option=httpchk timeout_check=5s inter=1s",
+            "cluster.heartbeats_by=application topology.interval=1s topology.probe_timeout=5s \
+             topology.connect_within=1s",
         ),
         ("hdfs-datanode", "dfs.heartbeat.interval=1", "topology.interval=1s detector.timeout=610s"),
         (
@@ -118,7 +128,7 @@ fn what_the_system_refuses_is_an_error() {
         ("kubernetes-liveness", "periodSeconds=1500ms", "must be a multiple of 1"),
         (
             "kubernetes-liveness",
-            "startupProbe.periodSeconds=5",
+            "readinessProbe.periodSeconds=5",
             "is not a parameter of this system",
         ),
         ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
