@@ -105,7 +105,13 @@ fn start_engine(
     let detectors: Vec<_> = scenarios
         .iter()
         .map(|scenario| {
-            monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()))
+            let mut policy =
+                monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
+            if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
+                // Startup probes hold back the other checks.
+                policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
+            }
+            policy
         })
         .collect();
     let properties = first.topology_properties();

@@ -81,6 +81,11 @@ impl Scorer {
         }
     }
 
+    /// The next restart of this node is part of a loop.
+    pub(crate) fn startup_probes_failed(&mut self, node: NodeId) {
+        self.too_slow.insert(node);
+    }
+
     pub(super) fn count_leave(&mut self, leave: &CrashRecord) {
         let counts = self.outcome.leaves_and_joins.get_or_insert_default();
         counts.leaves += 1;

@@ -36,6 +36,8 @@ pub(super) enum MembershipStep {
     Ready,
     /// The initial delay of this detector is over.
     FirstCheck(DetectorId),
+    /// The startup probes of the start at this time have failed.
+    TooSlow(Time),
 }
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
@@ -139,6 +141,11 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                 detector.scorer.record(node, Status::Starting, true, state.now);
             }
             state.faults.ready_times.insert(node, state.now + startup);
+            let limit = state.setup.restart.as_ref().and_then(|policy| policy.start_within);
+            if let Some(limit) = limit.filter(|limit| *limit < startup) {
+                let step = MembershipStep::TooSlow(state.now);
+                state.schedule(state.now + limit, ScheduledEvent::Membership(node, step));
+            }
             state.schedule(
                 state.now + startup,
                 ScheduledEvent::Membership(node, MembershipStep::Ready),
@@ -171,6 +178,13 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                         detector.scorer.start_failed(node, &observers, now);
                     }
                     self.notify_observers();
+                }
+            }
+            MembershipStep::TooSlow(started) => {
+                let is_same_start =
+                    state.faults.ready_times.get(&node) == Some(&(started + state.setup.startup));
+                if is_same_start && !state.faults.absences.contains_key(&node) {
+                    self.restart_after_slow_start(node);
                 }
             }
             MembershipStep::FirstCheck(id) => {

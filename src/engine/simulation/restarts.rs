@@ -16,6 +16,8 @@ pub(crate) struct RestartPolicy {
     pub takes: Span,
     /// If the node is still marked down this long after it was killed, it is killed again.
     pub again_after: Option<Span>,
+    /// If set, no verdict restarts a starting node. Instead it is restarted if it takes longer.
+    pub start_within: Option<Span>,
     /// The crash that it has in the meantime.
     pub crash: FaultEffect,
 }
@@ -49,6 +51,14 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                 );
             }
         }
+    }
+
+    pub(super) fn restart_after_slow_start(&mut self, node: NodeId) {
+        let state = &mut self.state;
+        let Some(policy) = &state.setup.restart else { return };
+        only(&mut state.detectors).scorer.startup_probes_failed(node);
+        state.faults.kill_times.insert(node, state.now + policy.after);
+        state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
     }
 
     #[cold]

@@ -41,6 +41,11 @@ crate::table! {
         takes: Span = required("20s").above(0),
         /// If the node is still marked down this long after it was killed, it is killed again.
         again_after: Option<Span> = optional().or("never"),
+        /// With this many failed startup probes, a start counts as a verdict. Other checks wait for
+        /// the end of a start. With 0, there are no startup probes.
+        startup_misses: u32 = default(0),
+        /// The time between two startup probes.
+        startup_interval: Span = default(Span::from_secs(10)).above(0),
     }
     check Restart::check;
 }
@@ -98,16 +103,22 @@ impl Actions {
     /// The action that changes a node, if there is one.
     pub(crate) fn restart_policy(&self) -> Option<RestartPolicy> {
         let crash = |refuses_connections| FaultEffect::Crash { refuses_connections };
-        let restart = self.restart.map(|Restart { after, takes, again_after }| RestartPolicy {
-            after,
-            takes,
-            again_after,
+        let restart = self.restart.map(|restart| RestartPolicy {
+            after: restart.after,
+            takes: restart.takes,
+            again_after: restart.again_after,
+            // The first probe can come at once.
+            start_within: restart
+                .startup_misses
+                .checked_sub(1)
+                .map(|waits| restart.startup_interval.times(waits.into())),
             crash: crash(true),
         });
         restart.or(self.fence.map(|Fence { after, takes }| RestartPolicy {
             after,
             takes: takes.unwrap_or(Span::LONGEST),
             again_after: None,
+            start_within: None,
             crash: crash(false),
         }))
     }

@@ -88,7 +88,7 @@ impl Scenario {
         match fault {
             NodeFault::Stall => self.topology_properties().stall_limit,
             NodeFault::Start => {
-                self.restart_policy().and(self.verdict.policy).map(|policy| policy.initial_delay)
+                self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
             }
             _ => None,
         }

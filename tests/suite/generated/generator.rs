@@ -381,7 +381,11 @@ impl Generated {
 
     /// The scenario of [`Generated::new`], or for a third of the seeds that in regions.
     pub(crate) fn anywhere(seed: u64) -> Generated {
-        if seed.is_multiple_of(3) { Generated::in_regions(seed) } else { Generated::new(seed) }
+        let generated =
+            if seed.is_multiple_of(3) { Generated::in_regions(seed) } else { Generated::new(seed) };
+        // They need no random number, so that all other choices of a seed stay.
+        let probes = "actions.restart = { startup_misses = 3, startup_interval = '1s' }";
+        generated.changed(&[], probes).filter(|_| seed % 4 == 3).unwrap_or(generated)
     }
 
     /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of
