@@ -76,6 +76,8 @@ const PLATFORMS: &[Row] = &[
     ("kubernetes-leader-election", &[], 100, Cluster, Mean(17.4)),
     ("docker-swarm", &[], 40, Cluster, Bounds(9.0, 12.541_667, 16.5)),
     ("aws-target", &[], 40, Cluster, Bounds(35.0, 50.0, 65.0)),
+    ("docker-healthcheck", &[], 40, Cluster, Bounds(150.0, 165.0, 180.0)),
+    ("docker-healthcheck", &["timeout=5s"], 40, Cluster, Bounds(75.0, 90.0, 105.0)),
     ("aws-ec2-status", &[], 60, Cluster, Bounds(0.0, 30.0, 60.0)),
     ("eureka", &[], 300, Cluster, Bounds(150.0, 195.0, 240.0)),
     ("hdfs-stale", &[], 20, Cluster, Bounds(27.0, 28.5, 30.0)),

@@ -154,6 +154,7 @@ pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/kubernetes-liveness",
     "systems/kubernetes-readiness",
     "systems/kubernetes-leader-election",
+    "systems/docker-healthcheck",
     "systems/docker-swarm",
     "systems/aws-target",
     "systems/aws-ec2-status",
