@@ -395,8 +395,10 @@ impl IncidentReport {
         let mut blocks: Vec<Block> =
             self.explanation.iter().cloned().map(Block::Paragraph).collect();
         if !self.settings.is_empty() {
-            blocks
-                .push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
+            let options = Vec::from_iter(
+                self.settings.iter().map(|one| one.replace(" --set '", " \\\n     --set '")),
+            );
+            blocks.push(Block::Lines(format!("Try: --set {}", options.join("\n or: --set "))));
         }
         if !self.lines_to_paste.is_empty() {
             blocks.push(Block::Lines(self.lines_to_paste.join("\n")));

@@ -60,9 +60,11 @@ pub(super) fn why(
     };
     let mut settings = Settings::of(input.document()?, input.input_files())?;
     settings.allows_warnings = true;
-    let outcome_with = |changes: &[String], further: Span| {
-        let duration = (until + further).min(scenario.duration);
-        let changed = Scenario { duration, ..settings.with(changes).ok()? };
+    let outcome_with = |changes: &[String]| {
+        let mut changed = settings.with(changes).ok()?;
+        // A change could just delay the harm.
+        let wait = Span::from_seconds(changed.time_scale().longest_timeout);
+        changed.duration = changed.duration.min(until + wait);
         Some(run_in_detail(&changed, run, None, &control)?.outcome)
     };
 
@@ -71,17 +73,15 @@ pub(super) fn why(
         scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
     let helps = |setting: &str, is_better: &dyn Fn(&Outcome, &Outcome) -> bool| {
         !has_parameters
-            && outcome_with(&[setting.to_owned()], Span::ZERO)
-                .zip(outcome_with(&[], Span::ZERO))
+            && outcome_with(&[setting.to_owned()])
+                .zip(outcome_with(&[]))
                 .is_some_and(|(after, before)| is_better(&before, &after))
     };
     let mut explanation = incident.explain(&events, &helps);
     match kind {
         IncidentKind::WrongOpinion(opinion) => {
             let prevents = |setting: &Setting| {
-                // A longer timeout could just delay the opinion.
-                let wait = Span::from_seconds(setting.scenario.time_scale().longest_timeout);
-                outcome_with(&setting.assignments, wait)
+                outcome_with(&setting.assignments)
                     .is_some_and(|other| incident.is_prevented_in(&other))
             };
             let remedy =

@@ -155,7 +155,10 @@ impl WrongOpinionExplanation<'_, '_> {
             )];
         }
         if is_for_silent_region(self.context, self.wrong_opinion.start) {
-            return vec!["No report of its coordinator arrived in time. A global monitor cannot tell a region that is cut off from a dead one, and silent_region = \"dead\" takes it for dead.".to_owned()];
+            let reason = "No report of its coordinator arrived in time. A global monitor cannot \
+                tell a region that is cut off from a dead one, and silent_region = \"dead\" takes \
+                it for dead.";
+            return vec![reason.to_owned()];
         }
         let reason = match self.wrong_opinion.cause {
             Cause::ReportedByOther => return vec![self.relayed()],
@@ -247,7 +250,6 @@ impl WrongOpinionExplanation<'_, '_> {
             format_time(returned)
         )
     }
-
 
     fn relayed(&self) -> String {
         let (context, subject, now) = (self.context, &self.subject, self.wrong_opinion.start);

@@ -119,7 +119,9 @@ fn each_suggested_setting_prevents_the_wrong_opinion() {
             count += suggestions.len();
             for (position, suggestion) in suggestions.into_iter().enumerate() {
                 let out = folder.join(format!("{case}-{number}-{position}"));
-                let after = wrong_opinions(&out, &[scenario, "--set", set, "--set", suggestion]);
+                let mut arguments = vec![scenario, "--set", set];
+                arguments.extend(suggestion.split(" --set ").flat_map(|change| ["--set", change]));
+                let after = wrong_opinions(&out, &arguments);
                 assert!(
                     !after.contains(opinion),
                     "{case}: {suggestion} does not prevent {opinion:?}\n{report}"
