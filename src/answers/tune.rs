@@ -13,7 +13,7 @@ use crate::answers::formats::chart::{Chart, Curve, Drawing};
 use crate::answers::formats::{Block, Report, Section};
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::detectors::in_one_unit;
-use crate::model::metrics::NodeFault;
+use crate::model::metrics::{DetectedBy, NodeFault};
 use crate::model::scenario::Scenario;
 
 const HOW_TO_ADD_GOALS: &str =
@@ -27,6 +27,8 @@ pub(crate) struct TuningReport<'a> {
     pub cascade: Option<CascadeRisk>,
     /// Whether stalls stop the heartbeats only because the scenario does not say otherwise.
     pub assumes_worse_stall: bool,
+    /// Whether `--over` has limited the search.
+    pub has_chosen_values: bool,
     /// How many trials stand behind a survived length.
     pub trials: usize,
     pub curves: Vec<HarmCurve>,
@@ -88,6 +90,16 @@ impl TuningReport<'_> {
         !self.tuning.chosen.setting.assignments.is_empty()
     }
 
+    /// Whether the headline states a rate, or judges one.
+    fn is_about_rate(&self) -> bool {
+        let goals = self.tuning.goals;
+        goals.false_positives.is_some() || goals.shows_rate && goals.count() == 0
+    }
+
+    fn estimated(&self) -> Option<String> {
+        self.scenario.has_estimated_faults().then(|| ESTIMATED.to_owned())
+    }
+
     /// Two sentences, and then the warnings that can change them.
     fn answer(&self) -> String {
         let Tuning { goals, meets_goals, chosen, current, excluded, .. } = self.tuning;
@@ -100,10 +112,13 @@ impl TuningReport<'_> {
             )
         });
 
+        let estimated = self.estimated().filter(|_| self.is_about_rate());
+
         let verdict = if goals.count() == 0 {
             breakdown.is_none().then(|| self.review_sentences())
         } else if !meets_goals {
             let which = match excluded {
+                _ if self.has_chosen_values => "setting among the values of --over",
                 Some(other) if other.setting.warnings().is_empty() => {
                     "setting within the limits of --keep"
                 }
@@ -122,7 +137,8 @@ impl TuningReport<'_> {
         } else {
             Some(format!("Your settings meet {}.", self.met_goals_text()))
         };
-        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings)).join(" ")
+        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings).chain(estimated))
+            .join(" ")
     }
 
     fn review_sentences(&self) -> String {
@@ -259,6 +275,16 @@ impl TuningReport<'_> {
         if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Stall)) {
             warnings.extend(self.assumption_about_stalls());
         }
+        if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Start))
+            && scenario.restart_policy().is_none()
+        {
+            warnings.push("Without actions.restart, nothing interrupts a start.".to_owned());
+        }
+        if goals.detection_or_default().detected_by != DetectedBy::Authority {
+            warnings.push(
+                "The observers of the goal only apply to crashes, not to other faults.".to_owned(),
+            );
+        }
         if !scenario.ignored_settings().is_empty() {
             warnings.push(match &Vec::from_iter(scenario.notes_on_ignored_settings())[..] {
                 [note] => format!("{note}."),
@@ -345,14 +371,14 @@ impl TuningReport<'_> {
         sentences
             .into_iter()
             .flatten()
-            .chain(self.scenario.has_estimated_faults().then(|| ESTIMATED.to_owned()))
+            .chain(self.estimated().filter(|_| !self.is_about_rate()))
             .collect()
     }
 
     /// What the table of faults rests on.
     fn limits(&self) -> Vec<String> {
         let mut limits = vec![format!(
-            "Survived: no harm in {} trials for each role, without packet loss.",
+            "A survived time had no harm in {} trials for each role, without packet loss.",
             self.trials
         )];
         let cluster = self.scenario.cluster();

@@ -90,6 +90,7 @@ impl TuneCommand {
             scenario,
             cascade,
             assumes_worse_stall: self.settings.leaves_stalls_open(),
+            has_chosen_values: self.settings.has_chosen_values(),
             trials: Effort::FULL.trials,
             curves: self.harm_curves(&tuning.chosen, workspace)?,
         };
@@ -101,11 +102,11 @@ impl TuneCommand {
         Ok(report)
     }
 
-    /// Only a report with charts needs them.
+    /// They take as long as the review, so only a report that shows them gets them.
     fn harm_curves(&self, review: &Review, workspace: &Workspace) -> Result<Vec<HarmCurve>, Error> {
         let mut curves = Vec::new();
         for (&fault, &survived) in &review.survived {
-            if workspace.detail >= Detail::Sections
+            if workspace.detail == Detail::Sections
                 && survived.is_finite()
                 && review.breakdown.is_none()
             {

@@ -1,15 +1,16 @@
 //! Counts coincidences in plain runs of the whole scenario. Only the faults that do harm alone are
 //! left out, because their trials have counted them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::rate::{FREQUENT, Ladder, MINOR_SHARE, MOST_EFFORT};
 use super::recurring::Occurrences;
-use super::trials::{Run, Trials, longest_fixed_period};
+use super::trials::{Run, Trials, longest_fixed_period, role_of};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::FaultEvent;
+use crate::engine::protocol::cluster::Cluster;
 use crate::model::faults::{FaultConfig, position_of_fault};
 
 /// No run is longer than this many reaction times, so that its faults fit into memory.
@@ -33,8 +34,9 @@ impl Trials<'_> {
         &mut self,
         ladders: &[Ladder],
         by_single_faults: f64,
+        limit: Option<f64>,
     ) -> Result<Count, Error> {
-        let (faults, longest): (Vec<_>, Vec<_>) = self.harmless_parts(ladders).into_iter().unzip();
+        let (faults, by_fault): (Vec<_>, Vec<_>) = self.harmless_parts(ladders).into_iter().unzip();
         let period = longest_fixed_period(&faults).max(self.scale.gap);
         // A frequent fault has had no trials, so even a single monitor must have it several times.
         let has_frequent = ladders.iter().any(|one| self.is_frequent(&one.fault));
@@ -45,7 +47,7 @@ impl Trials<'_> {
         loop {
             let whole_periods = (length / period).ceil() * period;
             let mut run = self.next_run(whole_periods, &faults);
-            leave_out_longer(&mut run, &longest);
+            leave_out_harmful(&mut run, &by_fault, self.scenario.cluster());
             let outcome = self.simulate(&run)?.outcome;
             runs.push((outcome.false_positives, whole_periods));
 
@@ -65,8 +67,10 @@ impl Trials<'_> {
             } else {
                 let is_precise = per_s.high - per_s.value
                     < self.effort.precision * (per_s.value + by_single_faults);
+                let misses_goal = limit.is_some_and(|limit| per_s.low > limit);
+                let most = if misses_goal { 1.0 / MOST_EFFORT } else { MOST_EFFORT / 2.0 };
                 runs.len() >= 2 * ENOUGH_RUNS && is_precise
-                    || runs.len() >= ENOUGH_RUNS && effort >= MOST_EFFORT / 2.0
+                    || runs.len() >= ENOUGH_RUNS && effort >= most
             };
             if is_done && rate.exposure >= shortest_search {
                 let per_s = if rate.count == 0 { per_s.times(0.0) } else { per_s };
@@ -75,52 +79,55 @@ impl Trials<'_> {
         }
     }
 
-    /// Each recurring fault with the length above which it is left out. A log only keeps the events
-    /// that are harmless.
-    fn harmless_parts(&self, ladders: &[Ladder]) -> Vec<(FaultConfig, f64)> {
+    /// Each recurring fault with its ladders. A log only keeps the events that are harmless.
+    fn harmless_parts<'l>(&self, ladders: &'l [Ladder]) -> Vec<(FaultConfig, &'l [Ladder])> {
         let mut parts = Vec::new();
         for of_fault in ladders.chunk_by(|one, other| one.fault.position == other.fault.position) {
-            let (mut fault, mut longest) =
-                (self.scenario.faults[of_fault[0].fault.position].in_first_period(), f64::INFINITY);
-            for ladder in of_fault {
-                if let (FaultConfig::Replay(log), Occurrences::Logged(all)) =
-                    (&mut fault, &ladder.fault.occurrences)
-                {
-                    for series in all.iter().take_while(|one| one.size > ladder.harmful_above()) {
-                        log.events
-                            .retain(|event| series.events.iter().all(|one| one.at != event.at));
-                    }
-                } else {
-                    longest = longest.min(ladder.harmful_above());
-                }
+            let mut fault = self.scenario.faults[of_fault[0].fault.position].in_first_period();
+            // A run could not wait for the phase of a rare fault at fixed times.
+            let period = fault.fixed_period().map_or(0.0, Span::seconds);
+            if period > MOST_EFFORT * FREQUENT * self.reaction
+                && !of_fault.iter().any(|one| self.is_frequent(&one.fault))
+            {
+                continue;
             }
 
-            // A run could not wait for the phase of a rare fault at fixed times.
-            if fault.fixed_period().map_or(0.0, Span::seconds)
-                < MOST_EFFORT * FREQUENT * self.reaction
-                || of_fault.iter().any(|one| self.is_frequent(&one.fault))
-            {
-                parts.push((fault, longest));
+            let FaultConfig::Replay(log) = &mut fault else {
+                parts.push((fault, of_fault));
+                continue;
+            };
+            for ladder in of_fault {
+                let Occurrences::Logged(all) = &ladder.fault.occurrences else { continue };
+                for series in all.iter().take_while(|one| one.size > ladder.harmful_above()) {
+                    log.events.retain(|event| series.events.iter().all(|one| one.at != event.at));
+                }
             }
+            parts.push((fault, &[]));
         }
         parts
     }
 }
 
-/// Removes the occurrences of each fault that are longer than its entry in `longest`.
-fn leave_out_longer(run: &mut Run<'_>, longest: &[f64]) {
-    let mut periods = BTreeMap::new();
-    for (time, event) in &run.planned {
-        let period = periods.entry(event.fault_id()).or_insert(*time..Time::AFTER_ANY_RUN);
-        if let FaultEvent::End { .. } = event {
-            period.end = *time;
+/// Removes the occurrences that the ladder of their role has found harmful. Nobody knows in advance
+/// who will lead, so there the lowest ladder counts.
+fn leave_out_harmful(run: &mut Run<'_>, by_fault: &[&[Ladder]], cluster: Cluster) {
+    let is_end = |(_, event): &&(Time, FaultEvent)| matches!(event, FaultEvent::End { .. });
+    let ends = BTreeMap::from_iter(
+        run.planned.iter().filter(is_end).map(|(time, event)| (event.fault_id(), *time)),
+    );
+
+    let mut harmful = BTreeSet::new();
+    for (start, event) in &run.planned {
+        let FaultEvent::Begin { fault_id, target, .. } = event else { continue };
+        let length = *ends.get(fault_id).unwrap_or(&Time::AFTER_ANY_RUN) - *start;
+        for ladder in by_fault.get(position_of_fault(*fault_id)).copied().unwrap_or_default() {
+            let role = role_of(&ladder.fault.targets[0], cluster);
+            if (role.is_none() || role == role_of(&[*target], cluster))
+                && length.seconds() > ladder.harmful_above()
+            {
+                harmful.insert(*fault_id);
+            }
         }
     }
-
-    run.planned.retain(|(_, event)| {
-        let period = &periods[&event.fault_id()];
-        longest
-            .get(position_of_fault(event.fault_id()))
-            .is_none_or(|longest| (period.end - period.start).seconds() <= *longest)
-    });
+    run.planned.retain(|(_, event)| !harmful.contains(&event.fault_id()));
 }

@@ -87,11 +87,12 @@ impl Trials<'_> {
             self.effort.heartbeats = Effort::ROUGH.heartbeats;
         }
 
-        let counted = self.count_in_long_runs(&ladders, single.value)?;
+        let counted = self.count_in_long_runs(&ladders, single.value, limit)?;
         let weighted = self.weigh_coincidences(&ladders, single.value, &counted)?;
         // A plain run overrules every shortcut.
         let weighted = weighted.filter(|weighted| weighted.high >= counted.per_s.low);
-        let together = weighted.unwrap_or(counted.per_s);
+        let mut together = weighted.unwrap_or(counted.per_s);
+        together.high = together.high.max(counted.per_s.high);
 
         let mut per_s = single.plus(together);
         let mut causes = BTreeMap::from([(self.name_of_coincidences(&ladders), together.value)]);

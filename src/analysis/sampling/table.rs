@@ -105,10 +105,10 @@ impl<'a> Trials<'a> {
         let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
         loop {
             let times = self.detection_times(fault, members, by, &recurring)?;
-            count += times.len();
+            count += self.at_once(members);
             undetected += times.iter().filter(|time| time.is_infinite()).count();
-            let ends_batch = count % batch < times.len();
-            runs.push(times);
+            let ends_batch = count % batch < self.at_once(members);
+            runs.extend((!times.is_empty()).then_some(times));
 
             let is_blind = undetected == count && count >= ENOUGH_RUNS;
             if ends_batch || is_blind {
@@ -141,11 +141,7 @@ impl<'a> Trials<'a> {
             let of_fault = |one: &Injection| {
                 detection_time(&output, one.target, run.time(one.during.start), by)
             };
-            times = run
-                .injected
-                .iter()
-                .map(|one| of_fault(one).map_or(f64::INFINITY, Span::seconds))
-                .collect();
+            times = run.injected.iter().filter_map(of_fault).collect();
             if times.iter().all(|time| time.is_finite()) {
                 break;
             }
@@ -161,9 +157,12 @@ impl<'a> Trials<'a> {
         known: Range<f64>,
     ) -> Result<f64, Error> {
         let shorter = |length| round_with(STEP_DOWN * length, 2, f64::floor);
-        let longest = (self.unnoticed(fault) + self.longest_fault()).max(known.start);
-        let mut length =
-            if known.end.is_finite() { shorter(known.end.min(longest)) } else { longest };
+        let longest = if known.end.is_finite() {
+            known.end
+        } else {
+            (self.unnoticed(fault) + self.longest_fault()).max(known.start)
+        };
+        let mut length = if known.end.is_finite() { shorter(longest) } else { longest };
         for role in self.roles(fault) {
             let mut harmful = self.first_harmful_length(fault, &role, length)?;
             if harmful.is_none() && length < longest {
@@ -209,6 +208,9 @@ impl<'a> Trials<'a> {
                     harmed += usize::from(self.is_harmed(fault, &role, length, 1)?);
                 }
                 worst = worst.max(harmed);
+                if worst == self.effort.trials {
+                    break;
+                }
             }
 
             points.push([length, worst as f64 / self.effort.trials as f64]);
@@ -322,10 +324,7 @@ impl<'a> Trials<'a> {
 
     /// The time before which nothing reacts to a fault.
     fn unnoticed(&self, fault: NodeFault) -> f64 {
-        self.scenario
-            .stall_noticed_after()
-            .filter(|_| fault == NodeFault::Stall)
-            .map_or(0.0, Span::seconds)
+        self.scenario.own_limit_of(fault).map_or(0.0, Span::seconds)
     }
 }
 
@@ -333,18 +332,20 @@ fn timer_factor(run: &mut Run<'_>) -> f64 {
     1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0)
 }
 
-/// How long it took until a fault that began at this time was detected.
+/// How long it took until a fault that began at this time was detected. `None` if it hit nobody,
+/// because there was no leader.
 fn detection_time(
     output: &EngineOutput,
     target: FaultTarget,
     start: Time,
     by: DetectedBy,
-) -> Option<Span> {
+) -> Option<f64> {
+    let seconds = |time: Option<Span>| Some(time.map_or(f64::INFINITY, Span::seconds));
     if let Some(crash) = output.outcome.crashes.iter().find(|crash| crash.at == start) {
-        return crash.detection(by.detection_time(crash));
+        return seconds(crash.detection(by.detection_time(crash)));
     }
 
-    // Only crashes have records. Without a leader, the fault has hit nobody.
+    // Only crashes have records.
     let history = output.history.as_ref()?;
     let node = match target {
         FaultTarget::Node(node) => Some(node),
@@ -357,9 +358,8 @@ fn detection_time(
             })
             .map(|(node, _)| node),
     };
-    let Some(node) = node else { return Some(Span::ZERO) };
-    let verdict = history.marked_down(node).find(|period| period.end > start)?;
-    Some(verdict.start.max(start) - start)
+    let verdict = history.marked_down(node?).find(|period| period.end > start);
+    seconds(verdict.map(|verdict| verdict.start.max(start) - start))
 }
 
 fn statistic_of(runs: &[Vec<f64>], statistic: Statistic) -> Bounds {

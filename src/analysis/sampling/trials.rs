@@ -9,7 +9,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::network::Network;
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
 use crate::engine::simulation::{EngineOutput, RunSetup};
@@ -193,15 +193,10 @@ impl<'a> Trials<'a> {
     /// targets of one item are affected together.
     pub(super) fn by_role(&self, targets: &[Vec<FaultTarget>]) -> Vec<Vec<Vec<FaultTarget>>> {
         let cluster = self.scenario.cluster();
-        let role_of = |together: &[FaultTarget]| match together {
-            [FaultTarget::Node(node)] => Some(cluster.role(*node)),
-            _ => None,
-        };
-
         let mut roles = Vec::new();
         for role in NodeRole::ALL.map(Some).into_iter().chain([None]) {
             let of_role =
-                Vec::from_iter(targets.iter().filter(|one| role_of(one) == role).cloned());
+                Vec::from_iter(targets.iter().filter(|one| role_of(one, cluster) == role).cloned());
             let has_all_members =
                 role == Some(NodeRole::Member) && of_role.len() == cluster.members as usize;
             if has_all_members && self.scenario.topology_properties().elects_leader {
@@ -239,4 +234,12 @@ pub(super) fn longest_fixed_period(faults: &[FaultConfig]) -> f64 {
 /// Each node as a target of its own.
 pub(super) fn one_by_one(nodes: impl IntoIterator<Item = NodeId>) -> Vec<Vec<FaultTarget>> {
     nodes.into_iter().map(|node| vec![FaultTarget::Node(node)]).collect()
+}
+
+/// `None` unless it is one fixed node.
+pub(super) fn role_of(together: &[FaultTarget], cluster: Cluster) -> Option<NodeRole> {
+    match together {
+        [FaultTarget::Node(node)] => Some(cluster.role(*node)),
+        _ => None,
+    }
 }

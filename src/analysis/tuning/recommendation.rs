@@ -68,14 +68,16 @@ pub(crate) fn tune(
     let (faster, slower, excluded) = (faster?, slower?, excluded?);
 
     // The nearest setting misses no goal by more than the current one does.
-    let is_no_worse = |other: &&Review| {
-        other.breakdown.is_none()
+    let is_nearer = |other: &&Review| {
+        let is_better =
+            |kind: &GoalKind| other.shortfall(*kind, &goals) < current.shortfall(*kind, &goals);
+        current.misses(&goals).iter().any(is_better)
             && GoalKind::ALL.into_iter().all(|kind| {
                 other.shortfall(kind, &goals)
                     <= current.shortfall(kind, &goals).map(|own| own.max(1.0))
             })
     };
-    let nearest = faster.iter().chain(&slower).find(is_no_worse).unwrap_or(&current);
+    let nearest = faster.iter().chain(&slower).find(is_nearer).unwrap_or(&current);
     let chosen = reviewer.review(found.as_ref().unwrap_or(&nearest.setting), &NodeFault::ALL)?;
 
     let is_current = chosen.setting.assignments.is_empty();
@@ -116,6 +118,7 @@ impl<S: Steps> Search<'_, '_, S> {
             let mut best =
                 Vec::from_iter(proposals.extract_if(.., |one| one.margin == full_margin));
             let fastest = best.iter().map(|one| one.detection).fold(f64::INFINITY, f64::min);
+            sort_by_number(&mut best, |one| one.settings[0].distance_to(&self.current.setting));
             best.sort_by_key(|one| one.detection > CLEARLY * fastest);
             if let Some(found) = self.first_confirmed(&best)? {
                 return Ok(Some(found));
@@ -126,7 +129,8 @@ impl<S: Steps> Search<'_, '_, S> {
         self.first_confirmed(&proposals)
     }
 
-    /// The lines in the order of the rule. Of those in one group, the fastest setting wins.
+    /// The lines in the order of the rule. Of those in one group, the fastest setting wins, or
+    /// else the smallest change.
     fn lines(&self, settings: &Settings) -> Vec<Vec<Line>> {
         let (goals, scale) = (self.reviewer.goals, settings.current.time_scale());
         let shortest = self.limit.unwrap_or(scale.longest_timeout) / MOST_HEARTBEATS;
@@ -174,8 +178,8 @@ impl<S: Steps> Search<'_, '_, S> {
         });
 
         // A parameter that changes no timeout can still be a deadline that a fault must not miss.
-        let has_same_wait = all.len() > 1 && all[all.len() - 1].wait() < CLEARLY * all[0].wait();
-        if has_same_wait && (survival.is_none() || detection.is_some()) {
+        let is_too_slow = self.limit.is_some_and(|limit| self.current.detection.high > limit);
+        if has_same_wait(&all) && (survival.is_none() || is_too_slow) && !line.is_chosen() {
             all.clear();
         }
         // Without a goal for speed, there is no reason to shorten anything.
@@ -193,8 +197,9 @@ impl<S: Steps> Search<'_, '_, S> {
             |one: &&Setting| one.is_round && !one.has_few_heartbeats(&self.current.setting);
         let mut settings =
             Vec::from_iter(all.iter().filter(|one| margin == 0.0 || is_usual(one)).cloned());
-        if let Some(limit) = self.limit {
-            settings.truncate(self.count_fast_enough(&settings, (1.0 - margin) * limit)?);
+        let limit = self.limit.map(|limit| (1.0 - margin) * limit);
+        if let Some(limit) = limit.filter(|_| !has_same_wait(all)) {
+            settings.truncate(self.count_fast_enough(&settings, limit)?);
             settings.reverse();
         } else {
             let values = Vec::from_iter(settings.iter().map(|one| one.value));
@@ -210,7 +215,12 @@ impl<S: Steps> Search<'_, '_, S> {
         {
             return Ok(None);
         }
-        Ok(Some(Proposal { margin, detection: self.detection(first, Effort::ROUGH)?, settings }))
+        let detection = self.detection(first, Effort::ROUGH)?;
+        Ok(limit.is_none_or(|limit| detection <= limit).then_some(Proposal {
+            margin,
+            settings,
+            detection,
+        }))
     }
 
     /// How many of these settings seem to detect a failure within `limit`.
@@ -261,6 +271,9 @@ impl<S: Steps> Search<'_, '_, S> {
             all.retain(|one| one.is_round);
             let count = self.count_fast_enough(&all, limit / CLEARLY.sqrt())?;
             let Some(setting) = all.get(count.saturating_sub(1)) else { continue };
+            if self.reviewer.breakdown(setting, Effort::ROUGH)?.is_some() {
+                continue;
+            }
             if count > 0 {
                 return Ok(Some(setting.clone()));
             }
@@ -276,4 +289,9 @@ impl<S: Steps> Search<'_, '_, S> {
     fn detection(&mut self, setting: &Setting, effort: Effort) -> Result<f64, Error> {
         Ok(effort.decisive(self.reviewer.slowest_detection(setting, effort)?))
     }
+}
+
+/// Whether the values of a line hardly change the time until a verdict.
+fn has_same_wait(line: &[Setting]) -> bool {
+    matches!(line, [first, .., last] if last.wait() < CLEARLY * first.wait())
 }

@@ -90,6 +90,14 @@ impl Setting {
         self.scenario.time_scale().longest_timeout
     }
 
+    /// By which factors its parameters differ from those of another one, as a sum of logarithms.
+    pub(super) fn distance_to(&self, other: &Setting) -> f64 {
+        self.scenario
+            .parameters_unlike(&other.scenario)
+            .filter_map(|(one, before)| Some(libm::log(one.value? / before).abs()))
+            .sum()
+    }
+
     /// Whether its timeout covers too few heartbeats, and fewer than before.
     pub(crate) fn has_few_heartbeats(&self, before: &Setting) -> bool {
         let [new, old] = [self, before].map(|one| one.scenario.time_scale().heartbeats as f32);
@@ -216,6 +224,10 @@ impl Settings {
         self.kept.iter().any(|kept| kept == key)
     }
 
+    pub(crate) fn has_chosen_values(&self) -> bool {
+        self.intervals.is_chosen || self.timeouts.is_chosen
+    }
+
     /// Whether the current values are among those that the user wants to try.
     pub(super) fn allows_current(&self) -> bool {
         [&self.intervals, &self.timeouts].iter().all(|axis| {
@@ -235,9 +247,7 @@ impl Settings {
     /// A line for each other value that may change. With `--over`, there are none.
     pub(super) fn other_lines(&self, fixed: &[String]) -> Vec<Line> {
         let mut axes = self.other_axes();
-        axes.retain(|axis| {
-            !self.is_kept(&axis.key) && !self.intervals.is_chosen && !self.timeouts.is_chosen
-        });
+        axes.retain(|axis| !self.is_kept(&axis.key) && !self.has_chosen_values());
         axes.into_iter().map(|axis| Line { axis, ..Line::only(fixed.to_vec()) }).collect()
     }
 

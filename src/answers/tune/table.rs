@@ -79,8 +79,14 @@ impl TuningReport<'_> {
             let is_shown =
                 if self.is_changed() { new.value != old.value } else { new.role.is_some() };
             if is_shown && new.value.is_some() {
-                let last_part =
-                    new.name.rsplit('.').next().filter(|_| new.name.len() > LONGEST_NAME);
+                let is_clear =
+                    |part: &&str| chosen.parameters.iter().all(|other| other.name != *part);
+                let last_part = new
+                    .name
+                    .rsplit('.')
+                    .next()
+                    .filter(|_| new.name.len() > LONGEST_NAME)
+                    .filter(is_clear);
                 rows.push(row(
                     last_part.unwrap_or(&new.name),
                     [new, old]
@@ -106,16 +112,24 @@ impl TuningReport<'_> {
         let Tuning { chosen, goals, .. } = self.tuning;
         let row = |fault| {
             let detection = chosen.detections.get(&fault).map(|one| match one.undetected {
-                _ if fault == NodeFault::Stall && self.assumes_worse_stall => "unknown".to_owned(),
+                _ if fault == NodeFault::Stall
+                    && self.assumes_worse_stall
+                    && chosen.detection.value.is_finite() =>
+                {
+                    "unknown".to_owned()
+                }
                 0.0 => with_upper_limit(one.time),
                 1.0 => "never".to_owned(),
                 share => format!("never in {}", percent(share)),
             });
-            vec![
-                row_name(fault).to_owned(),
-                detection.unwrap_or_default(),
-                chosen.survived.get(&fault).copied().map_or(String::new(), length_text),
-            ]
+            let survived = match chosen.survived.get(&fault) {
+                _ if fault == NodeFault::Start && self.scenario.restart_policy().is_none() => {
+                    "nothing restarts it".to_owned()
+                }
+                Some(&f64::INFINITY) => "any length tried".to_owned(),
+                length => length.copied().map_or(String::new(), length_text),
+            };
+            vec![row_name(fault).to_owned(), detection.unwrap_or_default(), survived]
         };
         let detected = format!("detected within ({})", goals.detection_or_default().label());
         ReportTable::new(
