@@ -17,10 +17,10 @@ use hbsim::internals::{
 };
 use hbsim::{Span, Time};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::golden;
-use crate::program::{hbsim_ok, project};
+use crate::program::{hbsim, project};
 use agreement::{Estimate, Measured};
 
 /// Trials in which the measuring script was delayed for longer are left out.
@@ -485,10 +485,13 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
     for (name, preset) in presets() {
         for (setting, Setting { set, tune, .. }) in &preset.settings {
             let Some(options) = tune else { continue };
-            let command = format!("tune {name} {options} --format json");
-            let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
-            let promise = &serde_json::from_str::<Value>(&output).expect("JSON")["recommendation"];
-            assert_eq!(promise["set"], json!(set), "{command}");
+            // The servers ran with these settings, so today's promises for them must hold.
+            let (built_in, set) = preset.built_in(&name, set);
+            let command =
+                format!("tune {built_in} {options} --set {} --format json", set.join(" --set "));
+            let output = hbsim(&command.split(' ').collect::<Vec<_>>()).stdout;
+            let promise = &serde_json::from_str::<Value>(&output).expect("JSON")["current"];
+            assert_eq!(promise["detection"]["met"], true, "{command}");
             let goal =
                 promise["detection"]["goal"].as_str().and_then(|goal| goal.rsplit(' ').next());
             let goal = goal.and_then(|limit| limit.parse::<Span>().ok()).expect("a goal").seconds();
@@ -506,10 +509,7 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
                         .filter(|sample| sample.dead_s.is_none_or(|time| time >= goal));
                     clopper_pearson(late.count() as f64, samples.len() as f64, 0.025).low <= 0.01
                 } else {
-                    let survived =
-                        promise[format!("survives_{}_s", trial.fault)].as_f64().expect("a length");
-                    trial.length_s > 0.949 * survived
-                        && samples.iter().all(|sample| sample.dead_s.is_none())
+                    samples.iter().all(|sample| sample.dead_s.is_none())
                 };
                 assert!(holds && samples.len() >= 30, "{title}");
                 checked.push(title);
@@ -517,6 +517,42 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
         }
     }
     assert_eq!(checked.len(), 42, "{checked:?}");
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn no_recorded_fault_does_harm_that_tune_calls_survived() {
+    let (mut checked, mut broken) = (0, Vec::new());
+    for (name, preset) in presets().iter().filter(|(_, preset)| preset.scenario.is_none()) {
+        let mut reviews = BTreeMap::new();
+        for (title, Experiment { setting, fault, length_s, samples, .. }) in
+            experiments(name, preset, samples_of(name))
+        {
+            let fault = fault.trim_start_matches("observer-");
+            if length_s == 0.0 || !["pause", "outage"].contains(&fault) {
+                continue;
+            }
+
+            let review = reviews.entry(setting.clone()).or_insert_with(|| {
+                let (built_in, set) = preset.built_in(name, &preset.settings[&setting].set);
+                let nodes = format!("cluster.nodes={}", preset.nodes);
+                let mut command = vec!["tune", built_in, "--format", "json", "--set", &nodes];
+                command.extend(set.iter().flat_map(|change| ["--set", change]));
+                let output = hbsim(&[&command[..], &["--set", "faults=[]"]].concat());
+                serde_json::from_str::<Value>(&output.stdout).expect(&output.stderr)
+            });
+            let survived = review["current"][format!("survives_{fault}_s")].as_f64();
+            if survived.is_none_or(|survived| length_s <= survived) {
+                let harmed = samples.iter().filter(|sample| sample.dead_s.is_some()).count();
+                let share = clopper_pearson(harmed as f64, samples.len() as f64, 0.025);
+                broken.extend((share.low > 0.02).then(|| {
+                    format!("{title}: {harmed} of {}, but {survived:?} s", samples.len())
+                }));
+                checked += 1;
+            }
+        }
+    }
+    assert!(broken.is_empty() && checked >= 50, "of {checked}: {broken:#?}");
 }
 
 #[test]
