@@ -22,6 +22,7 @@ mod known_answers;
 mod layers;
 mod library;
 mod metrics;
+mod once_misleading;
 mod papers;
 mod program;
 mod real_servers;

@@ -1,0 +1,119 @@
+//! Questions to which `tune` and `why` once gave a misleading answer.
+
+use crate::program::hbsim_with_input;
+
+/// Plain runs count 130 false positives a year: a pause of the store follows one of the holder.
+const LEASE: &str = "cluster.nodes = 5
+    detector = { kind = 'timeout', timeout = '6.5s' }
+    topology = { kind = 'lease', interval = '1s', renew_deadline = '5.3s' }
+    [[faults]]
+    kind = 'pause'
+    nodes = 'everybody'
+    mtbf = '5m'
+    for = { kind = 'uniform', min = '1.8s', max = '3.6s' }";
+/// It does not say who answers.
+const CHECK: &str = "cluster.nodes = 1
+    topology = { kind = 'pull', interval = '5s', probe_timeout = '2s' }
+    detector = { kind = 'misses', misses = 20 }";
+/// No quorum helps, because nobody hears the node.
+const CUT: &str = "cluster.nodes = 20
+    duration = '3d'
+    topology = { kind = 'peers', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '5s' }
+    faults = [{ kind = 'partition', isolate = 'n1', direction = 'out', at = '30s', for = '20s' }]";
+
+/// A scenario on standard input, a command, its exit code, and what it must say.
+const QUESTIONS: &[(&str, &str, i32, &str)] = &[
+    // With 3800 ms, real OpenSearch removed the node in half of the outages.
+    ("", "tune elasticsearch --nodes 4 --in rack --detect 15s --survive 10s", 0, "timeout=4000ms"),
+    ("", "tune rabbitmq --nodes 10 --survive outage=20s", 0, "Keep your settings"),
+    ("", "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s", 1, "restarts loop"),
+    (
+        "",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s --false-positives 1/year",
+        0,
+        "Use startupProbe.failureThreshold=7.",
+    ),
+    (
+        "",
+        "tune kubernetes-liveness --nodes 1 --survive start=45s",
+        0,
+        "Use startupProbe.failureThreshold=7.",
+    ),
+    (
+        "",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=25s --set \
+         startupProbe.failureThreshold=2",
+        1,
+        "restarts loop",
+    ),
+    (
+        "",
+        "tune kubernetes-liveness --nodes 1 --set probe=tcpSocket",
+        0,
+        "cannot see a frozen process",
+    ),
+    ("", "tune docker-healthcheck --nodes 1 --survive start=4m", 0, "Use start_period=300s."),
+    (
+        "",
+        "tune kubernetes-liveness --nodes 1 --set startupProbe.failureThreshold=60",
+        0,
+        "a start of 5",
+    ),
+    ("", "tune restart-loop", 1, "restarts loop"),
+    ("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected"),
+    (
+        LEASE,
+        "tune - --in quiet --false-positives 1/year --over detector.timeout=6.5s --keep interval",
+        1,
+        "1/year: not met",
+    ),
+    ("", "tune consul-check --nodes 10 --in rack --detect 10s", 0, "10 s: met"),
+    (
+        "",
+        "tune akka-cluster --nodes 10 --in busy --detect 90s --false-positives 1/month",
+        0,
+        "Use acceptable-heartbeat-pause=",
+    ),
+    ("", "tune cascade --in quiet --survive 10s", 0, "Use topology.probe_timeout="),
+    ("", "tune rolling-restart --in quiet --detect 10s", 0, "Keep your settings"),
+    ("", "tune aws-ec2-status --nodes 10 --false-positives 1/month", 0, "Keep your settings"),
+    (CHECK, "tune - --survive stall=3m", 0, "Use a timeout of"),
+    (CHECK, "tune - --survive stall=1m", 0, "a stall is taken to stop the heartbeats"),
+    // Real HAProxy marked a paused server down after 2.3 to 4.2 s.
+    (
+        "",
+        "tune haproxy --nodes 3 --set option=tcp-check --set inter=3s --set fall=1 --set \
+         timeout_check=2s",
+        0,
+        "a pause of 1.9 s",
+    ),
+    // There a frozen process took 47 to 48 s.
+    (
+        "",
+        "tune haproxy --nodes 3 --set option=httpchk --set inter=3s --set fastinter=1s --set \
+         timeout_check=15s --detect 20s",
+        0,
+        "20 s: met 50 s",
+    ),
+    ("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated"),
+    ("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk"),
+    ("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check"),
+    ("", "tune kubernetes-readiness --set retries=2", 2, "not a parameter of this system"),
+    (CUT, "why -", 0, "ask hbsim tune. Try: --set detector.timeout=22s"),
+];
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn they_get_true_answers() {
+    let mut wrong = Vec::new();
+    for (scenario, command, code, expected) in QUESTIONS {
+        let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
+        let text = output.stdout + &output.stderr;
+        let words = Vec::from_iter(text.split_whitespace()).join(" ");
+        if output.code != Some(*code) || !words.contains(expected) {
+            wrong.push(format!("{command}\nshould say: {expected}\n{text}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
