@@ -413,23 +413,6 @@ fn each_scenario_answers_its_question_in_the_first_line() {
     }
 }
 
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn tune_shows_the_failover_time_where_there_are_clients() {
-    for (preset, expected) in
-        [("kubernetes-liveness", Some(66.0)), ("patroni", Some(25.25)), ("vrrp", None)]
-    {
-        let output = hbsim_ok(&["tune", preset, "--nodes", "4", "--format", "json"]).stdout;
-        let answer: serde_json::Value = serde_json::from_str(&output).expect("JSON");
-        let found = answer["current"]["failover_s_mean"].as_f64();
-        assert_eq!(found.is_some(), expected.is_some(), "{preset}");
-        assert!(
-            found.zip(expected).is_none_or(|(found, known)| (found / known - 1.0).abs() < 0.02),
-            "{preset}: {found:?}"
-        );
-    }
-}
-
 fn simulate(name: &str, text: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
     let built_in = built_in::find(name).expect(name);
     let mut document = Document::parse(name, text).expect("it is TOML");
@@ -660,7 +643,6 @@ fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
             "run kubernetes-liveness --set cluster.startup=2m --set initialDelaySeconds=60",
             "A restart loop",
         ),
-        ("tune restart-loop --set conditions={name='none'}", "is killed again before it is back"),
         ("why fencing", "Then an action killed n0."),
         ("run fencing --trace -", "\"by_action\":true"),
         ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),

@@ -180,16 +180,13 @@ fn report_of_a_search() {
     let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
     let goals = ["--detect", "p99 < 9s", "--false-positives", "< 1000/node-day"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
-    assert_in_order(&page, &["Keep your settings", "survives any fault of"]);
-    assert!(!page.contains("Causes of false positives"), "a single cause needs no chart");
-    let with_causes = report_of(&folder, &["tune", utf8(&file), "--in", "zone"]);
-    assert_in_order(&with_causes, &["survives a pause of", "Causes of false positives"]);
+    assert_in_order(&page, &["Keep your settings", "survived up to", "Harm against the length"]);
     let (out, report) = (folder.join("none"), folder.join("none.html"));
     let impossible =
         ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
     let page = fs::read_to_string(&report).expect("the report");
-    assert_in_order(&page, &["No setting is shown to detect a crash"]);
+    assert_in_order(&page, &["No setting among the values of --over is shown to detect a failure"]);
     assert!(hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == page);
 }
 

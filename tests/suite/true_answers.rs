@@ -108,11 +108,7 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
     let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\n\
         detector = { kind = 'timeout', timeout = '5s' }";
     for (text, command, reason) in [
-        (
-            "",
-            "tune hung-node --over detector.misses=3",
-            "100 % of the hung nodes are never detected",
-        ),
+        ("", "tune hung-node --over detector.misses=3", "stalled (stall)        never"),
         (pairs, "tune - --over detector.timeout=5s", "of the crashes are never detected"),
     ] {
         let arguments = format!("{command} --in {QUIET} --detect 10s");
@@ -232,8 +228,8 @@ fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
         ),
     ] {
         let loss = format!("--set network.loss={loss}");
-        let rate =
-            &json(keys, &format!("tune - {loss} --in {QUIET}"))["current"]["false_positives"];
+        let rate = &json(keys, &format!("tune - {loss} --in {QUIET} --false-positives 1000/month"))
+            ["current"]["false_positives"];
         let run = &json(keys, &format!("run - {loss} --set duration={days}d --replications 1"))[0];
         let [low, high] = ["false_positives_low", "false_positives_high"]
             .map(|end| 30.0 / days * number(&run[end]));
@@ -501,7 +497,7 @@ fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_
     }
 }
 
-/// Its first level of bad luck counts only two false positives. They once gave 21 a month, and 0.9
+/// An extrapolation from only two false positives once gave 21 a month, and 0.9
 /// with half the timeout.
 #[test]
 #[ignore = "long: run by .ci/all"]

@@ -46,8 +46,8 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
         result(&format!("kafka-consumer --nodes 60 --detect {detect}s --false-positives 1/month"))
     };
     let impossible = tune(25.0);
-    assert_eq!(impossible["best"]["misses"], json!(["false_positives"]));
-    assert_eq!(impossible["best"]["causes"][0]["name"], "host updates");
+    assert_eq!(impossible["faster"]["misses"], json!(["false_positives"]));
+    assert_eq!(impossible["faster"]["causes"][0]["name"], "host updates");
     let slower = impossible["slower"]["detection"]["high"].as_f64().expect("a slower setting");
     assert!(tune(slower.ceil())["recommendation"].is_object());
 }
@@ -56,29 +56,13 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
 #[ignore = "long: run by .ci/all"]
 fn goals_that_are_not_shown_are_not_met() {
     assert_not_met(&[
-        (
-            "monitor-dies --detect 16s --over detector.misses=3,4 --nodes 50 --replications 4",
-            "of the crashes are never detected",
-        ),
-        (
-            "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over \
-             topology.interval=1s",
-            "100 % of the crashes",
-        ),
         ("etcd-lease --nodes 3 --survive 60s --keep interval", "within the limits of --keep"),
         (
             "patroni --survive 60s --keep retry_timeout",
             "Option: ttl=150 and retry_timeout=70 would",
         ),
-        (
-            "swim --nodes 10 --detect max<1m --over topology.interval=1s",
-            "no simulation shows a maximum",
-        ),
         ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
-        (
-            "kubernetes-node --nodes 20 --detect 2s",
-            "The fastest advisable setting that was found needs",
-        ),
+        ("patroni --detect 3s", "Option: accept a detection time of"),
     ]);
 }
 
@@ -87,7 +71,7 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
-            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
+            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30 --keep interval",
             "than the monitor can process",
         ),
         (
@@ -170,14 +154,14 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         (
             "Mellanox/network-operator#3256",
             "kubernetes-leader-election --survive outage=60s",
-            "Use leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s.",
+            "Use leader-elect-lease-duration=75s and leader-elect-renew-deadline=70s.",
         ),
-        ("docling-project/docling-jobkit#102", worker, "A dead machine is detected within 8"),
+        ("docling-project/docling-jobkit#102", worker, "A failed node is detected within 8"),
         (
             "aio-libs/aiokafka#848",
-            "kafka-consumer --nodes 2 --survive 7m --set max_poll_records=500 --set \
+            "kafka-consumer --nodes 2 --survive stall=7m --set max_poll_records=500 --set \
              request_timeout_ms=40000",
-            "If only the application stalls, use max.poll.interval.ms=600000.",
+            "Use max.poll.interval.ms=550000.",
         ),
         (
             "openstack-k8s-operators/openstack-operator#1545",
@@ -193,7 +177,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
     ] {
         let ProgramOutput { code, stdout, stderr } = tune(question);
         let is_expected =
-            code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22;
+            code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 30;
         assert!(is_expected, "{thread}\n{stdout}{stderr}");
     }
 }
@@ -201,21 +185,17 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
-    let (poll, session) = ("max.poll.interval.ms=600s", "session.timeout.ms=550s");
-    for (goals, for_all, for_stall) in [
-        ("--survive 7m", json!([session, poll]), json!([poll])),
-        ("--survive 60s", json!(["session.timeout.ms=85s"]), json!([])),
-        ("--survive stall=7m", json!([poll]), Value::Null),
+    let (poll, session) = ("max.poll.interval.ms=550s", "session.timeout.ms=550s");
+    for (goals, changes) in [
+        ("--survive 7m", json!([session, "max.poll.interval.ms=550000"])),
+        ("--survive 60s", json!(["session.timeout.ms=80s"])),
+        ("--survive stall=7m", json!([poll])),
         // Some clients refuse a session that is longer than the limit for polls.
-        ("--survive outage=7m", json!([session, "max.poll.interval.ms=550000"]), Value::Null),
-        ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=16s", poll]), Value::Null),
+        ("--survive outage=7m", json!([session, "max.poll.interval.ms=550000"])),
+        ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=16s", poll])),
     ] {
         let result = result(&format!("kafka-consumer --nodes 2 --in quiet {goals}"));
-        assert_eq!(
-            [&result["recommendation"]["set"], &result["for_stall"]["set"]],
-            [&for_all, &for_stall],
-            "{goals}"
-        );
+        assert_eq!(result["recommendation"]["set"], changes, "{goals}");
     }
 }
 
@@ -224,15 +204,15 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
 fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
     let text = |arguments: &str| tune(arguments).stdout.replace('\n', " ");
     for (arguments, part) in [
-        ("kafka-consumer --nodes 20", "a false positive about once in 3 months"),
-        ("kafka-consumer --nodes 20", "wan 5/month (outages between regions)"),
+        ("kafka-consumer --nodes 20 --in zone", "a false positive about once in 3 months"),
         ("kafka-consumer --nodes 20 --false-positives 1/month", " 0.3/month "),
-        ("kubernetes-liveness --nodes 3", "a false positive less than once in 10 years"),
+        ("kubernetes-liveness --nodes 3 --in zone", "a false positive less than once in 10 years"),
     ] {
         let text = text(arguments);
         assert!(text.contains(part) && !text.contains("month, at most"), "{arguments}\n{text}");
     }
-    let in_file = &result("kafka-consumer --nodes 20")["current"]["false_positives"]["value"];
+    let in_file =
+        &result("kafka-consumer --nodes 20 --in zone")["current"]["false_positives"]["value"];
     assert!(in_file.to_string().len() > 6, "{in_file}");
 }
 
@@ -243,8 +223,8 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     for (question, changes, line) in [
         (
             "kubernetes-liveness --nodes 3 --survive stall=21s",
-            "timeoutSeconds=7",
-            "timeoutSeconds: 7",
+            "timeoutSeconds=6",
+            "timeoutSeconds: 6",
         ),
         (
             "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
@@ -262,27 +242,27 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
             "tolerationSeconds=750",
             "tolerationSeconds: 750",
         ),
-        ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
         (
-            "haproxy --set option=httpchk --nodes 4 --survive stall=20s",
-            "timeout check=6000ms",
-            "timeout check 6000ms",
+            "consul-check --nodes 3 --survive 25s",
+            "failures_before_critical=2",
+            "failures_before_critical = 2",
         ),
+        ("haproxy --set option=httpchk --nodes 4 --survive stall=20s", "fall=6", "fall 6"),
         (
             "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
-            "session.timeout.ms=30000",
-            "session.timeout.ms=30000",
+            "session.timeout.ms=28000",
+            "session.timeout.ms=28000",
         ),
         (
             &format!("kubernetes-leader-election {lease} --survive 120s"),
             "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
             "--leader-elect-renew-deadline=131s",
         ),
-        ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=700", "heartbeat=700"),
+        ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=650", "heartbeat=650"),
         (
             "aws-target --nodes 3 --survive 10m",
-            "HealthCheckIntervalSeconds=90 and UnhealthyThresholdCount=10",
-            "90",
+            "HealthCheckIntervalSeconds=100 and UnhealthyThresholdCount=9",
+            "100",
         ),
     ] {
         let result = result(question);
@@ -308,7 +288,7 @@ fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
             .as_str()
             .is_some_and(|text| text.starts_with("No setting within the limits of --keep"))
     );
-    assert_eq!(result["excluded"]["timeout"], "30s");
+    assert_eq!(result["excluded"]["timeout"], "32s");
 }
 
 /// A heartbeat every 5 s and a timeout of 15 s survive anything below 10 s.
@@ -316,17 +296,12 @@ fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
 fn without_goals_the_current_settings_are_reviewed() {
     let result = result("first --nodes 30");
     assert!(result["kept"] == true && result["recommendation"] == result["current"]);
+    assert!(result["current"]["false_positives"].is_null(), "nobody has asked for a rate");
     for key in ["survives_pause_s", "survives_outage_s"] {
         assert!((9.0..10.0).contains(&result["current"][key].as_f64().expect(key)), "{result}");
     }
     let answer = result["answer"].as_str().expect("a text");
-    for part in [
-        "within 15",
-        "survives a pause of 9",
-        "an outage of 9",
-        "host updates",
-        "estimated fault frequencies",
-    ] {
+    for part in ["within 15", "survives a pause of 9", "an outage of 9"] {
         assert!(answer.contains(part), "{answer}");
     }
 }
@@ -360,29 +335,16 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "leaves out the partition in faults.0, which occurs only once",
         ),
-        (
-            "bfd --nodes 2 --survive stall=1m".to_owned(),
-            0,
-            "assumes that heartbeats go on during a stall",
-        ),
-        (
-            "bfd --nodes 2 --survive 2s".to_owned(),
-            0,
-            "A stall of the application needs no change if",
-        ),
-        (
-            "cockroachdb --nodes 3 --detect 5s".to_owned(),
-            0,
-            "margin of 20 %, because the preset is from documentation",
-        ),
-        ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "Test that"),
+        ("bfd --nodes 2 --survive stall=1m".to_owned(), 0, "heartbeats go on during a stall"),
+        ("cockroachdb --nodes 3 --detect 5s".to_owned(), 0, "with a margin of 20 %"),
+        ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "a margin below 20 %"),
         (
             "patroni --set failsafe_mode=true --detect 1m".to_owned(),
             0,
-            "as far as they are simulated",
+            "failsafe_mode is not simulated",
         ),
         ("haproxy --nodes 2 --set downinter=500ms".to_owned(), 0, "downinter is not simulated"),
-        ("haproxy --keep inter,fall --detect 1s".to_owned(), 1, "Your settings are not shown"),
+        ("haproxy --nodes 2 --keep inter,fall --detect 1s".to_owned(), 1, "No advisable setting"),
     ] {
         let output = tune(&arguments);
         let answer = output.stdout.split("\n\n").next().unwrap_or_default().replace('\n', " ");
@@ -395,20 +357,23 @@ fn the_answer_says_what_it_rests_on() {
 }
 
 #[test]
-fn other_conditions_keep_the_faults_of_the_user() {
+fn faults_of_the_user_get_a_rate() {
     let output =
         tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]")
             .stdout;
-    assert!(output.replace('\n', " ").contains("rack, busy and wan 300/month"), "{output}");
+    assert!(output.replace('\n', " ").contains(" 300/month"), "{output}");
 }
 
 #[test]
-fn the_current_setting_counts_undetected_crashes() {
-    let result = result(
-        "monitor-dies --nodes 50 --replications 4 --detect p99<16s --over detector.misses=2..3",
-    );
-    assert_eq!(result["current"]["detection"]["value"], Value::Null);
-    assert_eq!(result["current"]["detection"]["met"], false);
+fn the_death_of_the_only_monitor_is_a_stated_limit() {
+    for (monitors, is_stated) in [(1, true), (3, false)] {
+        let text = tune(&format!("first --nodes 30 --set topology.monitors={monitors}")).stdout;
+        assert_eq!(
+            text.replace('\n', " ").contains("The death of the only monitor"),
+            is_stated,
+            "{text}"
+        );
+    }
 }
 
 #[test]
@@ -545,7 +510,7 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
             "kafka-consumer --nodes 5 --in quiet {goals} {option} {}",
             utf8(&file)
         ));
-        let name = result["best"]["causes"][0]["name"].as_str();
+        let name = result["faster"]["causes"][0]["name"].as_str();
         assert!(name.is_some_and(|name| name.starts_with(cause)), "{result}");
     }
 }

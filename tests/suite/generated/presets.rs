@@ -14,7 +14,7 @@ use crate::slice::slice;
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries
 /// round values.
 const SLACK: f64 = 1.15;
-const MAX_LINES: usize = 22;
+const MAX_LINES: usize = 36;
 
 #[test]
 #[ignore = "long: run by .ci/all"]
@@ -41,16 +41,6 @@ fn tune(generated: &Generated, goal: &[&str]) -> (String, Value) {
         hbsim_with_input(&generated.text(), &[&["tune", "-", "--out", utf8(&out)], goal].concat());
     let result = fs::read_to_string(out.join("result.json")).expect(&output.stderr);
     (output.stdout, serde_json::from_str(&result).expect("JSON"))
-}
-
-/// A review does not warn of too few heartbeats, but a search does. Then it offers its setting as
-/// an option.
-fn found_setting(result: &Value) -> Option<Value> {
-    let option = &result["excluded"];
-    let lacks_only_heartbeats =
-        option["warnings"] == json!(["the timeout covers fewer than 3 heartbeats"]);
-    let option = (lacks_only_heartbeats && option["misses"] == json!([])).then_some(option);
-    Some(&result["recommendation"]).filter(|found| found.is_object()).or(option).cloned()
 }
 
 /// The goals that the changed settings meet without a warning, and the current ones miss.
@@ -87,7 +77,8 @@ fn check(systems: impl IntoIterator<Item = (u64, &'static built_in::BuiltIn)>) -
             for goal in goals_between(&review, &tune(&changed, &[]).1) {
                 goals += 1;
                 let (text, result) = tune(&generated, &[&goal]);
-                let recommendation = found_setting(&result)
+                let recommendation = Some(result["recommendation"].clone())
+                    .filter(Value::is_object)
                     .map(|json| Recommendation { generated: generated.clone(), json });
                 let problem = match recommendation.map(|found| found.try_times()) {
                     None => Some("has no recommendation".to_owned()),

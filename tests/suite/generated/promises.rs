@@ -5,7 +5,7 @@ use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
 use serde_json::Value;
 
-use super::rates::count_false_positives;
+use super::rates::{beyond_reach, count_false_positives};
 use super::{Generated, are_rare, for_each_scenario};
 use crate::program::hbsim_with_input;
 use crate::slice::{is_exhaustive, slice};
@@ -25,6 +25,12 @@ const CRASHES_AFTER_LONG_WARMUP: u32 = 80;
 /// A length is survived unless more than this share of these trials causes a false positive.
 const TRIALS: u32 = 50;
 const HARMLESS_SHARE: f64 = 0.02;
+/// A survived length is at least this share of the one that these trials show.
+const SHARE_OF_TRUE_LENGTH: f64 = 0.75;
+const TRIALS_FOR_RARE_HARM: u32 = 300;
+/// The name of a promise, and the keys of its fault.
+const PAUSE: (&str, &str) = ("survives_pause_s", "kind = 'pause', nodes");
+const OUTAGE: (&str, &str) = ("survives_outage_s", "kind = 'partition', isolate");
 /// Faults start within this many seconds, so that they meet everything periodic in every phase.
 const WINDOW: f64 = 140.0;
 /// "Any length" is tried with this many seconds.
@@ -75,6 +81,27 @@ fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
     }
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_fault_that_is_a_third_longer_than_the_survived_one_does_harm() {
+    let seeds = if is_exhaustive() { 0..300 } else { 0..20 };
+    let lengths = for_each_scenario(seeds, Generated::for_long_term, |generated| {
+        let Some(found) = recommendation_for(generated) else { return Vec::new() };
+        Vec::from_iter([PAUSE, OUTAGE].into_iter().filter_map(|(name, fault)| {
+            let survived = found.json[name].as_f64().filter(|length| *length > 0.0)?;
+            let does_harm =
+                found.worst_share(fault, survived / SHARE_OF_TRUE_LENGTH, TRIALS_FOR_RARE_HARM)
+                    > 0.0;
+            Some((!does_harm).then(|| (generated.seed(), format!("{name} = {survived}"))))
+        }))
+    })
+    .concat();
+    let cautious = Vec::from_iter(lengths.iter().flatten().cloned());
+    assert!(
+        lengths.len() >= 20 && are_rare("too cautious", &cautious, lengths.len(), MAX_SHARE_BROKEN)
+    );
+}
+
 /// Fails if a promise is far off.
 fn check_promises(seeds: impl IntoIterator<Item = u64>) -> Vec<Vec<Promise>> {
     for_each_scenario(seeds, Generated::for_long_term, try_promises)
@@ -104,8 +131,8 @@ pub(super) struct Recommendation {
     pub json: Value,
 }
 
-/// There are none if `tune` finds no setting, or says that the cluster does not work.
-fn try_promises(generated: &Generated) -> Vec<Promise> {
+/// `None` if `tune` finds no setting, or says that the cluster does not work.
+fn recommendation_for(generated: &Generated) -> Option<Recommendation> {
     // With conditions of its own, `tune` adds no built-in ones.
     let generated = match generated.table.contains_key("conditions") {
         true => generated.clone(),
@@ -119,9 +146,11 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
         hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
     let answer: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
     let recommendation = Recommendation { generated, json: answer["recommendation"].clone() };
-    if recommendation.json.is_null() {
-        return Vec::new();
-    }
+    recommendation.json.is_object().then_some(recommendation)
+}
+
+fn try_promises(generated: &Generated) -> Vec<Promise> {
+    let Some(recommendation) = recommendation_for(generated) else { return Vec::new() };
     let promises = recommendation.try_times().into_iter().chain(recommendation.try_rate());
     let seed = recommendation.generated.seed();
     promises.map(|(what, is_kept)| Promise { seed, what, is_kept }).collect()
@@ -136,8 +165,8 @@ impl Recommendation {
         let promises = [
             self.try_detection(),
             self.json["survives_stall_s"].is_number().then(stall).flatten(),
-            self.try_survival("survives_pause_s", "kind = 'pause', nodes"),
-            self.try_survival("survives_outage_s", "kind = 'partition', isolate"),
+            self.try_survival(PAUSE.0, PAUSE.1),
+            self.try_survival(OUTAGE.0, OUTAGE.1),
         ];
         promises.into_iter().flatten().collect()
     }
@@ -163,8 +192,7 @@ impl Recommendation {
         self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
     }
 
-    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless its
-    /// runs have crashes, it gets a failure that lasts.
+    /// The scenario keeps its faults, but its failures are replaced by one that lasts.
     fn try_detection(&self) -> Option<(String, bool)> {
         let promised = self.json["detection"]["high"].as_f64()?;
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
@@ -173,18 +201,13 @@ impl Recommendation {
             "kind = '{kind}', nodes = '{}'",
             if has_leader { "leader" } else { "random:1" }
         );
-        let (own, failure) = (&self.generated.scenario, self.with_fault(&crash, 3.0 * promised));
-        let has_crashes =
-            || simulate(own, own.replications).iter().any(|run| !run.outcome.crashes.is_empty());
-        let scenario = match self.has_fault("crash") && has_crashes() {
-            true => self
-                .scenario(&self.generated.without_faults(|fault| is_of_kind(fault, &["hang"])), ""),
-            false => self.scenario(
+        let failure = self.with_fault(&crash, 3.0 * promised);
+        let scenario = self
+            .scenario(
                 &self.generated.without_faults(|fault| is_of_kind(fault, &["hang", "crash"])),
                 &failure,
-            ),
-        };
-        let scenario = scenario.expect("any node can crash");
+            )
+            .expect("any node can crash");
         let is_slow = scenario.warmup.seconds() > LONG_WARMUP;
         let runs = simulate(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
         // A crash that recurs may be too rare for these runs.
@@ -197,13 +220,7 @@ impl Recommendation {
     fn try_survival(&self, name: &str, fault: &str) -> Option<(String, bool)> {
         let promised =
             Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
-        let harmful_share = |length: f64| {
-            let roles = ["random:1", "leader", "m0", "g0"].into_iter();
-            roles
-                .filter_map(|nodes| self.harmful_share(&format!("{fault} = '{nodes}'"), length))
-                .reduce(f64::max)
-                .expect("every cluster has members")
-        };
+        let harmful_share = |length| self.worst_share(fault, length, TRIALS);
         let share = harmful_share(promised);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
         assert!(
@@ -214,9 +231,18 @@ impl Recommendation {
         Some((what, share <= HARMLESS_SHARE))
     }
 
+    /// The share of the trials with harm, for the worst role.
+    fn worst_share(&self, fault: &str, length: f64, trials: u32) -> f64 {
+        let roles = ["random:1", "leader", "m0", "g0"].into_iter();
+        roles
+            .filter_map(|nodes| self.harmful_share(&format!("{fault} = '{nodes}'"), length, trials))
+            .reduce(f64::max)
+            .expect("every cluster has members")
+    }
+
     /// The promise is for a single fault, without chance losses. `None` if the cluster has no such
     /// node.
-    fn harmful_share(&self, fault: &str, length: f64) -> Option<f64> {
+    fn harmful_share(&self, fault: &str, length: f64, trials: u32) -> Option<f64> {
         // A fault that lasts can lose packets by chance, too.
         let is_left_out = |fault: &toml::Value| {
             ["mtbf", "every", "period", "loss"].iter().any(|key| fault.get(key).is_some())
@@ -225,21 +251,28 @@ impl Recommendation {
         let with_length = |seconds: f64| {
             let keys = self
                 .with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
-            Some(simulate(&self.scenario(&alone, &keys)?, TRIALS))
+            Some(simulate(&self.scenario(&alone, &keys)?, trials))
         };
         let harmed = |runs: &[RunRecord]| {
-            runs.iter().filter(|run| run.outcome.false_positives > 0).count() as f64
+            runs.iter()
+                .filter(|run| {
+                    run.outcome.false_positives
+                        + run.outcome.leadership.unwrap_or_default().unnecessary_elections
+                        > 0
+                })
+                .count() as f64
         };
         let with = harmed(&with_length(length)?);
         // Late packets can cause false positives without the fault, too.
         let without = if with > 0.0 { harmed(&with_length(1e-4)?) } else { 0.0 };
-        Some((with - without) / f64::from(TRIALS))
+        Some((with - without) / f64::from(trials))
     }
 
     fn try_rate(&self) -> Option<(String, bool)> {
         let rate = &self.json["false_positives"];
         let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
-        let promised = rate["high"].as_f64()?;
+        let promised = rate["high"].as_f64()?
+            + seconds * beyond_reach(self.json["no_coincidence_in_s"].as_f64());
         let counted = count_false_positives(
             &self.scenario(&self.generated, "").expect("nothing is changed"),
             MESSAGES,

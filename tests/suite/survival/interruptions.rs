@@ -28,7 +28,7 @@ fn finished_runs_are_kept_and_the_message_says_how_to_continue() {
         (
             "INT",
             run,
-            "tune small.toml --in quiet --set faults.0.for=1m --detect mean<4s --out out",
+            "tune small.toml --set faults.0.for=1m --detect mean<4s --out out",
             "out.journal",
         ),
     ] {

@@ -94,7 +94,7 @@ fn a_command_that_is_killed_200_times_loses_nothing() {
         ("sweep", &sweep, "--threads 2", RUNS),
         ("run", run, "--threads 1", 40),
         ("compare", run, "small.toml --set detector.timeout=3s", 80),
-        ("tune", run, "--set faults.0.for=1m --in rack --detect mean<9s", usize::MAX),
+        ("tune", run, "--set faults.0.for=1m --detect mean<9s", usize::MAX),
     ];
     let folders = commands
         .map(|(command, text, ..)| TestFolder::with_scenario(&format!("kills-{command}"), text));
