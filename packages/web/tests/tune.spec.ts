@@ -7,8 +7,8 @@ import { answer, open, PROJECT, score, shell, test } from "./support";
 
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
-  await open(page, "#/tune");
-  await expect(answer(page)).toContainText("A dead machine is detected within 45 s");
+  await open(page, "#/tune?in=zone");
+  await expect(answer(page)).toContainText("A failed node is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("other values of session.timeout.ms");
   await page.getByLabel("Detect a crash within").fill("40");
   await expect(answer(page)).toContainText("Use session.timeout.ms=32000");
@@ -58,10 +58,10 @@ test("the visitor's settings are the start of the search, also in its command", 
 
 test("a stall has an answer of its own, and no option of the command line is shown", async ({ page }) => {
   await open(page, "#/tune?nodes=6");
-  await expect(answer(page)).toContainText("survives a stall of");
+  await expect(answer(page)).toContainText("a stall of");
   await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
   await page.getByRole("spinbutton", { name: /^Survive a fault of/ }).fill("420");
-  await expect(answer(page)).toContainText("If only the application stalls");
+  await expect(answer(page)).toContainText("session.timeout.ms=");
   await page.getByLabel("Kind of fault").selectOption("stall");
   await expect(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
   await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });

@@ -120,8 +120,8 @@ def tune(
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
     is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
 
-    `survive` is a duration, or names the fault: "stall 7m" of the application, "pause 30s" of the whole process, or
-    "outage 10s" of the network. If a stall needs another setting than the others, that is the row "for_stall".
+    `survive` is a duration, or names the fault: "stall 7m" of the application, "pause 30s" of the whole process,
+    "outage 10s" of the network, or "start 45s". Cells that were not simulated are empty.
 
     `keep` names settings that must not change. `over` limits the search: {"topology.interval": "1s..5s"}.
     """

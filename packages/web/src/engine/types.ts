@@ -219,7 +219,8 @@ export interface Bounds {
 export interface Setting {
   set: string[];
   detection: Bounds;
-  false_positives: Bounds;
+  /** It is missing unless conditions, logs or a goal ask for it. */
+  false_positives: Bounds | null;
   misses: string[];
 }
 
@@ -227,6 +228,7 @@ export interface Tuning {
   current: Setting;
   recommendation: Setting | null;
   best: Setting | null;
+  faster: Setting | null;
   slower: Setting | null;
   estimated_fault_rates: boolean;
 }

@@ -15,12 +15,15 @@ interface Props {
   scenario?: ScenarioInput;
   description: Description;
   link: Link;
+  /** That of the false positives. */
+  unit: string;
 }
 
 /** How often the period of a rate fits into ten years. Estimated fault frequencies show nothing rarer than that. */
 const IN_TEN_YEARS: Record<string, number> = { day: 3652, week: 522, month: 122, quarter: 41, year: 10 };
 
 function pointOf({ detection, false_positives: rate }: Setting, isEstimated: boolean) {
+  if (!rate) throw new Error("Only settings with a rate can be drawn.");
   const lowest = isEstimated ? 1 / (IN_TEN_YEARS[rate.unit.replace("per ", "")] ?? 1) : 0;
   const isBound = (rate.value ?? 0) <= lowest;
   const y = isBound ? Math.max(rate.high ?? 0, lowest) : (rate.value ?? 0);
@@ -33,9 +36,8 @@ function pointOf({ detection, false_positives: rate }: Setting, isEstimated: boo
   };
 }
 
-export function TradeOff({ tuning, scenario, description, link }: Props) {
+export function TradeOff({ tuning, scenario, description, link, unit }: Props) {
   const timeout = description.parameters.find((parameter) => parameter.role === "timeout");
-  const unit = tuning.current.false_positives.unit;
   const values = timeout
     ? FACTORS.map((factor) => Math.ceil((factor * timeout.value) / timeout.step) * timeout.step)
     : [];
@@ -55,7 +57,7 @@ export function TradeOff({ tuning, scenario, description, link }: Props) {
     group,
     label,
   });
-  const named = { recommended: tuning.recommendation, nearest: tuning.best, slower: tuning.slower };
+  const named = { recommended: tuning.recommendation, faster: tuning.faster, slower: tuning.slower };
   const points = [
     point(tuning.current, "now"),
     ...Object.entries(named).flatMap(([name, setting]) => (setting?.set.length ? [point(setting, name)] : [])),

@@ -16,8 +16,9 @@ import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
 import { TradeOff } from "./trade-off";
 
 const NETWORKS = {
+  "": "usual, without a rate",
   rack: "rack: one rack",
-  "": "zone: a cloud zone",
+  zone: "zone: a cloud zone",
   busy: "busy: crowded machines",
   wan: "wan: several regions",
   quiet: "quiet: only my logs",
@@ -27,6 +28,7 @@ const FAULTS = {
   stall: "a stalled application",
   pause: "a paused process",
   outage: "a network outage",
+  start: "a slow start",
 };
 const PERIODS = ["day", "week", "month", "quarter", "year"];
 
@@ -71,8 +73,9 @@ export function Tune({ link, change }: LinkProps) {
               <Headline report={report} />
               <NearestGoals change={change} tuning={data} />
               <Blocks blocks={report.overview} />
-              {described.latest && (
+              {described.latest && data.current.false_positives && (
                 <TradeOff
+                  unit={data.current.false_positives.unit}
                   tuning={data}
                   scenario={tuned.fresh && isAllowed ? request?.tune.scenario : undefined}
                   description={described.latest.data}
@@ -196,15 +199,15 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
 const goalAbove = (value: number) => String(Number((value * 1.12).toPrecision(2)));
 
 /** If no setting meets the goals: buttons for the nearest goals that one does meet. */
-function NearestGoals({ tuning: { best, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
+function NearestGoals({ tuning: { best, faster, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
   const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.high;
-  const rate = best?.misses.join() === "false_positives" && best.false_positives.high;
+  const rate = [faster, best].find((one) => one?.misses.join() === "false_positives")?.false_positives;
   const options: [string, Partial<Link>][] = [];
   if (detect) options.push([`Accept detection within ${goalAbove(detect)} s`, { detect: goalAbove(detect) }]);
-  if (rate) {
+  if (rate?.high) {
     options.push([
-      `Accept ${goalAbove(rate)} false positives ${best.false_positives.unit}`,
-      { "false-positives": goalAbove(rate) },
+      `Accept ${goalAbove(rate.high)} false positives ${rate.unit}`,
+      { "false-positives": goalAbove(rate.high) },
     ]);
   }
   return (
