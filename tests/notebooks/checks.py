@@ -133,9 +133,9 @@ def choosing_a_timeout(lesson: SimpleNamespace) -> None:
     expect(7 * 24 * 3600, about=604_800)
     expect(9.9 / 7, about=1.41, within=0.01)
 
-    expect(lesson.chosen.interval_s, about=0.5)
+    expect(lesson.chosen.interval_s, about=1)
     expect(lesson.chosen.timeout_s, about=7.5)
-    expect(1.4 / lesson.chosen.interval_s, about=2.8)
+    expect(1.4 / lesson.chosen.interval_s, about=1.4)
 
     expect(lesson.calculated, between=(lesson.low, lesson.high))
 
