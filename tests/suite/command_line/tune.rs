@@ -63,6 +63,7 @@ fn goals_that_are_not_shown_are_not_met() {
         ),
         ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
         ("patroni --detect 3s", "Option: accept a detection time of"),
+        ("kubernetes-node --nodes 20 --detect 2s", "Option: accept a detection time of"),
     ]);
 }
 
@@ -71,7 +72,7 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
-            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30 --keep interval",
+            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
             "than the monitor can process",
         ),
         (
