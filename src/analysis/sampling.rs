@@ -26,6 +26,9 @@ use crate::engine::control::RunControl;
 use crate::model::metrics::LongTermRate;
 use crate::model::scenario::Scenario;
 
+/// A result that is not precise enough after the usual effort gets up to this many times as much.
+const MOST_EFFORT: f64 = 10.0;
+
 /// How much is simulated. Each effort has seeds of its own.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Effort {

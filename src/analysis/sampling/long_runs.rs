@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::rate::{FREQUENT, Ladder, MINOR_SHARE, MOST_EFFORT};
+use super::MOST_EFFORT;
+use super::rate::{FREQUENT, Ladder, MINOR_SHARE};
 use super::recurring::Occurrences;
 use super::trials::{Run, Trials, longest_fixed_period, role_of};
 use crate::base::error::Error;

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::Effort;
 use super::recurring::{Occurrences, Recurring, series_at};
 use super::trials::Trials;
+use super::{Effort, MOST_EFFORT};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples, weighted_sum};
 use crate::base::units::numbers::sort_by_number;
@@ -20,8 +20,6 @@ pub(super) const NEGLIGIBLE: f64 = 1.0 / (200.0 * 365.0 * 86_400.0);
 pub(super) const FREQUENT: f64 = 30.0;
 /// A part of a rate below this share is well within the interval of the rest.
 pub(super) const MINOR_SHARE: f64 = 0.03;
-/// A rate that is not precise enough after the usual effort gets up to this many times as much.
-pub(super) const MOST_EFFORT: f64 = 10.0;
 /// The multiples of this number spread evenly between 0 and 1, however many there are.
 const GOLDEN_RATIO: f64 = 0.618_033_988_75;
 

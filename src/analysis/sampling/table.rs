@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::Effort;
 use super::trials::{Injection, Run, Trials, one_by_one};
+use super::{Effort, MOST_EFFORT};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
@@ -21,16 +21,10 @@ use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
 /// Real timers are off by up to this share. Linux sent a retransmission 1.1 % late, and that
 /// decided whether OpenSearch removed a node.
 pub(crate) const TIMER_ERROR: f64 = 0.03;
-/// The next shorter length on the ladder is this share of a harmful one.
-const STEP_DOWN: f64 = 0.97;
 /// The ladder of shorter lengths has one rung for this many trials of a promise.
 const TRIALS_PER_RUNG: usize = 5;
-/// A fault that is shorter than this share of an interval is no promise worth making.
-const SHORTEST_FAULT: f64 = 0.02;
 /// Failures that stay undetected are tried again for this many times as long.
 const LONGER_WAIT: f64 = 8.0;
-/// Up to this many times the usual failures are simulated, while a goal lies within the interval.
-const MOST_BATCHES: usize = 8;
 /// A fault that returns less often than once in so many reaction times cannot move a p99.
 const TOO_RARE_TO_DELAY: f64 = 100.0;
 /// A chart of harm has this many lengths.
@@ -91,16 +85,13 @@ impl<'a> Trials<'a> {
         recurring.retain(|one| {
             one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * self.reaction
         });
-        let (batch, batches) = match statistic {
-            _ if self.effort == Effort::ROUGH => (self.effort.trials, 1),
-            Statistic::Quantile(level) => (
-                (observations_to_bound(level) as usize)
-                    .next_multiple_of(Effort::ROUGH.trials)
-                    .max(self.effort.trials),
-                MOST_BATCHES,
-            ),
-            Statistic::Mean => (self.effort.trials, MOST_BATCHES),
-        };
+        let is_rough = self.effort == Effort::ROUGH;
+        let mut batch = self.effort.trials;
+        if let (Statistic::Quantile(level), false) = (statistic, is_rough) {
+            batch = batch
+                .max(observations_to_bound(level) as usize)
+                .next_multiple_of(Effort::ROUGH.trials);
+        }
 
         let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
         loop {
@@ -115,7 +106,7 @@ impl<'a> Trials<'a> {
                 let time = statistic_of(&runs, statistic);
                 let is_open = time.value.is_finite() && time.high.is_infinite()
                     || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
-                if !is_open || count >= batches * batch {
+                if !is_open || is_rough || count >= MOST_EFFORT as usize * batch {
                     return Ok(Detection { time, undetected: undetected as f64 / count as f64 });
                 }
             }
@@ -156,7 +147,8 @@ impl<'a> Trials<'a> {
         fault: NodeFault,
         known: Range<f64>,
     ) -> Result<f64, Error> {
-        let shorter = |length| round_with(STEP_DOWN * length, 2, f64::floor);
+        // Finer steps than the error of the timers would mean nothing.
+        let shorter = |length| round_with((1.0 - TIMER_ERROR) * length, 2, f64::floor);
         let longest = if known.end.is_finite() {
             known.end
         } else {
@@ -170,7 +162,7 @@ impl<'a> Trials<'a> {
             }
             while let Some(too_long) = harmful {
                 length = shorter(too_long);
-                if length <= known.start.max(SHORTEST_FAULT * self.scale.gap) {
+                if length <= known.start.max(TIMER_ERROR * self.scale.gap) {
                     return Ok(known.start);
                 }
                 harmful = self.does_harm(fault, &role, length)?.then_some(length);

@@ -23,7 +23,6 @@ const PAUSED: NodeId = NodeId(0);
 const LENGTHS_OF_ABSENCE: f64 = 4.0;
 /// A cluster with little spare capacity needs minutes to work off its backlogs.
 const TIME_TO_RECOVER_S: f64 = 300.0;
-const UNLIMITED: u32 = u32::MAX;
 
 /// What happens if one node is paused for long enough to be declared dead.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -47,10 +46,9 @@ impl CascadeRisk {
         control: &RunControl,
     ) -> Result<Option<CascadeRisk>, Error> {
         // Requests can only pile up at nodes with a capacity.
-        let has_capacity = scenario
-            .clients
-            .is_some_and(|clients| clients.with_backlog(Some(UNLIMITED)).backlog.is_some());
-        if !has_capacity || detection_s.is_infinite() {
+        if with_backlog(scenario).clients.is_none_or(|clients| clients.backlog.is_none())
+            || detection_s.is_infinite()
+        {
             return Ok(None);
         }
 
@@ -91,13 +89,10 @@ impl CascadeRisk {
 /// The scenario with a backlog, and with a pause as its only fault.
 fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
-    let clients =
-        scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(UNLIMITED))));
-    let delay = clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
+    let delay = scenario.clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
     let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
     let [min, max] = [scale.warmup, scale.warmup + scale.cycle].map(Span::from_seconds);
     Scenario {
-        clients,
         faults: vec![FaultConfig::single_pause(
             PAUSED,
             MinMax { min, max },
@@ -105,6 +100,13 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
         )],
         warmup: min,
         duration: max + Span::from_seconds(LENGTHS_OF_ABSENCE * away + TIME_TO_RECOVER_S),
-        ..scenario.clone()
+        ..with_backlog(scenario)
     }
+}
+
+/// Any number of requests can wait, unless the scenario has a limit.
+fn with_backlog(scenario: &Scenario) -> Scenario {
+    let clients =
+        scenario.clients.map(|clients| clients.with_backlog(clients.backlog.or(Some(u32::MAX))));
+    Scenario { clients, ..scenario.clone() }
 }

@@ -44,7 +44,7 @@ pub(crate) fn tune(
 ) -> Result<Tuning, Error> {
     let (settings, goals) = (reviewer.settings, reviewer.goals);
     let current = reviewer.review(&settings.unchanged()?, &[])?;
-    let mut search = Search {
+    let mut search = Recommender {
         reviewer,
         current: &current,
         limit: goals.detection.map(|goal| goal.limit.seconds()),
@@ -87,7 +87,7 @@ pub(crate) fn tune(
     Ok(Tuning { goals, meets_goals, chosen, current, faster, slower, excluded })
 }
 
-struct Search<'s, 'a, S> {
+struct Recommender<'s, 'a, S> {
     reviewer: &'s mut Reviewer<'a, S>,
     current: &'s Review,
     /// The seconds within which a failure must be detected.
@@ -102,7 +102,7 @@ struct Proposal {
     detection: f64,
 }
 
-impl<S: Steps> Search<'_, '_, S> {
+impl<S: Steps> Recommender<'_, '_, S> {
     /// The first setting that has the full margin, or else the first with most of it.
     fn recommend(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
         let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::new());
