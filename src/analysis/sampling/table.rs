@@ -253,11 +253,10 @@ impl<'a> Trials<'a> {
     ) -> Result<bool, Error> {
         let mut run = self.next_run(0.0, &[]);
         run.network = run.network.without_loss();
-        // For a cluster whose timers all run fast, the fault lasts longer.
-        let length = length * timer_factor(&mut run);
 
         let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
             self.add_faults(&mut run, fault, role, self.reaction, count);
+            let length = length * self.timer_factor(&mut run);
             run.startup = Span::from_seconds(length);
             run.measured.end += length;
             |outcome| outcome.restarts.unwrap_or_default().repeated
@@ -280,16 +279,25 @@ impl<'a> Trials<'a> {
         length: f64,
         count: usize,
     ) {
-        run.network.retransmission_factor = timer_factor(run);
+        run.network.retransmission_factor = self.timer_factor(run);
         let first = run.random.below(role.len() as u32) as usize;
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()][0];
             let start = run.random.fraction() * self.scale.cycle;
+            // For a cluster whose timers all run fast, the fault lasts longer.
+            let length = length * (1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0));
             self.inject(
                 run,
                 Injection { during: start..start + length, target, effect: fault.effect() },
             );
         }
+    }
+
+    /// For what all trials of a run share. A large cluster has few runs, so they take turns with
+    /// the extremes.
+    fn timer_factor(&self, run: &mut Run<'_>) -> f64 {
+        let errors = [1.0, -1.0, 2.0 * run.random.fraction() - 1.0];
+        1.0 + TIMER_ERROR * errors[self.runs as usize % errors.len()]
     }
 
     /// The roles that can have a fault. Without an action, nothing interrupts a start.
@@ -318,10 +326,6 @@ impl<'a> Trials<'a> {
     fn unnoticed(&self, fault: NodeFault) -> f64 {
         self.scenario.own_limit_of(fault).map_or(0.0, Span::seconds)
     }
-}
-
-fn timer_factor(run: &mut Run<'_>) -> f64 {
-    1.0 + TIMER_ERROR * (2.0 * run.random.fraction() - 1.0)
 }
 
 /// How long it took until a fault that began at this time was detected. `None` if it hit nobody,
