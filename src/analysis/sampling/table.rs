@@ -93,9 +93,15 @@ impl<'a> Trials<'a> {
                 .next_multiple_of(Effort::ROUGH.trials);
         }
 
+        let mut wait = self.unnoticed(fault) + self.scale.cycle + self.reaction;
+        if self.has_stale_news(LONGER_WAIT * wait, &recurring)? {
+            wait *= LONGER_WAIT;
+            self.warmup += wait;
+        }
+
         let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
         loop {
-            let times = self.detection_times(fault, members, by, &recurring)?;
+            let times = self.detection_times(fault, members, by, &recurring, wait)?;
             count += self.at_once(members);
             undetected += times.iter().filter(|time| time.is_infinite()).count();
             let ends_batch = count % batch < self.at_once(members);
@@ -113,6 +119,16 @@ impl<'a> Trials<'a> {
         }
     }
 
+    /// Whether nodes often pass on that a verdict was wrong. TCP can deliver such news minutes
+    /// later, and so revive a node that has died since.
+    fn has_stale_news(&mut self, length: f64, recurring: &[FaultConfig]) -> Result<bool, Error> {
+        let (run, topology) =
+            (self.next_run(length, recurring), self.scenario.topology_properties());
+        Ok(self.scenario.network.has_tcp()
+            && (topology.relays_opinions || topology.relays_heartbeats)
+            && self.simulate(&run)?.outcome.false_positives > 0)
+    }
+
     /// The detection times in one run. They are infinite if there is no verdict.
     fn detection_times(
         &mut self,
@@ -120,13 +136,14 @@ impl<'a> Trials<'a> {
         members: &Role,
         by: DetectedBy,
         recurring: &[FaultConfig],
+        wait: f64,
     ) -> Result<Vec<f64>, Error> {
-        let wait = self.unnoticed(fault) + self.scale.cycle + self.reaction;
-        let mut run = self.next_run(LONGER_WAIT * wait, recurring);
-        self.add_faults(&mut run, fault, members, 2.0 * LONGER_WAIT * wait, self.at_once(members));
+        let longest = LONGER_WAIT * wait;
+        let mut run = self.next_run(longest, recurring);
+        self.add_faults(&mut run, fault, members, 2.0 * longest, self.at_once(members));
 
         let mut times = Vec::new();
-        for length in [wait, LONGER_WAIT * wait] {
+        for length in [wait, longest] {
             run.measured.end = run.measured.start + length;
             let output = self.simulate(&run)?;
             let of_fault = |one: &Injection| {
