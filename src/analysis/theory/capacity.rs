@@ -16,7 +16,7 @@ fn load(scenario: &Scenario) -> Option<(f64, f64)> {
 /// Whether it receives more messages than it can process.
 pub(crate) fn is_overloaded(scenario: &Scenario) -> bool {
     let interval = scenario.heartbeat_timing().interval.seconds();
-    load(scenario).is_some_and(|(messages, per_message)| messages * per_message > interval)
+    load(scenario).is_some_and(|(messages, per_message)| messages * per_message >= interval)
 }
 
 /// Claims about the busiest observer. Empty if messages take no time.

@@ -31,6 +31,7 @@ impl Scenario {
         matches!(self.topology_model().detection, DetectionModel::Observers { observers: 1, .. })
             && !self.limits_verdicts()
             && self.load().is_none()
+            && self.members.capacity.is_none()
     }
 
     /// The faults that recur, except failures of members. Nodes that have left can raise the alarm
