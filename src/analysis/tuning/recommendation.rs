@@ -105,8 +105,16 @@ struct Proposal {
 impl<S: Steps> Recommender<'_, '_, S> {
     /// The first setting that has the full margin, or else the first with most of it.
     fn recommend(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
-        let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::new());
+        let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::<Proposal>::new());
         for rivals in self.lines(settings) {
+            // More margin is no reason to change something else than the timeout and the interval.
+            if !settings.varies_timeout(&rivals[0]) {
+                let usual = Vec::from_iter(proposals.extract_if(.., |one| one.margin > 0.0));
+                if let Some(found) = self.first_confirmed(usual)? {
+                    return Ok(Some(found));
+                }
+            }
+
             for line in &rivals {
                 let all = self.settings_along(settings, line);
                 for margin in [0.0, full_margin / 2.0, full_margin] {
@@ -115,18 +123,30 @@ impl<S: Steps> Recommender<'_, '_, S> {
                 }
             }
 
-            let mut best =
-                Vec::from_iter(proposals.extract_if(.., |one| one.margin == full_margin));
-            let fastest = best.iter().map(|one| one.detection).fold(f64::INFINITY, f64::min);
-            sort_by_number(&mut best, |one| one.settings[0].distance_to(&self.current.setting));
-            best.sort_by_key(|one| one.detection > CLEARLY * fastest);
-            if let Some(found) = self.first_confirmed(&best)? {
+            let best = Vec::from_iter(proposals.extract_if(.., |one| one.margin == full_margin));
+            if let Some(found) = self.smallest_confirmed(best)? {
                 return Ok(Some(found));
             }
         }
+        self.first_confirmed(proposals)
+    }
 
-        sort_by_number(&mut proposals, |one| -one.margin);
-        self.first_confirmed(&proposals)
+    /// The smallest change among the fastest. A confirmation can enlarge a change, so it comes
+    /// first.
+    fn smallest_confirmed(&mut self, mut rivals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
+        sort_by_number(&mut rivals, |one| one.detection);
+        let (mut confirmed, mut fastest) = (Vec::new(), f64::INFINITY);
+        for rival in rivals {
+            if rival.detection <= CLEARLY * fastest
+                && let Some(setting) = self.first_confirmed(vec![rival])?
+            {
+                let detection = self.detection(&setting, Effort::ROUGH)?;
+                fastest = fastest.min(detection);
+                confirmed.push((setting, detection));
+            }
+        }
+        sort_by_number(&mut confirmed, |(one, _)| one.distance_to(&self.current.setting));
+        Ok(confirmed.into_iter().find(|(_, time)| *time <= CLEARLY * fastest).map(|(one, _)| one))
     }
 
     /// The lines in the order of the rule. Of those in one group, the fastest setting wins, or
@@ -232,7 +252,8 @@ impl<S: Steps> Recommender<'_, '_, S> {
     }
 
     /// Many trials find what few have missed. So each proposal may move on, in growing steps.
-    fn first_confirmed(&mut self, proposals: &[Proposal]) -> Result<Option<Setting>, Error> {
+    fn first_confirmed(&mut self, mut proposals: Vec<Proposal>) -> Result<Option<Setting>, Error> {
+        sort_by_number(&mut proposals, |one| -one.margin);
         for Proposal { margin, settings, .. } in proposals {
             let positions =
                 std::iter::successors(Some(0), |position| Some(position + 1 + position / 2));
@@ -243,7 +264,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
                     continue;
                 }
 
-                let is_safe = self.reviewer.is_safe(setting, Effort::FULL, *margin)?;
+                let is_safe = self.reviewer.is_safe(setting, Effort::FULL, margin)?;
                 if is_safe
                     && self
                         .reviewer
@@ -265,7 +286,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
     /// The first round setting that is fast enough, or else the fastest of all.
     fn fastest(&mut self, settings: &Settings) -> Result<Option<Setting>, Error> {
         let Some(limit) = self.limit else { return Ok(None) };
-        let (mut fastest, mut shortest) = (None, self.current.detection.value);
+        let (mut fastest, mut shortest) = (None, CLEARLY * self.current.detection.value);
         for line in self.lines(settings).iter().flatten() {
             let mut all = self.settings_along(settings, line);
             all.retain(|one| one.is_round);

@@ -239,6 +239,10 @@ impl Settings {
         Line { axis: self.timeouts.clone(), interval, fixed: fixed.to_vec() }
     }
 
+    pub(super) fn varies_timeout(&self, line: &Line) -> bool {
+        line.axis.key == self.timeouts.key
+    }
+
     pub(super) fn interval_line(&self, fixed: &[String]) -> Line {
         let axis = if self.timeouts.is_chosen { Axis::default() } else { self.intervals.clone() };
         Line { axis, ..Line::only(fixed.to_vec()) }
