@@ -92,7 +92,8 @@ impl ScenarioInput {
 
     /// The same for commands that set further values. Its keys may not fit its kinds yet.
     pub(super) fn base_document(&self) -> Result<Document, Error> {
-        let mut document = Document::parse(&self.name, &self.text)?;
+        let mut document = Document::parse(&self.name, &self.text)
+            .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
         }
@@ -167,6 +168,21 @@ fn set_from_argument(
     Value::from_argument(text, &origin)
         .and_then(|value| set_key(document, &parse_path(path)?, value, &origin))
         .map_err(|reason| Error::in_argument(source, reason))
+}
+
+/// The configuration of a real system would have an error in every line.
+fn foreign_file(name: &str) -> Option<Error> {
+    const ENDINGS: [&str; 7] = [".yaml", ".yml", ".json", ".xml", ".cfg", ".conf", ".properties"];
+    let reason = format!(
+        "{} is not a scenario, and hbsim reads no configuration of other software",
+        printable(name)
+    );
+    let help = "choose a preset from hbsim list, and add your values: hbsim tune \
+        kubernetes-liveness --set periodSeconds=5";
+    ENDINGS
+        .iter()
+        .any(|ending| name.ends_with(ending))
+        .then(|| Error::invalid(reason).with_help(help))
 }
 
 fn no_such_scenario(name: &str) -> Error {

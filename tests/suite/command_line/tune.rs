@@ -405,6 +405,29 @@ fn simulated_results_do_not_depend_on_the_threads() {
 }
 
 #[test]
+fn the_configuration_of_a_real_system_gets_one_error_that_points_to_the_presets() {
+    let file = scratch("tune-manifest").join("frontend.yaml");
+    fs::write(&file, "apiVersion: v1\nkind: Pod\n").expect("the file can be written");
+    let errors = hbsim(&["tune", utf8(&file)]).stderr;
+    assert!(
+        errors.matches("error:").count() == 1 && errors.contains("choose a preset"),
+        "{errors}"
+    );
+}
+
+#[test]
+fn startup_probes_allow_a_start_until_the_last_one() {
+    for (period, allowed) in [(5, 45.0), (20, 180.0)] {
+        let result = result(&format!(
+            "kubernetes-liveness --nodes 1 --set \
+            startupProbe.failureThreshold=10 --set startupProbe.periodSeconds={period}"
+        ));
+        let survived = result["current"]["survives_start_s"].as_f64().expect("a length");
+        assert!((0.9 * allowed..=allowed).contains(&survived), "{period}: {survived}");
+    }
+}
+
+#[test]
 fn invalid_searches_are_rejected() {
     for (arguments, message) in [
         ("first --over topology.interval=1s,2s", "--over have no effect without a goal"),
