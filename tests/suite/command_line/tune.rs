@@ -72,7 +72,8 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
-            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
+            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30 --keep \
+             interval",
             "than the monitor can process",
         ),
         (
@@ -81,6 +82,15 @@ fn no_goal_is_met_if_heartbeats_do_not_get_through() {
             "lost or late heartbeats",
         ),
     ]);
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn an_overloaded_monitor_gets_an_interval_that_leaves_it_idle_time() {
+    let found = &result(
+        "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
+    )["recommendation"];
+    assert!(found["messages_per_s"].as_f64().is_some_and(|load| load < 0.99), "{found}");
 }
 
 /// Each row has the arguments, and words of the reason.
