@@ -55,7 +55,7 @@ const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("consul-check 30 zone 60s 1/month", KEEP),
     (
         "aws-target 12 zone 60s 1/month",
-        Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3"),
+        Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=2"),
     ),
     ("docker-swarm 20 rack 30s 1/month", KEEP),
     ("memberlist-lan 50 rack 30s 1/week", KEEP),
