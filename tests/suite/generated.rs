@@ -90,7 +90,7 @@ fn are_rare(what: &str, bad: &[(u64, String)], among: usize, max_share: f64) -> 
     for (seed, details) in bad {
         println!(
             "  seed {seed}: {details}; {}",
-            write_scenario(&Generated::for_long_term(*seed)).display()
+            write_scenario(&Generated::for_tuning(*seed)).display()
         );
     }
     among > 0 && bad.len() as f64 <= max_share * among as f64

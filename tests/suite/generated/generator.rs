@@ -319,6 +319,16 @@ const MAX_LASTING_FAULTS: u32 = 3;
 const LONG_TERM_STREAM: u64 = 1000;
 const OPERATIONS_STREAM: u64 = 1001;
 const MACHINES_STREAM: u64 = 1002;
+const SMALL_STREAM: u64 = 1003;
+
+const OF_SMALL_CLUSTERS: &[&str] = &[
+    "cluster.nodes = 2",
+    "cluster.nodes = <1|2>",
+    "cluster.startup = <'1s'|'5s'|'45s'>",
+    "actions.restart = { takes = '1s'<|, startup_misses = 8, startup_interval = '2s'> }",
+];
+/// The seeds before it were in use already.
+const FIRST_SMALL_SEED: u64 = 305;
 
 /// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not
 /// hide the common ones.
@@ -410,6 +420,16 @@ impl Generated {
             generated.try_to_add(
                 choices.table_with("faults = [{ LEAVE }]", &[("TIMING", &LASTING_TIMINGS[..1])]),
             );
+        }
+        generated
+    }
+
+    /// The scenario of [`Generated::for_long_term`]. From [`FIRST_SMALL_SEED`] on, it has one or
+    /// two nodes, a slow start and restarts, as far as its topology allows.
+    pub(crate) fn for_tuning(seed: u64) -> Generated {
+        let mut generated = Generated::for_long_term(seed);
+        if seed >= FIRST_SMALL_SEED {
+            Choices::new(seed, SMALL_STREAM).add_some(&mut generated, OF_SMALL_CLUSTERS, 1.0);
         }
         generated
     }

@@ -7,7 +7,7 @@ use hbsim::internals::built_in;
 use serde_json::{Value, json};
 
 use super::Generated;
-use super::promises::Recommendation;
+use super::promises::{Recommendation, assert_most_are_kept};
 use crate::program::{hbsim_with_input, scratch, utf8};
 use crate::slice::slice;
 
@@ -27,6 +27,20 @@ fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
 fn the_same_holds_for_all_other_systems() {
     let goals = check(slice(8, systems().filter(|(_, system)| system.name() != "aws-target")));
     assert!(goals > 0);
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn plain_runs_keep_the_promises_of_a_review_of_each_system() {
+    let mut by_system = Vec::new();
+    for (seed, system) in systems() {
+        let generated = Generated::of_preset(system.text, seed);
+        let json = tune(&generated, &[]).1["recommendation"].clone();
+        if json.is_object() {
+            by_system.push(Recommendation { generated, json }.try_times());
+        }
+    }
+    assert_most_are_kept(&by_system);
 }
 
 /// Each system with its seed.
@@ -86,7 +100,7 @@ fn check(systems: impl IntoIterator<Item = (u64, &'static built_in::BuiltIn)>) -
                         Some("has too many lines".to_owned())
                     }
                     Some(promises) => {
-                        promises.into_iter().find(|(_, is_kept)| !is_kept).map(|(what, _)| what)
+                        promises.into_iter().find(|one| !one.is_kept).map(|one| one.what)
                     }
                 };
                 let [now, better] =

@@ -3,7 +3,7 @@
 
 use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::rates::{beyond_reach, count_false_positives};
 use super::{Generated, are_rare, for_each_scenario};
@@ -16,6 +16,22 @@ const GOALS: [&[&str]; 3] =
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
+/// Where `tune` finds no setting, none of these may meet the goal.
+const GRID: [&str; 12] = [
+    "detector.timeout = '3s'",
+    "detector.timeout = '8s'",
+    "detector.timeout = '30s'",
+    "detector.misses = 3",
+    "detector.misses = 8",
+    "detector.misses = 30",
+    "topology.suspicion_mult = 2",
+    "topology.suspicion_mult = 20",
+    "detector.acceptable_pause = '5s'",
+    "detector.acceptable_pause = '30s'",
+    "topology.election_timeout = ['3s', '6s']",
+    "topology.election_timeout = ['15s', '30s']",
+];
+const HOURS_PER_MONTH: f64 = 720.0;
 /// Enough for an interval of the 99th percentile.
 const CRASHES: u32 = 400;
 /// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a
@@ -28,8 +44,11 @@ const HARMLESS_SHARE: f64 = 0.02;
 /// A survived length is at least this share of the one that these trials show.
 const SHARE_OF_TRUE_LENGTH: f64 = 0.75;
 const TRIALS_FOR_RARE_HARM: u32 = 300;
+/// These trials show more only once in a hundred times if the true share is harmless.
+const HARMLESS_BY_CHANCE: f64 = 0.04;
 /// The name of a promise, and the keys of its fault.
 const PAUSE: (&str, &str) = ("survives_pause_s", "kind = 'pause', nodes");
+const STALL: (&str, &str) = ("survives_stall_s", "kind = 'pause', scope = 'application', nodes");
 const OUTAGE: (&str, &str) = ("survives_outage_s", "kind = 'partition', isolate");
 /// Faults start within this many seconds, so that they meet everything periodic in every phase.
 const WINDOW: f64 = 140.0;
@@ -74,40 +93,19 @@ fn swim_keeps_the_promises_with_a_short_outage() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
     let by_scenario =
-        check_promises(slice(12, (5..305).filter(|seed| !ONCE_FAILED.contains(seed))));
+        check_promises(slice(12, (5..355).filter(|seed| !ONCE_FAILED.contains(seed))));
     assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
         assert_most_are_kept(&by_scenario);
     }
 }
 
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_fault_that_is_a_third_longer_than_the_survived_one_does_harm() {
-    let seeds = if is_exhaustive() { 0..300 } else { 0..20 };
-    let lengths = for_each_scenario(seeds, Generated::for_long_term, |generated| {
-        let Some(found) = recommendation_for(generated) else { return Vec::new() };
-        Vec::from_iter([PAUSE, OUTAGE].into_iter().filter_map(|(name, fault)| {
-            let survived = found.json[name].as_f64().filter(|length| *length > 0.0)?;
-            let does_harm =
-                found.worst_share(fault, survived / SHARE_OF_TRUE_LENGTH, TRIALS_FOR_RARE_HARM)
-                    > 0.0;
-            Some((!does_harm).then(|| (generated.seed(), format!("{name} = {survived}"))))
-        }))
-    })
-    .concat();
-    let cautious = Vec::from_iter(lengths.iter().flatten().cloned());
-    assert!(
-        lengths.len() >= 20 && are_rare("too cautious", &cautious, lengths.len(), MAX_SHARE_BROKEN)
-    );
-}
-
 /// Fails if a promise is far off.
 fn check_promises(seeds: impl IntoIterator<Item = u64>) -> Vec<Vec<Promise>> {
-    for_each_scenario(seeds, Generated::for_long_term, try_promises)
+    for_each_scenario(seeds, Generated::for_tuning, try_promises)
 }
 
-fn assert_most_are_kept(by_scenario: &[Vec<Promise>]) {
+pub(super) fn assert_most_are_kept(by_scenario: &[Vec<Promise>]) {
     let promises: Vec<&Promise> = by_scenario.iter().flatten().collect();
     let broken: Vec<_> = promises
         .iter()
@@ -115,14 +113,23 @@ fn assert_most_are_kept(by_scenario: &[Vec<Promise>]) {
         .map(|one| (one.seed, one.what.clone()))
         .collect();
     assert!(are_rare("broken promises", &broken, promises.len(), MAX_SHARE_BROKEN));
+
+    let lengths = promises.iter().filter(|one| one.is_tight.is_some());
+    let cautious = lengths.clone().filter(|one| one.is_tight == Some(false));
+    let cautious = Vec::from_iter(cautious.map(|one| (one.seed, one.what.clone())));
+    assert!(are_rare("too cautious", &cautious, lengths.count(), MAX_SHARE_BROKEN));
+
     // Each scenario can have four. Caution is no way to keep them.
     assert!(2 * promises.len() >= 4 * by_scenario.len(), "only {} promises", promises.len());
 }
 
-struct Promise {
+#[derive(Debug)]
+pub(super) struct Promise {
     seed: u64,
-    what: String,
-    is_kept: bool,
+    pub what: String,
+    pub is_kept: bool,
+    /// For a survived length: whether a fault that is a third longer does harm.
+    is_tight: Option<bool>,
 }
 
 /// A recommendation of `tune`, and the scenario that it is for.
@@ -142,31 +149,59 @@ fn recommendation_for(generated: &Generated) -> Option<Recommendation> {
     };
     let goal =
         GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
-    let output =
-        hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
-    let answer: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    let answer = tune(&generated, goal);
+    if answer["recommendation"].is_null() && !goal.is_empty() {
+        assert_no_timeout_meets(&generated, goal);
+    }
     let recommendation = Recommendation { generated, json: answer["recommendation"].clone() };
     recommendation.json.is_object().then_some(recommendation)
 }
 
+fn tune(generated: &Generated, goal: &[&str]) -> Value {
+    let output =
+        hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
+    serde_json::from_str(&output.stdout).expect(&output.stderr)
+}
+
+/// Reviews a grid of timeouts, without any search.
+fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
+    for other in GRID.iter().filter_map(|keys| generated.changed(&[], keys)) {
+        let review = &tune(&other, &[])["recommendation"];
+        let number = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
+        let is_met = match goal {
+            ["--detect", "12s"] => number(&review["detection"]["high"]) < 12.0,
+            ["--survive", "6s"] => {
+                [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0)
+            }
+            _ => number(&review["false_positives"]["high"]) < HOURS_PER_MONTH,
+        };
+        assert!(!is_met || review["warnings"] != json!([]), "{goal:?} is met by {review}");
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]
 fn try_promises(generated: &Generated) -> Vec<Promise> {
     let Some(recommendation) = recommendation_for(generated) else { return Vec::new() };
-    let promises = recommendation.try_times().into_iter().chain(recommendation.try_rate());
-    let seed = recommendation.generated.seed();
-    promises.map(|(what, is_kept)| Promise { seed, what, is_kept }).collect()
+    let mut promises = recommendation.try_times();
+    promises.extend(recommendation.try_rate());
+    println!("{promises:?}");
+    promises
 }
 
 impl Recommendation {
+    fn promise(&self, what: String, is_kept: bool) -> Promise {
+        Promise { seed: self.generated.seed(), what, is_kept, is_tight: None }
+    }
+
     /// Each promised time in words, and whether plain runs keep it.
-    pub(super) fn try_times(&self) -> Vec<(String, bool)> {
-        let stall = || {
-            self.try_survival("survives_stall_s", "kind = 'pause', scope = 'application', nodes")
-        };
+    pub(super) fn try_times(&self) -> Vec<Promise> {
+        let stall = || self.try_survival(STALL);
         let promises = [
             self.try_detection(),
-            self.json["survives_stall_s"].is_number().then(stall).flatten(),
-            self.try_survival(PAUSE.0, PAUSE.1),
-            self.try_survival(OUTAGE.0, OUTAGE.1),
+            self.json[STALL.0].is_number().then(stall).flatten(),
+            self.try_survival(PAUSE),
+            self.try_survival(OUTAGE),
+            self.try_start(),
         ];
         promises.into_iter().flatten().collect()
     }
@@ -193,7 +228,7 @@ impl Recommendation {
     }
 
     /// The scenario keeps its faults, but its failures are replaced by one that lasts.
-    fn try_detection(&self) -> Option<(String, bool)> {
+    fn try_detection(&self) -> Option<Promise> {
         let promised = self.json["detection"]["high"].as_f64()?;
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
         let kind = if self.has_fault("hang") { "hang" } else { "crash" };
@@ -214,10 +249,10 @@ impl Recommendation {
         let found = Bounds::from(Some(Estimates::of(&runs).get(Metric::DetectionP99)?));
         let what = format!("detection within {promised} s, but {found:?}");
         assert!(found.low <= (1.0 + TIME_TOLERANCE) * promised, "{what}");
-        Some((what, found.low <= promised))
+        Some(self.promise(what, found.low <= promised))
     }
 
-    fn try_survival(&self, name: &str, fault: &str) -> Option<(String, bool)> {
+    fn try_survival(&self, (name, fault): (&str, &str)) -> Option<Promise> {
         let promised =
             Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
         let harmful_share = |length| self.worst_share(fault, length, TRIALS);
@@ -228,7 +263,41 @@ impl Recommendation {
                 || harmful_share((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE,
             "{what}"
         );
-        Some((what, share <= HARMLESS_SHARE))
+        assert!(
+            share <= HARMLESS_SHARE
+                || self.worst_share(fault, promised, TRIALS_FOR_RARE_HARM) <= HARMLESS_BY_CHANCE,
+            "beyond chance: {what}"
+        );
+
+        // Mostly a few trials show the harm. A stall may only have been assumed to matter.
+        let is_tight = (self.json[name].is_number() && name != STALL.0).then(|| {
+            [TRIALS / 10, TRIALS, TRIALS_FOR_RARE_HARM].into_iter().any(|trials| {
+                self.worst_share(fault, promised / SHARE_OF_TRUE_LENGTH, trials) > 0.0
+            })
+        });
+        Some(Promise { is_tight, ..self.promise(what, share <= HARMLESS_SHARE) })
+    }
+
+    /// A node that needs the promised time to start is not killed again.
+    fn try_start(&self) -> Option<Promise> {
+        let promised = self.json["survives_start_s"].as_f64().filter(|length| *length > 0.0)?;
+        let alone = self.generated.without_faults(|_| true).without_loss();
+        let timeout = self.json["detection"]["value"].as_f64()?;
+        let crash = format!("kind = 'crash', nodes = 'random:1', for = '{:.3}s'", 2.0 * timeout);
+        let keys = self.with_fault(&crash, 2.0 * (timeout + promised));
+        let looping_share = |startup: f64| {
+            let scenario =
+                self.scenario(&alone, &format!("{keys}\ncluster.startup = '{startup:.4}s'"))?;
+            let loops = |run: &&RunRecord| run.outcome.restarts.unwrap_or_default().repeated > 0;
+            Some(
+                simulate(&scenario, TRIALS).iter().filter(loops).count() as f64 / f64::from(TRIALS),
+            )
+        };
+
+        let share = looping_share(promised)?;
+        let what = format!("survives_start_s = {promised}, but a share of {share} loops");
+        let is_tight = looping_share(promised / SHARE_OF_TRUE_LENGTH).map(|share| share > 0.0);
+        Some(Promise { is_tight, ..self.promise(what, share <= HARMLESS_SHARE) })
     }
 
     /// The share of the trials with harm, for the worst role.
@@ -268,9 +337,9 @@ impl Recommendation {
         Some((with - without) / f64::from(trials))
     }
 
-    fn try_rate(&self) -> Option<(String, bool)> {
+    fn try_rate(&self) -> Option<Promise> {
         let rate = &self.json["false_positives"];
-        let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
+        let seconds = 3600.0 * if rate["unit"] == "per hour" { 1.0 } else { HOURS_PER_MONTH };
         let promised = rate["high"].as_f64()?
             + seconds * beyond_reach(self.json["no_coincidence_in_s"].as_f64());
         let counted = count_false_positives(
@@ -281,7 +350,7 @@ impl Recommendation {
         .times(seconds);
         let what = format!("at most {promised} false positives, but {counted:?}");
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
-        Some((what, counted.low <= promised))
+        Some(self.promise(what, counted.low <= promised))
     }
 }
 
