@@ -368,7 +368,7 @@ const GOALS: [(&str, u32, [Goals; 4]); 10] = [
     ("haproxy", 10, [(10.0, 1.0), (20.0, 1.0), (30.0, 2.0), (60.0, 3.0)]),
     ("redis-sentinel", 6, [(5.0, 1.0), (15.0, 1.0), (30.0, 1.0), (60.0, 2.0)]),
     ("etcd-raft", 5, [(5.0, 2.0), (20.0, 2.0), (30.0, 3.0), (60.0, 5.0)]),
-    ("akka-cluster", 10, [(20.0, 2.0), (45.0, 1.0), (90.0, 1.0), (120.0, 20.0)]),
+    ("akka-cluster", 10, [(20.0, 2.0), (45.0, 3.0), (90.0, 1.0), (120.0, 20.0)]),
     ("cassandra", 6, [(20.0, 1.0), (30.0, 1.0), (45.0, 1.0), (60.0, 10.0)]),
     ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 60.0)]),
 ];
@@ -396,6 +396,17 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
 #[ignore = "long: run by .ci/all"]
 fn akka_gets_a_recommendation_in_zone() {
     check_row("akka-cluster", "zone");
+}
+
+/// A node that wakes from a long host update declares all nine others dead.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn akka_cannot_detect_within_45_seconds_with_one_false_positive_a_month_in_zone() {
+    let (months, month_s) = (300.0, 1500.0);
+    let zone = compressed(built_in::find_conditions("zone").expect("conditions").text, month_s);
+    let slowest = ["cluster.nodes=10", "acceptable-heartbeat-pause=43.5s"].map(str::to_owned);
+    let counted = false_positives("akka-cluster", &zone, &slowest, months / 10.0 * month_s);
+    assert!(counted.low > months, "{counted:?}");
 }
 
 #[test]
