@@ -250,8 +250,8 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
         ),
         (
             "kubernetes-eviction --nodes 6 --survive 10m",
-            "tolerationSeconds=750",
-            "tolerationSeconds: 750",
+            "tolerationSeconds=700",
+            "tolerationSeconds: 700",
         ),
         (
             "consul-check --nodes 3 --survive 25s",
