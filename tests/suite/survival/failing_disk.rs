@@ -178,7 +178,13 @@ fn a_command_that_fails_at_any_operation_leaves_complete_results_or_none() {
         ("run", run, &[], "run small.toml --traffic --out out", "out"),
         ("run-again", run, other_run, "run small.toml --traffic --out out --replace", "out"),
         ("compare", run, &[], "compare small.toml small.toml --out out", "out"),
-        ("tune", run, &[], "tune small.toml --detect mean<9s --out out", "out"),
+        (
+            "tune",
+            run,
+            &[],
+            "tune small.toml --set network.loss=0 --detect mean<9s --out out",
+            "out",
+        ),
         ("report", run, other_run, "report out -o report.html", "report.html"),
         ("trace", run, &[], "run small.toml --trace trace.json", "trace.json"),
     ] {
