@@ -253,11 +253,7 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
             "tolerationSeconds=700",
             "tolerationSeconds: 700",
         ),
-        (
-            "consul-check --nodes 3 --survive 25s",
-            "failures_before_critical=2",
-            "failures_before_critical = 2",
-        ),
+        ("consul-check --nodes 3 --survive 25s", "timeout=38s", "timeout = \"38s\""),
         ("haproxy --set option=httpchk --nodes 4 --survive stall=20s", "fall=6", "fall 6"),
         (
             "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
