@@ -255,7 +255,7 @@ impl Recommendation {
     fn try_survival(&self, (name, fault): (&str, &str)) -> Option<Promise> {
         let promised =
             Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
-        let harmful_share = |length| self.worst_share(fault, length, TRIALS);
+        let harmful_share = |length| self.worst_share(fault, length, TRIALS, any_harm);
         let share = harmful_share(promised);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
         assert!(
@@ -265,14 +265,15 @@ impl Recommendation {
         );
         assert!(
             share <= HARMLESS_SHARE
-                || self.worst_share(fault, promised, TRIALS_FOR_RARE_HARM) <= HARMLESS_BY_CHANCE,
+                || self.worst_share(fault, promised, TRIALS_FOR_RARE_HARM, any_harm)
+                    <= HARMLESS_BY_CHANCE,
             "beyond chance: {what}"
         );
 
         // Mostly a few trials show the harm. A stall may only have been assumed to matter.
         let is_tight = (self.json[name].is_number() && name != STALL.0).then(|| {
             [TRIALS / 10, TRIALS, TRIALS_FOR_RARE_HARM].into_iter().any(|trials| {
-                self.worst_share(fault, promised / SHARE_OF_TRUE_LENGTH, trials) > 0.0
+                self.worst_share(fault, promised / SHARE_OF_TRUE_LENGTH, trials, all_harm) > 0.0
             })
         });
         Some(Promise { is_tight, ..self.promise(what, share <= HARMLESS_SHARE) })
@@ -283,8 +284,10 @@ impl Recommendation {
         let promised = self.json["survives_start_s"].as_f64().filter(|length| *length > 0.0)?;
         let alone = self.generated.without_faults(|_| true).without_loss();
         let timeout = self.json["detection"]["value"].as_f64()?;
-        let crash = format!("kind = 'crash', nodes = 'random:1', for = '{:.3}s'", 2.0 * timeout);
-        let keys = self.with_fault(&crash, 2.0 * (timeout + promised));
+        let keys = self.with_fault(
+            "kind = 'crash', nodes = 'random:1'",
+            2.0 * (timeout + promised) + LONG_FAULT,
+        );
         let looping_share = |startup: f64| {
             let scenario =
                 self.scenario(&alone, &format!("{keys}\ncluster.startup = '{startup:.4}s'"))?;
@@ -300,18 +303,20 @@ impl Recommendation {
         Some(Promise { is_tight, ..self.promise(what, share <= HARMLESS_SHARE) })
     }
 
-    /// The share of the trials with harm, for the worst role.
-    fn worst_share(&self, fault: &str, length: f64, trials: u32) -> f64 {
+    /// The harm that the fault adds to a trial, for the worst role.
+    fn worst_share(&self, fault: &str, length: f64, trials: u32, harm: Harm) -> f64 {
         let roles = ["random:1", "leader", "m0", "g0"].into_iter();
         roles
-            .filter_map(|nodes| self.harmful_share(&format!("{fault} = '{nodes}'"), length, trials))
+            .filter_map(|nodes| {
+                self.harmful_share(&format!("{fault} = '{nodes}'"), length, trials, harm)
+            })
             .reduce(f64::max)
             .expect("every cluster has members")
     }
 
     /// The promise is for a single fault, without chance losses. `None` if the cluster has no such
     /// node.
-    fn harmful_share(&self, fault: &str, length: f64, trials: u32) -> Option<f64> {
+    fn harmful_share(&self, fault: &str, length: f64, trials: u32, harm: Harm) -> Option<f64> {
         // A fault that lasts can lose packets by chance, too.
         let is_left_out = |fault: &toml::Value| {
             ["mtbf", "every", "period", "loss"].iter().any(|key| fault.get(key).is_some())
@@ -322,15 +327,7 @@ impl Recommendation {
                 .with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
             Some(simulate(&self.scenario(&alone, &keys)?, trials))
         };
-        let harmed = |runs: &[RunRecord]| {
-            runs.iter()
-                .filter(|run| {
-                    run.outcome.false_positives
-                        + run.outcome.leadership.unwrap_or_default().unnecessary_elections
-                        > 0
-                })
-                .count() as f64
-        };
+        let harmed = |runs: &[RunRecord]| runs.iter().map(harm).sum::<u64>() as f64;
         let with = harmed(&with_length(length)?);
         // Late packets can cause false positives without the fault, too.
         let without = if with > 0.0 { harmed(&with_length(1e-4)?) } else { 0.0 };
@@ -352,6 +349,17 @@ impl Recommendation {
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
         Some(self.promise(what, counted.low <= promised))
     }
+}
+
+type Harm = fn(&RunRecord) -> u64;
+
+/// It shows the harm of a fault even if every run has false positives without it.
+fn all_harm(RunRecord { outcome, .. }: &RunRecord) -> u64 {
+    outcome.false_positives + outcome.leadership.unwrap_or_default().unnecessary_elections
+}
+
+fn any_harm(run: &RunRecord) -> u64 {
+    all_harm(run).min(1)
 }
 
 fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
