@@ -94,6 +94,9 @@ impl<'a> Trials<'a> {
         }
 
         let mut wait = self.unnoticed(fault) + self.scale.cycle + self.reaction;
+        if self.is_blind(fault, members, by, wait)? {
+            return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
+        }
         if self.has_stale_news(LONGER_WAIT * wait, &recurring)? {
             wait *= LONGER_WAIT;
             self.warmup += wait;
@@ -101,14 +104,13 @@ impl<'a> Trials<'a> {
 
         let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
         loop {
-            let times = self.detection_times(fault, members, by, &recurring, wait)?;
+            let run = self.next_run(LONGER_WAIT * wait, &recurring);
+            let times = self.detection_times(run, fault, members, by, wait)?;
             count += self.at_once(members);
             undetected += times.iter().filter(|time| time.is_infinite()).count();
-            let ends_batch = count % batch < self.at_once(members);
             runs.extend((!times.is_empty()).then_some(times));
 
-            let is_blind = undetected == count && count >= ENOUGH_RUNS;
-            if ends_batch || is_blind {
+            if count % batch < self.at_once(members) {
                 let time = statistic_of(&runs, statistic);
                 let is_open = time.value.is_finite() && time.high.is_infinite()
                     || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
@@ -117,6 +119,25 @@ impl<'a> Trials<'a> {
                 }
             }
         }
+    }
+
+    /// Whether the check cannot see a fault. In other runs, a false positive could pass for a
+    /// detection.
+    fn is_blind(
+        &mut self,
+        fault: NodeFault,
+        members: &Role,
+        by: DetectedBy,
+        wait: f64,
+    ) -> Result<bool, Error> {
+        for _ in 0..ENOUGH_RUNS.div_ceil(self.at_once(members)) {
+            let run = self.quiet_run();
+            if self.detection_times(run, fault, members, by, wait)?.into_iter().any(f64::is_finite)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Whether nodes often pass on that a verdict was wrong. TCP can deliver such news minutes
@@ -132,14 +153,13 @@ impl<'a> Trials<'a> {
     /// The detection times in one run. They are infinite if there is no verdict.
     fn detection_times(
         &mut self,
+        mut run: Run<'a>,
         fault: NodeFault,
         members: &Role,
         by: DetectedBy,
-        recurring: &[FaultConfig],
         wait: f64,
     ) -> Result<Vec<f64>, Error> {
         let longest = LONGER_WAIT * wait;
-        let mut run = self.next_run(longest, recurring);
         self.add_faults(&mut run, fault, members, 2.0 * longest, self.at_once(members));
 
         let mut times = Vec::new();
@@ -260,7 +280,7 @@ impl<'a> Trials<'a> {
         Ok(false)
     }
 
-    /// Whether one run with some of these faults does harm. No packet is lost by chance in it.
+    /// Whether one run with some of these faults does harm.
     fn is_harmed(
         &mut self,
         fault: NodeFault,
@@ -268,8 +288,7 @@ impl<'a> Trials<'a> {
         length: f64,
         count: usize,
     ) -> Result<bool, Error> {
-        let mut run = self.next_run(0.0, &[]);
-        run.network = run.network.without_loss();
+        let mut run = self.quiet_run();
 
         let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
             self.add_faults(&mut run, fault, role, self.reaction, count);

@@ -127,6 +127,14 @@ impl<'a> Trials<'a> {
         run
     }
 
+    /// A run without recurring faults, in which no packet is lost by chance.
+    pub(super) fn quiet_run(&mut self) -> Run<'a> {
+        let mut run = self.next_run(0.0, &[]);
+        run.network = run.network.without_loss();
+        run.planned.retain(|(_, event)| !event.begins_chance_loss());
+        run
+    }
+
     /// Adds a fault to a run, which then lasts until the cluster has got over it.
     pub(super) fn inject(&self, run: &mut Run<'_>, injection: Injection) {
         // TCP doubles its timeouts, so it can wait as long again as packets were lost.

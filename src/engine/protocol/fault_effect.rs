@@ -29,6 +29,11 @@ pub(crate) enum FaultEvent {
 }
 
 impl FaultEvent {
+    /// Whether links begin to lose some of their packets, but not all.
+    pub(crate) fn begins_chance_loss(&self) -> bool {
+        matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. } if links.loss > 0.0 && links.loss < 1.0)
+    }
+
     pub(crate) fn fault_id(&self) -> u64 {
         let (FaultEvent::Begin { fault_id, .. } | FaultEvent::End { fault_id }) = self;
         *fault_id
