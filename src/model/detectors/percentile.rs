@@ -166,7 +166,8 @@ impl DetectorFacts for Percentile {
             libm::log(limit.seconds() / self.timeout.seconds()) / libm::log(factor)
         };
         let steps = steps(self.min, 1.0 - LOWER_BY).max(steps(self.max, 1.0 + RAISE_BY));
-        self.window + self.hold.scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
+        // After the hold, a change may have to wait for a window with enough slow messages.
+        (self.window + self.hold).scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
     }
 
     /// Known in advance only if the timeout cannot change.

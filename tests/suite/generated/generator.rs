@@ -491,7 +491,11 @@ impl Generated {
         let is_slow = self.text().contains("percentile")
             && (has_default("hold") || has_default("window"))
             || self.text().contains("first_estimate") && has_default("window");
-        let (warmup, duration) = if is_slow { ("25m", "1h") } else { ("150s", "20m") };
+        let (warmup, duration) = match self.text().contains("percentile") {
+            _ if is_slow => ("25m", "1h"),
+            true => ("200s", "20m"),
+            false => ("150s", "20m"),
+        };
         let keys = format!(
             "seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'",
             self.seed() + OTHER_SEEDS
