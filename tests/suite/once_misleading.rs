@@ -60,6 +60,13 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "a start of 5",
     ),
+    // The first of five probes can come at once.
+    (
+        "",
+        "tune kubernetes-liveness --nodes 5 --set periodSeconds=5 --set failureThreshold=5",
+        0,
+        "a start of 20 s",
+    ),
     ("", "tune restart-loop", 1, "restarts loop"),
     ("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected"),
     (

@@ -49,6 +49,10 @@ impl Trials<'_> {
             let whole_periods = (length / period).ceil() * period;
             let mut run = self.next_run(whole_periods, &faults);
             leave_out_harmful(&mut run, &by_fault, self.scenario.cluster());
+            if let Some(restart) = &mut run.restart {
+                // In the long term, somebody replaces a fenced node.
+                restart.takes = restart.takes.min(Span::from_seconds(self.reaction));
+            }
             let outcome = self.simulate(&run)?.outcome;
             runs.push((outcome.false_positives, whole_periods));
 

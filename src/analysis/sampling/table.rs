@@ -271,7 +271,9 @@ impl<'a> Trials<'a> {
 
     /// Whether any of the trials of this length does harm.
     fn does_harm(&mut self, fault: NodeFault, role: &Role, length: f64) -> Result<bool, Error> {
-        let at_once = self.at_once(role);
+        // All starts of a run have the same phase.
+        let at_once =
+            if fault == NodeFault::Start && length > 0.0 { 1 } else { self.at_once(role) };
         for _ in 0..self.effort.trials.div_ceil(at_once) {
             if self.is_harmed(fault, role, length, at_once)? {
                 return Ok(true);
@@ -295,6 +297,12 @@ impl<'a> Trials<'a> {
             let length = length * self.timer_factor(&mut run);
             run.startup = Span::from_seconds(length);
             run.measured.end += length;
+            if let Some(restart) = &mut run.restart {
+                // A fixed time after a verdict, every start would begin in the same phase of the
+                // checks.
+                restart.after =
+                    restart.after + Span::from_seconds(run.random.fraction() * self.scale.cycle);
+            }
             |outcome| outcome.restarts.unwrap_or_default().repeated
         } else {
             self.add_faults(&mut run, fault, role, length, count);

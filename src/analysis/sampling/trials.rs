@@ -12,7 +12,7 @@ use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
-use crate::engine::simulation::{EngineOutput, RunSetup};
+use crate::engine::simulation::{EngineOutput, RestartPolicy, RunSetup};
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::scenario::{Scenario, TimeScale};
 
@@ -49,6 +49,7 @@ pub(super) struct Run<'a> {
     pub measured: Range<f64>,
     pub network: Network<'a>,
     pub startup: Span,
+    pub restart: Option<RestartPolicy>,
     /// What the faults of the scenario do in it.
     pub planned: Vec<(Time, FaultEvent)>,
     pub injected: Vec<Injection>,
@@ -119,6 +120,7 @@ impl<'a> Trials<'a> {
             measured: start..start + length,
             network: self.scenario.network.to_network(),
             startup: self.scenario.members.startup,
+            restart: self.scenario.restart_policy(),
             planned: Vec::new(),
             injected: Vec::new(),
         };
@@ -183,7 +185,7 @@ impl<'a> Trials<'a> {
             counts_by_second: false,
             event_filter: None,
             keeps_history: true,
-            restart: scenario.restart_policy(),
+            restart: run.restart.clone(),
             startup: run.startup,
             load: scenario.load(),
         };

@@ -89,6 +89,13 @@ fn swim_keeps_the_promises_with_a_short_outage() {
     assert!(!check_promises([256])[0].is_empty());
 }
 
+/// In the first, fencing removes nodes for good. In the second, the check cannot see a hang.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn frequent_false_positives_neither_lower_the_rate_nor_pass_for_a_detection() {
+    assert!(check_promises([81, 102]).iter().all(|promises| !promises.is_empty()));
+}
+
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
@@ -305,7 +312,7 @@ impl Recommendation {
 
     /// The harm that the fault adds to a trial, for the worst role.
     fn worst_share(&self, fault: &str, length: f64, trials: u32, harm: Harm) -> f64 {
-        let roles = ["random:1", "leader", "m0", "g0"].into_iter();
+        let roles = ["random:1", "leader", "m0", "g0", "c-east-0", "c-0-0"].into_iter();
         roles
             .filter_map(|nodes| {
                 self.harmful_share(&format!("{fault} = '{nodes}'"), length, trials, harm)
