@@ -37,7 +37,7 @@ pub(crate) struct Effort {
     /// The share of a rate by which the ends of its interval should differ from it.
     precision: f64,
     /// The heartbeats of the long runs, and those of the trials that refine a rate.
-    heartbeats: f64,
+    pub heartbeats: f64,
 }
 
 impl Effort {

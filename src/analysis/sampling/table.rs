@@ -143,10 +143,9 @@ impl<'a> Trials<'a> {
     /// Whether nodes often pass on that a verdict was wrong. TCP can deliver such news minutes
     /// later, and so revive a node that has died since.
     fn has_stale_news(&mut self, length: f64, recurring: &[FaultConfig]) -> Result<bool, Error> {
-        let (run, topology) =
-            (self.next_run(length, recurring), self.scenario.topology_properties());
+        let run = self.next_run(length, recurring);
         Ok(self.scenario.network.has_tcp()
-            && (topology.relays_opinions || topology.relays_heartbeats)
+            && self.scenario.topology_properties().relays_heartbeats
             && self.simulate(&run)?.outcome.false_positives > 0)
     }
 
@@ -192,20 +191,17 @@ impl<'a> Trials<'a> {
             (self.unnoticed(fault) + self.longest_fault()).max(known.start)
         };
         let mut length = if known.end.is_finite() { shorter(longest) } else { longest };
+        let shortest = known.start.max(TIMER_ERROR * self.scale.gap);
         for role in self.roles(fault) {
-            let mut harmful = self.first_harmful_length(fault, &role, length)?;
-            if harmful.is_none() && length < longest {
-                harmful = self.does_harm(fault, &role, length)?.then_some(length);
+            length = self.first_harmful_length(fault, &role, length)?.map_or(length, shorter);
+            while (shortest..longest).contains(&length) && self.does_harm(fault, &role, length)? {
+                length = shorter(length);
             }
-            while let Some(too_long) = harmful {
-                length = shorter(too_long);
-                if length <= known.start.max(TIMER_ERROR * self.scale.gap) {
-                    return Ok(known.start);
-                }
-                harmful = self.does_harm(fault, &role, length)?.then_some(length);
+            if length < shortest {
+                return Ok(known.start);
             }
         }
-        Ok(if length < longest { length.max(known.start) } else { f64::INFINITY })
+        Ok(if length < longest { length } else { f64::INFINITY })
     }
 
     /// Whether no fault up to this length does harm at a node of any role.
@@ -237,9 +233,6 @@ impl<'a> Trials<'a> {
                     harmed += usize::from(self.is_harmed(fault, &role, length, 1)?);
                 }
                 worst = worst.max(harmed);
-                if worst == self.effort.trials {
-                    break;
-                }
             }
 
             points.push([length, worst as f64 / self.effort.trials as f64]);
@@ -294,14 +287,13 @@ impl<'a> Trials<'a> {
 
         let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
             self.add_faults(&mut run, fault, role, self.reaction, count);
-            let length = length * self.timer_factor(&mut run);
+            let length = length * self.timer_factor();
             run.startup = Span::from_seconds(length);
             run.measured.end += length;
             if let Some(restart) = &mut run.restart {
                 // A fixed time after a verdict, every start would begin in the same phase of the
                 // checks.
-                restart.after =
-                    restart.after + Span::from_seconds(run.random.fraction() * self.scale.cycle);
+                restart.after += Span::from_seconds(run.random.fraction() * self.scale.cycle);
             }
             |outcome| outcome.restarts.unwrap_or_default().repeated
         } else {
@@ -323,7 +315,7 @@ impl<'a> Trials<'a> {
         length: f64,
         count: usize,
     ) {
-        run.network.retransmission_factor = self.timer_factor(run);
+        run.network.retransmission_factor = self.timer_factor();
         let first = run.random.below(role.len() as u32) as usize;
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()][0];
@@ -339,9 +331,9 @@ impl<'a> Trials<'a> {
 
     /// For what all trials of a run share. A large cluster has few runs, so they take turns with
     /// the extremes.
-    fn timer_factor(&self, run: &mut Run<'_>) -> f64 {
-        let errors = [1.0, -1.0, 2.0 * run.random.fraction() - 1.0];
-        1.0 + TIMER_ERROR * errors[self.runs as usize % errors.len()]
+    fn timer_factor(&self) -> f64 {
+        let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
+        1.0 + errors[self.runs as usize % errors.len()]
     }
 
     /// The roles that can have a fault. Without an action, nothing interrupts a start.
@@ -388,17 +380,19 @@ fn detection_time(
     // Only crashes have records.
     let history = output.history.as_ref()?;
     let node = match target {
-        FaultTarget::Node(node) => Some(node),
-        _ => history
-            .nodes()
-            .find(|(_, periods)| {
-                periods
-                    .iter()
-                    .any(|(status, period)| *status != Status::MarkedDown && period.start == start)
-            })
-            .map(|(node, _)| node),
+        FaultTarget::Node(node) => node,
+        _ => {
+            history
+                .nodes()
+                .find(|(_, periods)| {
+                    periods.iter().any(|(status, period)| {
+                        *status != Status::MarkedDown && period.start == start
+                    })
+                })?
+                .0
+        }
     };
-    let verdict = history.marked_down(node?).find(|period| period.end > start);
+    let verdict = history.marked_down(node).find(|period| period.end > start);
     seconds(verdict.map(|verdict| verdict.start.max(start) - start))
 }
 

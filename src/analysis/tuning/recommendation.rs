@@ -108,7 +108,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
         let (full_margin, mut proposals) = (self.reviewer.goals.margin, Vec::<Proposal>::new());
         for rivals in self.lines(settings) {
             // More margin is no reason to change something else than the timeout and the interval.
-            if !settings.varies_timeout(&rivals[0]) {
+            if rivals[0].axis.key != settings.timeouts.key {
                 let usual = Vec::from_iter(proposals.extract_if(.., |one| one.margin > 0.0));
                 if let Some(found) = self.first_confirmed(usual)? {
                     return Ok(Some(found));
@@ -174,7 +174,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
         if self.limit.is_some() {
             others.retain(|line| !self.settings_along(settings, line).is_empty());
             for interval in intervals {
-                groups.extend(others.iter().map(|line| vec![line.with_interval(interval)]));
+                groups.extend(others.iter().map(|line| vec![Line { interval, ..line.clone() }]));
             }
         } else {
             groups[1].extend(others);
@@ -199,11 +199,11 @@ impl<S: Steps> Recommender<'_, '_, S> {
 
         // A parameter that changes no timeout can still be a deadline that a fault must not miss.
         let is_too_slow = self.limit.is_some_and(|limit| self.current.detection.high > limit);
-        if has_same_wait(&all) && (survival.is_none() || is_too_slow) && !line.is_chosen() {
+        if has_same_wait(&all) && (survival.is_none() || is_too_slow) && !line.axis.is_chosen {
             all.clear();
         }
         // Without a goal for speed, there is no reason to shorten anything.
-        if self.limit.is_none() && !line.is_chosen() {
+        if self.limit.is_none() && !line.axis.is_chosen {
             let shortest =
                 self.current.setting.wait().min(detection.map_or(f64::INFINITY, Span::seconds));
             all.retain(|one| one.is_round && one.wait() >= shortest);

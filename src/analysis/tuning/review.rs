@@ -95,15 +95,15 @@ enum Cell {
     Detection(NodeFault),
     Survives(NodeFault, Span),
     Survived(NodeFault),
-    Rate { is_full: bool },
+    Rate,
 }
 
-/// Has cells simulated, and remembers them by their setting and their number of trials.
+/// Has cells simulated, and remembers them by their setting and their effort.
 pub(crate) struct Reviewer<'a, S> {
     pub(super) settings: &'a Settings,
     pub(super) goals: Goals,
     steps: &'a mut S,
-    cells: BTreeMap<(Vec<String>, usize, Cell), Box<dyn Any>>,
+    cells: BTreeMap<(Vec<String>, u64, Cell), Box<dyn Any>>,
 }
 
 impl<'a, S: Steps> Reviewer<'a, S> {
@@ -271,9 +271,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
 
     fn rate(&mut self, setting: &Setting, effort: Effort) -> Result<LongTermRate, Error> {
         let limit = self.rate_limit();
-        self.cell(setting, effort, Cell::Rate { is_full: effort == Effort::FULL }, |trials| {
-            trials.rate(limit)
-        })
+        self.cell(setting, effort, Cell::Rate, |trials| trials.rate(limit))
     }
 
     /// The false positives per second that the goal allows.
@@ -292,7 +290,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     where
         T: Clone + Serialize + DeserializeOwned + 'static,
     {
-        let key = (setting.assignments.clone(), effort.trials, cell);
+        let key = (setting.assignments.clone(), effort.heartbeats as u64, cell);
         if let Some(known) = self.cells.get(&key).and_then(|known| known.downcast_ref::<T>()) {
             return Ok(known.clone());
         }

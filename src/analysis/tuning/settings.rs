@@ -38,7 +38,7 @@ pub(crate) struct Settings {
     cluster: Document,
     files: InputFiles,
     pub(super) intervals: Axis,
-    timeouts: Axis,
+    pub(super) timeouts: Axis,
     /// The keys and parameters that must not change.
     kept: Vec<String>,
 }
@@ -46,25 +46,17 @@ pub(crate) struct Settings {
 /// Settings that differ in one value.
 #[derive(Clone)]
 pub(super) struct Line {
-    axis: Axis,
+    pub axis: Axis,
     /// `None` keeps the interval.
-    interval: Option<f64>,
+    pub interval: Option<f64>,
     /// Further changes that all of them have.
-    fixed: Vec<String>,
+    pub fixed: Vec<String>,
 }
 
 impl Line {
     /// A single setting.
     pub(super) fn only(fixed: Vec<String>) -> Line {
         Line { axis: Axis::default(), interval: None, fixed }
-    }
-
-    pub(super) fn with_interval(&self, interval: Option<f64>) -> Line {
-        Line { interval, ..self.clone() }
-    }
-
-    pub(super) fn is_chosen(&self) -> bool {
-        self.axis.is_chosen
     }
 }
 
@@ -239,10 +231,6 @@ impl Settings {
         Line { axis: self.timeouts.clone(), interval, fixed: fixed.to_vec() }
     }
 
-    pub(super) fn varies_timeout(&self, line: &Line) -> bool {
-        line.axis.key == self.timeouts.key
-    }
-
     pub(super) fn interval_line(&self, fixed: &[String]) -> Line {
         let axis = if self.timeouts.is_chosen { Axis::default() } else { self.intervals.clone() };
         Line { axis, ..Line::only(fixed.to_vec()) }
@@ -329,7 +317,7 @@ impl Settings {
             let Ok(setting) = self.setting(line, value) else { continue };
             let new = setting.scenario.time_scale();
             let seconds = line.axis.unit.and(value).unwrap_or_default();
-            if !line.is_chosen()
+            if !line.axis.is_chosen
                 && seconds.max(new.longest_timeout).max(new.recovery - scale.recovery) > longest
             {
                 break;
