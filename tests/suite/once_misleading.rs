@@ -67,6 +67,15 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "a start of 20 s",
     ),
+    // A closed port fails a TCP check, and fails every check without its timeout.
+    (
+        "",
+        "tune kubernetes-liveness --nodes 3 --set probe=tcpSocket --survive start=90s",
+        0,
+        "Use startupProbe.failureThreshold=",
+    ),
+    ("", "tune docker-healthcheck --nodes 1 --survive start=150s", 0, "Use start_period="),
+    ("", "run kubernetes-liveness --nodes 5 --set cluster.startup=33s", 0, "A restart loop"),
     ("", "tune restart-loop", 1, "restarts loop"),
     ("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected"),
     (

@@ -14,6 +14,10 @@ impl Scorer {
     pub(super) fn add_verdict(&mut self, node: NodeId) {
         if self.outcome.restarts.is_some() && !self.absent.contains(&node) {
             self.new_verdicts.push(node);
+            if self.starting.contains(&node) {
+                // The start may be over when the node is killed, but it is still the reason.
+                self.too_slow.insert(node);
+            }
         }
     }
 

@@ -340,8 +340,16 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let node_state = &state.node_states[in_flight.to.as_usize()];
         let needs_process =
             state.properties.host_message != Some(T::message_kind(&in_flight.message));
-        if node_state.has(NodeFlag::Down) {
-            let refuses_connections = node_state.has(NodeFlag::RefusesConnections);
+        // An application only opens its port when it has started.
+        let is_closed = state.setup.network.connections.is_per_request
+            && (!needs_process || state.needs_application(&in_flight.message))
+            && node_state.is_up()
+            && state
+                .faults
+                .by_id
+                .contains_key(&FaultId::Startup(state.node_order.node_at(in_flight.to)));
+        if node_state.has(NodeFlag::Down) || is_closed {
+            let refuses_connections = node_state.has(NodeFlag::RefusesConnections) || is_closed;
             state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
             state.lose_message(&in_flight);
             if refuses_connections {
