@@ -89,6 +89,11 @@ pub(super) fn rate_sentence(scenario: &Scenario, rate: &LongTermRate) -> String 
 /// `a false positive about once in 3 days in a cloud zone`. If it may be far too low, it says why.
 pub(super) fn rate_clause(scenario: &Scenario, rate: &LongTermRate) -> String {
     let how_often = RateBasis::of(scenario).how_often(rate.in_days(1.0));
+    if matches!(rate.source, RateSource::Counted) {
+        // The conditions alone cause another rate, so they must not get the blame.
+        return format!("a false positive {how_often} in these runs");
+    }
+
     let is_beyond_reach =
         rate.no_coincidence_in_s.is_some_and(|seconds| seconds * rate.per_s.value < 1.0);
     format!(

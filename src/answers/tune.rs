@@ -265,11 +265,7 @@ impl TuningReport<'_> {
         warnings
             .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
 
-        let is_about_detection = goals.count() == 0 || goals.detection.is_some();
-        if *meets_goals
-            && is_about_detection
-            && chosen.detections[&NodeFault::Pause].undetected == 1.0
-        {
+        if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
             warnings.push("This check cannot see a frozen process.".to_owned());
         }
         if goals.survival.is_some_and(|goal| goal.fault == Some(NodeFault::Stall)) {

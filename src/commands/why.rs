@@ -148,8 +148,8 @@ impl Subject {
             Subject::Crash(number) => crash(number)
                 .ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run)),
             Subject::First => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
-                let help = "the columns `wrong_opinions` and `crashes` of runs.csv show which runs \
-                    have any";
+                let help = "try a longer run with --set duration=1d; with --out, hbsim run lists \
+                    the runs that have any in runs.csv";
                 Error::invalid(format!("run {run} has no wrong opinions and no crashes"))
                     .with_help(help)
             }),

@@ -76,6 +76,14 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
     ),
     ("", "tune docker-healthcheck --nodes 1 --survive start=150s", 0, "Use start_period="),
     ("", "run kubernetes-liveness --nodes 5 --set cluster.startup=33s", 0, "A restart loop"),
+    ("", "tune haproxy --nodes 4 --survive pause=30s", 0, "cannot see a frozen process"),
+    // The preset crashes the leader every 10 s.
+    (
+        "",
+        "run etcd-raft --nodes 3 --in zone --set election-timeout=3600",
+        0,
+        "an hour in these runs",
+    ),
     ("", "tune restart-loop", 1, "restarts loop"),
     ("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected"),
     (
