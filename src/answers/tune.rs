@@ -156,6 +156,9 @@ impl TuningReport<'_> {
 
         let detection = match review.detection.value {
             f64::INFINITY => "Some failures are never detected".to_owned(),
+            time if review.detection.high.is_infinite() => {
+                format!("A failed node is detected after {} or later (p99)", short_duration(time))
+            }
             time => format!("A failed node is detected within {} (p99)", short_duration(time)),
         };
         let rate = review.rate.as_ref().map_or(String::new(), |rate| {

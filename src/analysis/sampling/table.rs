@@ -15,7 +15,6 @@ use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::FaultTarget;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::simulation::EngineOutput;
-use crate::model::faults::FaultConfig;
 use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
 
 /// Real timers are off by up to this share. Linux sent a retransmission 1.1 % late, and that
@@ -97,7 +96,14 @@ impl<'a> Trials<'a> {
         if self.is_blind(fault, members, by, wait)? {
             return Ok(Detection { time: Bounds::from(None), undetected: 1.0 });
         }
-        if self.has_stale_news(LONGER_WAIT * wait, &recurring)? {
+
+        // Nodes may often pass on that a verdict was wrong. TCP can deliver such news minutes
+        // later, and so revive a node that has died since.
+        let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
+        let has_stale_news = self.scenario.network.has_tcp()
+            && self.scenario.topology_properties().relays_heartbeats
+            && self.simulate(&pilot)?.outcome.false_positives > 0;
+        if has_stale_news {
             wait *= LONGER_WAIT;
             self.warmup += wait;
         }
@@ -111,10 +117,14 @@ impl<'a> Trials<'a> {
             runs.extend((!times.is_empty()).then_some(times));
 
             if count % batch < self.at_once(members) {
-                let time = statistic_of(&runs, statistic);
+                let mut time = statistic_of(&runs, statistic);
                 let is_open = time.value.is_finite() && time.high.is_infinite()
                     || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
                 if !is_open || is_rough || count >= MOST_EFFORT as usize * batch {
+                    if has_stale_news && time.value > wait / 2.0 {
+                        // Longer runs would show even later revivals.
+                        time.high = f64::INFINITY;
+                    }
                     return Ok(Detection { time, undetected: undetected as f64 / count as f64 });
                 }
             }
@@ -138,15 +148,6 @@ impl<'a> Trials<'a> {
             }
         }
         Ok(true)
-    }
-
-    /// Whether nodes often pass on that a verdict was wrong. TCP can deliver such news minutes
-    /// later, and so revive a node that has died since.
-    fn has_stale_news(&mut self, length: f64, recurring: &[FaultConfig]) -> Result<bool, Error> {
-        let run = self.next_run(length, recurring);
-        Ok(self.scenario.network.has_tcp()
-            && self.scenario.topology_properties().relays_heartbeats
-            && self.simulate(&run)?.outcome.false_positives > 0)
     }
 
     /// The detection times in one run. They are infinite if there is no verdict.
