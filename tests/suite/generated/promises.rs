@@ -62,8 +62,8 @@ const MAX_SHARE_BROKEN: f64 = 0.05;
 const TIME_TOLERANCE: f64 = 0.1;
 const FAR_TOO_LOW: f64 = 3.0;
 
-/// Scenarios of SWIM over TCP whose promises were far off. Each has a test of its own.
-const ONCE_FAILED: [u64; 3] = [56, 96, 256];
+/// Scenarios whose answers were far off. They have tests of their own.
+const ONCE_FAILED: [u64; 9] = [56, 81, 96, 102, 178, 183, 189, 220, 256];
 
 #[test]
 #[ignore = "long: run by .ci/all"]
@@ -87,6 +87,30 @@ fn swim_keeps_the_promises_with_a_lossy_link() {
 #[ignore = "long: run by .ci/all"]
 fn swim_keeps_the_promises_with_a_short_outage() {
     assert!(!check_promises([256])[0].is_empty());
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_fixed_election_timeout_gets_a_range() {
+    assert!(!check_promises([178])[0].is_empty());
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_learning_detector_keeps_the_promises_with_a_drifting_clock() {
+    assert!(!check_promises([183])[0].is_empty());
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_lease_keeps_the_promised_rate_with_a_limit_on_verdicts() {
+    assert!(!check_promises([189])[0].is_empty());
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn leaves_keep_the_promised_detection_with_a_limit_on_verdicts() {
+    assert!(!check_promises([220])[0].is_empty());
 }
 
 /// In the first, fencing removes nodes for good. In the second, the check cannot see a hang.
