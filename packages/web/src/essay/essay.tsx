@@ -1,7 +1,7 @@
 // The essay, or one of its figures as a slide. The text is plain HTML, which the build has put into the page.
 
 import { render } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type LinkProps, writeLink } from "../link";
 import { useTitle } from "../parts/screen";
 import { type Figure, valuesOf } from "./figure";
@@ -70,7 +70,8 @@ function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
     const name = FIGURES[position + step]?.name;
     return name && writeLink({ screen: "learn", figure: name, seed, embed });
   };
-  useEffect(() => {
+  // A later effect would miss a key that is pressed as soon as the slide appears.
+  useLayoutEffect(() => {
     const turn = (event: KeyboardEvent) => {
       // Controls need the arrows themselves, and the browser uses them with Alt.
       const isTaken = event.key.startsWith("Arrow") && event.target instanceof HTMLInputElement;
