@@ -16,7 +16,7 @@ import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
 import { TradeOff } from "./trade-off";
 
 const NETWORKS = {
-  "": "usual, without a rate",
+  "": "usual",
   rack: "rack: one rack",
   zone: "zone: a cloud zone",
   busy: "busy: crowded machines",
