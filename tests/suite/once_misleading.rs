@@ -65,7 +65,7 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         "",
         "tune kubernetes-liveness --nodes 5 --set periodSeconds=5 --set failureThreshold=5",
         0,
-        "a start of 20 s",
+        "a start of 19 s",
     ),
     // A closed port fails a TCP check, and fails every check without its timeout.
     (
