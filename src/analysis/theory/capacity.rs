@@ -13,7 +13,7 @@ fn load(scenario: &Scenario) -> Option<(f64, f64)> {
     Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
 }
 
-/// Whether it receives more messages than it can process.
+/// Whether its messages leave it no idle time, so that it never works off a backlog.
 pub(crate) fn is_overloaded(scenario: &Scenario) -> bool {
     let interval = scenario.heartbeat_timing().interval.seconds();
     load(scenario).is_some_and(|(messages, per_message)| messages * per_message >= interval)
