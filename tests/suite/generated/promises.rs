@@ -68,7 +68,7 @@ const ONCE_FAILED: [u64; 9] = [56, 81, 96, 102, 178, 183, 189, 220, 256];
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune() {
-    assert_most_are_kept(&check_promises(0..5));
+    assert_most_are_kept(&check_promises(0..20));
 }
 
 #[test]
@@ -124,7 +124,7 @@ fn frequent_false_positives_neither_lower_the_rate_nor_pass_for_a_detection() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
     let by_scenario =
-        check_promises(slice(12, (5..355).filter(|seed| !ONCE_FAILED.contains(seed))));
+        check_promises(slice(12, (20..355).filter(|seed| !ONCE_FAILED.contains(seed))));
     assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
         assert_most_are_kept(&by_scenario);
