@@ -31,7 +31,8 @@ pub(crate) enum FaultEvent {
 impl FaultEvent {
     /// Whether links begin to lose some of their packets, but not all.
     pub(crate) fn begins_chance_loss(&self) -> bool {
-        matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. } if links.loss > 0.0 && links.loss < 1.0)
+        matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. }
+            if links.loss > 0.0 && links.loss < 1.0)
     }
 
     pub(crate) fn fault_id(&self) -> u64 {
