@@ -7,6 +7,7 @@ use super::Scenario;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::HeartbeatTimestamp;
+use crate::model::faults::FaultConfig;
 use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 
 /// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems
@@ -14,6 +15,9 @@ use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 const USUAL_HEARTBEATS: u64 = 3;
 /// After this many heartbeats, every observer has heard from every node.
 const WARMUP_HEARTBEATS: f64 = 10.0;
+/// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
+/// by a tenth or more, the pattern repeats within this many cycles.
+const CYCLES_WITH_DRIFT: f64 = 10.0;
 /// Experiments do not wait for a restart that takes longer. A node that is fenced may never return.
 const LONGEST_RESTART: f64 = 600.0;
 
@@ -75,9 +79,10 @@ impl Scenario {
             self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
         let restart =
             (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
+        let has_drift = self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
         TimeScale {
             gap,
-            cycle: gap.max(check),
+            cycle: gap.max(check) * if has_drift { CYCLES_WITH_DRIFT } else { 1.0 },
             timeout,
             longest_timeout,
             recovery,
