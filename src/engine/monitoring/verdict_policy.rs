@@ -115,7 +115,7 @@ impl VerdictLimit {
 
 impl VerdictRate {
     /// The average time between two verdicts.
-    pub(super) fn interval(&self) -> Span {
+    pub(crate) fn interval(&self) -> Span {
         self.rate.interval().unwrap_or(Span::LONGEST)
     }
 }

@@ -15,6 +15,11 @@ use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 const USUAL_HEARTBEATS: u64 = 3;
 /// After this many heartbeats, every observer has heard from every node.
 const WARMUP_HEARTBEATS: f64 = 10.0;
+/// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
+/// after this many times the time that refills it.
+const REFILLS_IN_WARMUP: f64 = 4.0;
+/// Experiments do not wait longer for that, because a burst can take hours to refill.
+const MOST_HEARTBEATS_FOR_REFILLS: f64 = 200.0;
 /// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
 /// by a tenth or more, the pattern repeats within this many cycles.
 const CYCLES_WITH_DRIFT: f64 = 10.0;
@@ -74,7 +79,11 @@ impl Scenario {
         } else {
             0.0
         };
-        let warmup = learning.max(WARMUP_HEARTBEATS * gap);
+        let limit = policy.and_then(|policy| policy.limit?.steady_rate);
+        let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
+        let settling = (REFILLS_IN_WARMUP * refill).min(MOST_HEARTBEATS_FOR_REFILLS * gap);
+        let warmup = learning.max(settling).max(WARMUP_HEARTBEATS * gap);
+
         let restart =
             self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
         let restart =
