@@ -9,6 +9,9 @@ use crate::model::topologies::DetectionModel;
 /// Whole misses and a margin make up a timeout.
 const MISSES_AND_MARGIN: &str = "detector.margin";
 const ELECTION_TIMEOUT: &str = "topology.election_timeout";
+/// Candidates with the same election timeout split the vote again and again. MongoDB avoids that
+/// with this ratio of the longest timeout to the shortest.
+const NARROWEST_ELECTION_RANGE: f64 = 1.15;
 
 impl Scenario {
     /// What users of a system call its timeout: the parameter, if that is most of the silence until
@@ -59,8 +62,8 @@ impl Scenario {
                 Some(vec![format!("detector.misses={misses}"), format!("detector.margin={margin}")])
             }
             (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
-                let [min, max] =
-                    [timeout, timeout.scaled(max.seconds() / min.seconds())].map(in_one_unit);
+                let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
+                let [min, max] = [timeout, timeout.scaled(ratio)].map(in_one_unit);
                 Some(vec![
                     format!("{ELECTION_TIMEOUT}=[\"{min}\",\"{max}\"]"),
                     format!("detector={{kind=\"timeout\",timeout=\"{max}\"}}"),
