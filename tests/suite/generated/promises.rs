@@ -1,8 +1,8 @@
 //! Plain runs keep what `tune` promises: the detection time, the faults that a node survives, and
 //! the false positives.
 
-use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
+use hbsim::{Metric, Span};
 use serde_json::{Value, json};
 
 use super::rates::{beyond_reach, count_false_positives};
@@ -370,12 +370,17 @@ impl Recommendation {
         let seconds = 3600.0 * if rate["unit"] == "per hour" { 1.0 } else { HOURS_PER_MONTH };
         let promised = rate["high"].as_f64()?
             + seconds * beyond_reach(self.json["no_coincidence_in_s"].as_f64());
-        let counted = count_false_positives(
-            &self.scenario(&self.generated, "").expect("nothing is changed"),
-            MESSAGES,
-        )
-        .per_s
-        .times(seconds);
+
+        // The rate is that of the long term, which a cluster with a longer interval reaches later.
+        let usual = self.generated.for_plain_runs().table;
+        let interval = |table: &Value| span(table["interval"].as_str()).seconds();
+        let before = json!(self.generated.scenario.topology);
+        let slower = (interval(&self.json) / interval(&before)).max(1.0);
+        let [warmup, duration] =
+            ["warmup", "duration"].map(|key| span(usual[key].as_str()).scaled(slower));
+        let times = format!("warmup = '{warmup}'\nduration = '{duration}'");
+        let scenario = self.scenario(&self.generated, &times).expect("any scenario can be longer");
+        let counted = count_false_positives(&scenario, MESSAGES).per_s.times(seconds);
         let what = format!("at most {promised} false positives, but {counted:?}");
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
         Some(self.promise(what, counted.low <= promised))
@@ -397,6 +402,10 @@ fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
     (0..runs)
         .map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it"))
         .collect()
+}
+
+fn span(text: Option<&str>) -> Span {
+    text.expect("a text").parse().expect("a duration")
 }
 
 fn is_of_kind(fault: &toml::Value, kinds: &[&str]) -> bool {
