@@ -65,7 +65,7 @@ const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("mongodb 3 zone 15s 1/month", KEEP),
     ("cassandra 12 zone 30s 1/month", KEEP),
     ("bfd 8 rack 1s 2/month", None),
-    ("akka-cluster 9 zone 20s 1/week", None),
+    ("akka-cluster 9 zone 20s 1/week", Some("acceptable-heartbeat-pause=16s")),
 ];
 const KEEP: Option<&str> = Some("");
 
