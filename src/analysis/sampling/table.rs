@@ -287,7 +287,8 @@ impl<'a> Trials<'a> {
         let mut run = self.quiet_run();
 
         let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
-            self.add_faults(&mut run, fault, role, self.reaction, count);
+            // The crash must last until the restart, which would otherwise interrupt a start.
+            self.add_faults(&mut run, fault, role, self.reaction + self.scale.cycle, count);
             let length = length * self.timer_factor();
             run.startup = Span::from_seconds(length);
             run.measured.end += length;
