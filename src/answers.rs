@@ -45,6 +45,7 @@ pub(crate) use long_term::RateBasis;
 pub use metric_columns::Summary;
 pub(crate) use portable_scenario::write_scenario;
 pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_report};
+pub(crate) use problem::TOO_LARGE;
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use run::files::RunFiles;

@@ -28,4 +28,4 @@ pub(crate) mod simulation;
 
 /// Increases with every change that can change results. The changelog describes these changes under
 /// "Numbers changed".
-pub(crate) const ENGINE_REVISION: u32 = 13;
+pub(crate) const ENGINE_REVISION: u32 = 14;

@@ -7,6 +7,7 @@ use crate::model::scenario::Scenario;
 pub(crate) struct CellResult {
     /// The scenario of the cell.
     pub scenario: Scenario,
-    /// The runs, in the order of their numbers, without their details.
+    /// The runs, in the order of their numbers, without their details. There are none if a
+    /// message is too large for UDP.
     pub records: Vec<RunRecord>,
 }

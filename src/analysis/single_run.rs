@@ -27,7 +27,19 @@ pub fn run_in_detail(
     event_filter: Option<EventFilter>,
     control: &RunControl,
 ) -> Option<EngineOutput> {
-    simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()
+    let output = simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()?;
+    unless_too_large(output, scenario, control)
+}
+
+/// Stops the command if UDP could not carry a message of the run.
+fn unless_too_large(
+    output: EngineOutput,
+    scenario: &Scenario,
+    control: &RunControl,
+) -> Option<EngineOutput> {
+    let Some(bytes) = output.traffic.too_large else { return Some(output) };
+    control.fail(scenario.too_large_error(bytes));
+    None
 }
 
 /// The maximum number of scenarios for [`run_together`]. More would save little time and need more
@@ -58,7 +70,8 @@ pub(super) fn run_planned(
 ) -> Option<EngineOutput> {
     // Nobody knows how many will follow, so each adds its own work to the progress.
     control.plan(1);
-    start_engine(&[scenario], None, setup, &control.with_work(1))?.pop()
+    let output = start_engine(&[scenario], None, setup, &control.with_work(1))?.pop()?;
+    unless_too_large(output, scenario, control)
 }
 
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.

@@ -77,6 +77,19 @@ pub(crate) struct ComparedSetting {
     pub worst_dead_node: Option<DeadNode>,
 }
 
+impl ComparedSetting {
+    /// The row of a topology whose messages UDP cannot carry. It has no runs.
+    fn too_large(variant: &Variant, factor: f64) -> ComparedSetting {
+        ComparedSetting {
+            factor: Some(factor),
+            fit: Fit::Matched,
+            changes: variant.changes.clone(),
+            result: CellResult { scenario: variant.scenario().clone(), records: Vec::new() },
+            worst_dead_node: None,
+        }
+    }
+}
+
 /// Whether a setting has the detection time that it should have.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
@@ -126,7 +139,9 @@ pub(crate) fn compare_topologies(
     }];
     rows.extend(goal.match_all(variants, &TABLE_FACTORS, simulator)?);
     for row in &mut rows[..=variants.len()] {
-        row.worst_dead_node = worst_dead_node(&row.result.scenario, simulator)?;
+        if !row.result.records.is_empty() {
+            row.worst_dead_node = worst_dead_node(&row.result.scenario, simulator)?;
+        }
     }
 
     // They come last, so that stored runs have the same numbers with and without them.
@@ -152,19 +167,29 @@ impl Goal {
         let (mut proposals, mut scenarios) = (Vec::new(), Vec::new());
         for factor in factors.iter().copied() {
             for variant in variants {
-                let timeout = self.propose(variant, factor, simulator)?;
-                scenarios.push(variant.with_timeout(timeout)?.0);
-                proposals.push(Proposal { variant, factor, timeout });
+                let mut timeout = None;
+                if variant.scenario().too_large_message().is_none() {
+                    let proposed = self.propose(variant, factor, simulator)?;
+                    scenarios.push(variant.with_timeout(proposed)?.0);
+                    timeout = Some(proposed);
+                }
+                proposals.push((variant, factor, timeout));
             }
         }
 
         // As in a sweep, the timeouts of a topology then share their traffic.
-        let results = simulator.runs_of_all(scenarios, true)?;
-        proposals
-            .into_iter()
-            .zip(results)
-            .map(|(proposal, result)| self.confirm(&proposal, result, simulator))
-            .collect()
+        let mut results = simulator.runs_of_all(scenarios, true)?.into_iter();
+        let mut rows = Vec::new();
+        for (variant, factor, timeout) in proposals {
+            rows.push(match timeout {
+                Some(timeout) => {
+                    let result = results.next().expect("each timeout has its runs");
+                    self.confirm(&Proposal { variant, factor, timeout }, result, simulator)?
+                }
+                None => ComparedSetting::too_large(variant, factor),
+            });
+        }
+        Ok(rows)
     }
 
     /// The timeout that meets the goal in short runs.

@@ -97,7 +97,7 @@ impl Alternatives {
             answer: self.answer(),
             overview,
             details: self.details(),
-            remarks: Vec::from_iter(self.all.iter().find_map(|one| few_runs_remark(one.runs))),
+            remarks: Vec::from_iter(self.simulated().find_map(|one| few_runs_remark(one.runs))),
             ..Report::default()
         }
     }
@@ -152,6 +152,11 @@ impl Alternatives {
         PROBLEMS.iter().filter(|problem| self.all.iter().any(|one| one.mark() == problem.mark))
     }
 
+    /// All except those whose messages are too large.
+    fn simulated(&self) -> impl Iterator<Item = &Alternative> {
+        self.all.iter().filter(|one| one.runs > 0)
+    }
+
     fn working(&self) -> impl Iterator<Item = &Alternative> {
         self.all.iter().filter(|one| one.problem.is_none())
     }
@@ -171,7 +176,7 @@ impl Alternatives {
 
     /// What was simulated, and how to read the table.
     pub(super) fn notes(&self, further: &[String]) -> Vec<Block> {
-        let runs = || self.all.iter().map(|one| one.runs);
+        let runs = || self.simulated().map(|one| one.runs);
         let [fewest, most] = [runs().min(), runs().max()].map(Option::unwrap_or_default);
         let conditions = match self.all.iter().all(|one| one.conditions == self.all[0].conditions) {
             true => &self.all[0].conditions,
@@ -215,7 +220,7 @@ impl Alternatives {
         columns
             .iter()
             .copied()
-            .find(|column| self.all.iter().all(|one| one.estimate(column.metric).is_some()))
+            .find(|column| self.simulated().all(|one| one.estimate(column.metric).is_some()))
     }
 }
 

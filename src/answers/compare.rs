@@ -41,8 +41,10 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
         let all = one.records.iter().flat_map(|run| &run.outcome.crashes);
         Vec::from_iter(all.map(|crash| (crash.node, crash.at)))
     };
-    let first = crashes(&results[0]);
-    let different = results.iter().find(|other| crashes(other) != first);
+    let mut simulated = results.iter().filter(|one| !one.records.is_empty());
+    let reference = simulated.next().unwrap_or(&results[0]);
+    let first = crashes(reference);
+    let different = simulated.find(|other| crashes(other) != first);
     let text = match different {
         None if results.len() == 1 => {
             "There is only one scenario, so there is nothing to compare.".to_owned()
@@ -51,7 +53,7 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
         None => format!("All scenarios have the same {}.", counted(first.len() as f64, "crash")),
         Some(other) => format!(
             "The crashes of {} and {} differ, so part of the difference is random.",
-            other.scenario.name, results[0].scenario.name
+            other.scenario.name, reference.scenario.name
         ),
     };
     Remark { is_important: different.is_some(), ..Remark::for_data(text) }

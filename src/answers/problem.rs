@@ -15,8 +15,15 @@ pub(crate) struct Problem {
     applies: fn(&Scenario, &Estimates) -> bool,
 }
 
+pub(crate) const TOO_LARGE: &str = "too large";
+
 /// Causes come before their consequences, because a row only names its first problem.
-pub(super) static PROBLEMS: [Problem; 7] = [
+pub(super) static PROBLEMS: [Problem; 8] = [
+    Problem {
+        mark: TOO_LARGE,
+        meaning: "UDP cannot carry its messages, so there is no result; network.transport=tcp can",
+        applies: |_, results| results.get(Metric::MessagesSent).is_none(),
+    },
     Problem {
         mark: "overload",
         meaning: "a node gets more messages than it can handle",

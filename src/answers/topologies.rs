@@ -93,6 +93,10 @@ impl TopologiesReport<'_> {
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());
         }
+        let too_large = self.first_rows().filter(|row| row.result.records.is_empty());
+        sentences.extend(
+            too_large.map(|row| format!("The messages of {} are too large for UDP.", name(row))),
+        );
         let too_slow =
             Vec::from_iter(self.first_rows().filter(|row| row.fit == Fit::Fastest).map(name));
         if !too_slow.is_empty() {

@@ -3,7 +3,7 @@
 use super::{ScenarioInput, Session};
 use crate::analysis::runner::Plan;
 use crate::answers::formats::{Block, DataTable, Report, ReportTable};
-use crate::answers::predicted_detection;
+use crate::answers::{TOO_LARGE, predicted_detection};
 use crate::base::error::Error;
 use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
 use crate::engine::protocol::cluster::Cluster;
@@ -55,6 +55,10 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
                 + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
         ),
     ];
+    if let (bytes, packets @ 2..) = scenario.message_size() {
+        let size = format_bytes(bytes as f64);
+        lines.push(("size of a message", format!("{size}, in {packets} packets")));
+    }
     if scenario.topology_properties().follows_sample {
         lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));
     }
@@ -130,7 +134,9 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         line.push(cell.to_string());
         line.extend(plan.labels(cell));
         line.push(runs.to_string());
-        if plan.cells_in_group(group)[0] == cell {
+        if runs == 0 {
+            line.extend([TOO_LARGE, "", ""].map(str::to_owned));
+        } else if plan.cells_in_group(group)[0] == cell {
             let time = plan.seconds(group, 1);
             (events, seconds) = (events + cost.events * f64::from(runs), seconds + time);
             memory = memory.max(cost.memory_bytes);

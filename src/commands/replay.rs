@@ -28,11 +28,11 @@ pub(super) fn replay(
     let control = session.control_single_runs(scenario, 2)?;
     let replay = Replay::new(
         scenario,
-        run_alone(scenario, 0, &control).ok_or_else(Error::interrupted)?,
+        run_alone(scenario, 0, &control).ok_or_else(|| control.reason_to_stop())?,
         window,
     );
     let output = run_in_detail(scenario, 0, Some(replay.event_filter()), &control)
-        .ok_or_else(Error::interrupted)?;
+        .ok_or_else(|| control.reason_to_stop())?;
     let history = output.history.expect("a run that records events keeps its history");
     let same_run = Request::Run {
         scenario: ScenarioInput { replications: Some(1), ..input.clone() },

@@ -81,15 +81,19 @@ impl Session {
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
     /// `keeps_runs` says whether all finished runs stay in memory.
     pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
+        let groups = || (0..plan.groups()).filter(|group| plan.replications(*group) > 0);
+        if plan.cells() > 0 && groups().next().is_none() {
+            return Err(plan.scenario(0)?.too_large_message().expect("it has no runs"));
+        }
+
         let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
-        let units =
-            (0..plan.groups()).map(|group| plan.replications(group)).fold(0, u32::saturating_add);
+        let units = groups().map(|group| plan.replications(group)).fold(0, u32::saturating_add);
         let kept = if keeps_runs { units } else { 0 };
         let fitting = |group: u32| plan.cost(group).max_parallel_runs(kept, memory);
-        let fitting = (0..plan.groups()).map(fitting).min().unwrap_or(1);
+        let fitting = groups().map(fitting).min().unwrap_or(1);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = self.threads.unwrap_or(cores.min(fitting)).clamp(1, units.max(1) as usize);
-        for group in 0..plan.groups() {
+        for group in groups() {
             let name =
                 || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
             if let Some(reason) = plan.cost(group).too_many_events() {

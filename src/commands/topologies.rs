@@ -65,7 +65,8 @@ impl TopologiesCommand {
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let scenarios = || self.variants.iter().map(Variant::scenario);
-        let once: f64 = scenarios().map(|one| RunCost::of(one).seconds(one.replications, 1)).sum();
+        let simulated = scenarios().filter(|one| one.too_large_message().is_none());
+        let once: f64 = simulated.map(|one| RunCost::of(one).seconds(one.replications, 1)).sum();
         let seconds = once * if self.with_curves { ROUNDS_FOR_CURVE } else { ROUNDS_FOR_TABLE };
         let long = (seconds > LONG).then(|| {
             format!(

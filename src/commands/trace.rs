@@ -52,7 +52,7 @@ pub(crate) fn trace(
     let control = session.control_single_runs(scenario, 1)?;
     let filter = EventFilter { from: window.from, until: window.until, max_events, selects };
     let output = run_in_detail(scenario, run, Some(filter), &control);
-    let event_log = &output.ok_or_else(Error::interrupted)?.event_log;
+    let event_log = &output.ok_or_else(|| control.reason_to_stop())?.event_log;
     let trace = Trace { scenario, run, window, nodes: nodes.as_deref(), event_log };
     Ok((trace.to_json_lines().map_err(io::Error::other)?, omitted_events_note(&trace)))
 }

@@ -34,8 +34,9 @@ pub(super) fn why(
     check_run(run, scenario)?;
     // The first simulation finds the incident, the second records the events around it.
     let control = session.control_single_runs(scenario, 2)?;
-    let simulate =
-        |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
+    let simulate = |filter| {
+        run_in_detail(scenario, run, filter, &control).ok_or_else(|| control.reason_to_stop())
+    };
     // Only the history has the verdicts of a majority. A run keeps it if it has an event log.
     let no_events = EventFilter {
         from: Time::ZERO,
@@ -93,7 +94,7 @@ pub(super) fn why(
     }
 
     if control.must_stop() {
-        Err(Error::interrupted())
+        Err(control.reason_to_stop())
     } else {
         Ok(Report { warnings: scenario.replaced.clone(), ..explanation.to_report() })
     }

@@ -78,7 +78,7 @@ impl Workspace {
         self.threads = self.threads.max(runner.threads);
         match runner.run(&mut self.journal, &self.control, sinks) {
             // Only the workspace can say where the finished runs are.
-            Err(error) if error.kind() == ErrorKind::Interrupted => self.check_interrupted(),
+            Err(error) if error == self.control.reason_to_stop() => self.check_interrupted(),
             result => result,
         }
     }
@@ -126,18 +126,23 @@ impl Workspace {
         Ok(details.finish()?)
     }
 
-    /// Returns an error if the user has cancelled the request. It says where the finished runs are.
+    /// Returns an error if the user has cancelled the request, or if a run has failed. It says
+    /// where the finished runs are.
     pub(crate) fn check_interrupted(&self) -> Result<(), Error> {
         if !self.control.must_stop() {
             return Ok(());
         }
         let runs = self.journal.runs().len();
         let saved = self.journal.path().filter(|_| runs > 0 && !self.is_read_only);
-        let path = printable(&saved.ok_or_else(Error::interrupted)?.to_string_lossy());
-        let reason = format!(
-            "interrupted; {runs} finished runs are saved in {path}: continue with --resume"
-        );
-        Err(Error::new(ErrorKind::Interrupted, reason))
+        let error = self.control.reason_to_stop();
+        let Some(path) = saved else { return Err(error) };
+
+        let path = printable(&path.to_string_lossy());
+        let note = format!("{runs} finished runs are saved in {path}: continue with --resume");
+        Err(match error.kind() {
+            ErrorKind::Interrupted => Error::new(error.kind(), format!("interrupted; {note}")),
+            _ => error.with_context(note),
+        })
     }
 
     pub(crate) fn add_to_manifest(&mut self, key: &str, value: impl Into<toml::Value>) {

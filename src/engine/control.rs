@@ -4,9 +4,11 @@
 //! and a browser has no second thread that could watch it.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, OnceLock};
+
+use crate::base::error::Error;
 
 /// How far the simulations of a request are.
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
@@ -27,6 +29,8 @@ pub(crate) type ProgressCallback = Arc<dyn Fn(Progress) -> ControlFlow<()> + Sen
 pub struct RunControl {
     counters: Arc<Counters>,
     is_stopped: Arc<AtomicBool>,
+    /// Why they were stopped, unless the user has asked for it.
+    failure: Arc<OnceLock<Error>>,
     callback: Option<ProgressCallback>,
     /// The work of one run, in any unit.
     pub(super) work: u64,
@@ -79,6 +83,17 @@ impl RunControl {
     /// Stops all runs.
     pub(crate) fn stop(&self) {
         self.is_stopped.store(true, Relaxed);
+    }
+
+    /// Stops all runs because one has failed. Only the first error is kept.
+    pub(crate) fn fail(&self, error: Error) {
+        self.failure.get_or_init(|| error);
+        self.stop();
+    }
+
+    /// Why the runs were stopped.
+    pub(crate) fn reason_to_stop(&self) -> Error {
+        self.failure.get().cloned().unwrap_or_else(Error::interrupted)
     }
 
     /// Reports the progress, and returns whether the runs must stop.

@@ -13,6 +13,7 @@ mod degradation;
 mod delivery;
 pub(crate) mod key_numbers;
 mod link_overrides;
+pub(crate) mod packets;
 pub(crate) mod partitions;
 pub(crate) mod raised_loss;
 pub(crate) mod receive_queue;
@@ -38,6 +39,8 @@ pub(crate) struct Network<'a> {
     /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the
     /// last one applies.
     pub overrides: Vec<LinkOverride<'a>>,
+    /// The size of the largest packet.
+    pub mtu: u32,
     /// The messages between these are counted.
     pub regions: &'a [Region],
     /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of
@@ -58,7 +61,7 @@ pub(crate) struct Network<'a> {
 pub(crate) struct LinkModel<'a> {
     /// How long messages travel.
     pub latency: &'a dyn Latency,
-    /// The probability that a message is lost, independently of all others.
+    /// The probability that a packet is lost, independently of all others.
     pub loss: f64,
     /// Losses in bursts, in addition to `loss`.
     pub bursts: Option<BurstLoss>,
@@ -104,9 +107,9 @@ crate::table! {
         pub good_to_bad: f64 = required("0.01").between(0, 1),
         /// The probability that a bad link is good for the next message. Usual: 0.1 to 0.5.
         pub bad_to_good: f64 = required("0.3").between(0, 1),
-        /// The probability that a good link loses a message.
+        /// The probability that a good link loses a packet.
         pub loss_good: f64 = default(0.0).between(0, 1),
-        /// The probability that a bad link loses a message.
+        /// The probability that a bad link loses a packet.
         pub loss_bad: f64 = default(1.0).between(0, 1),
     }
     check BurstLoss::check;
@@ -145,6 +148,7 @@ impl<'a> Network<'a> {
         Network {
             default_link: link_model,
             overrides: Vec::new(),
+            mtu: packets::USUAL_MTU,
             regions: &[],
             channels: Vec::new(),
             required_channels: 1,

@@ -38,4 +38,4 @@ pub(crate) use load::{Backlogs, Load, Work};
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
-pub(crate) use topology::{MESSAGE_BYTES, MonitorLease, Properties, Topology};
+pub(crate) use topology::{MonitorLease, Properties, Topology};

@@ -48,9 +48,7 @@ use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{
-    Detector, FaultEvent, Load, MESSAGE_BYTES, PauseScope, Properties, Topology,
-};
+use super::protocol::{Detector, FaultEvent, Load, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
@@ -710,8 +708,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if node_state.message_count > traffic.busiest_node_messages {
                 traffic.busiest_node = Some(state.node_order.node_at(node_index));
                 traffic.busiest_node_messages = node_state.message_count;
-                traffic.busiest_node_bytes =
-                    node_state.message_count * MESSAGE_BYTES + node_state.extra_bytes;
+                traffic.busiest_node_bytes = node_state.message_count
+                    * state.properties.heartbeat_bytes
+                    + node_state.extra_bytes;
             }
         }
         state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);

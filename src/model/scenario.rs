@@ -9,6 +9,7 @@ mod independence;
 mod kinds;
 #[cfg(test)]
 mod manual_tests;
+mod message_size;
 mod network;
 mod node_selection;
 mod parameters;

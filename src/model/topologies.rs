@@ -19,6 +19,7 @@ pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,
     WaitsFor,
 };
+use shared::heartbeat_schedule::MAX_ENTRY_BYTES;
 pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
 pub(crate) use shared::node_part::NodePart;
 

@@ -9,7 +9,7 @@ impl CellResult {
     pub(crate) fn read(plan: &Plan, cell: u32, journal: &mut Journal) -> Result<CellResult, Error> {
         let scenario = plan.scenario(cell)?;
         let mut records = Vec::new();
-        for run in 0..scenario.replications {
+        for run in 0..plan.replications(plan.group_of(cell)) {
             let id = plan.run_id(cell, run);
             if !journal.contains(id) {
                 return Err(missing_runs());
@@ -17,6 +17,9 @@ impl CellResult {
             let mut record = journal.record(id, &scenario)?;
             record.drop_details();
             records.push(record);
+        }
+        if records.iter().any(|record| record.traffic.too_large.is_some()) {
+            records.clear();
         }
         Ok(CellResult { scenario, records })
     }

@@ -140,8 +140,13 @@ impl Runner<'_> {
             unit.run,
             &control,
         );
-        let mut records = records.ok_or_else(Error::interrupted)?;
-        if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
+        let mut records = records.ok_or_else(|| control.reason_to_stop())?;
+        if let Some(bytes) = records[0].traffic.too_large {
+            // Among several cells, only this one has no result.
+            if self.plan.cells() == 1 {
+                return Err(scenarios[0].too_large_error(bytes));
+            }
+        } else if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
             for (record, scenario) in records.iter_mut().zip(scenarios) {
                 record.long_term = Some(Box::new(sample_rate(scenario, &control)?));
             }

@@ -256,7 +256,7 @@ impl Plan {
         self.cells[cell as usize].group
     }
 
-    /// The number of runs of each cell of a group.
+    /// The number of runs of each cell of a group; zero if its messages are too large for UDP.
     pub(crate) fn replications(&self, group: u32) -> u32 {
         self.groups[group as usize].replications
     }
@@ -271,6 +271,9 @@ impl Plan {
     pub(crate) fn seconds(&self, group: u32, threads: usize) -> f64 {
         let TrafficGroup { cost, replications, sampling_seconds, .. } =
             &self.groups[group as usize];
+        if *replications == 0 {
+            return 0.0;
+        }
         let all = cost.seconds(*replications, threads) + sampling_seconds / threads as f64;
         all.max(cost.seconds(1, 1) + sampling_seconds)
     }
@@ -306,7 +309,7 @@ impl CellSummary {
             combination,
             has_too_short_timeout: scenario.has_too_short_timeout(),
             traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
-            replications: scenario.replications,
+            replications: scenario.too_large_message().map_or(scenario.replications, |_| 0),
             cost: RunCost::with_detector_cost(scenario, by_second),
             sampling: SamplingCost::of(scenario),
             files: scenario.files.clone(),

@@ -189,7 +189,8 @@ impl<'a> Trials<'a> {
             startup: run.startup,
             load: scenario.load(),
         };
-        let output = run_planned(scenario, &setup, self.control).ok_or_else(Error::interrupted)?;
+        let output = run_planned(scenario, &setup, self.control)
+            .ok_or_else(|| self.control.reason_to_stop())?;
 
         // One message can carry the heartbeats of many nodes.
         let pairs =

@@ -69,7 +69,7 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
         (Initiator::Peer, EventTraffic::More(_)) => (2.0 * up_share - 1.0).max(0.0),
         _ => up_share,
     };
-    let answered = 1.0 - scenario.network.default.mean_loss();
+    let answered = 1.0 - scenario.message_delivery().mean_loss();
     channels * (observer_initiated + initiated * initiator_up + replies * both_up * answered)
 }
 
@@ -102,6 +102,9 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
         && latency_range(scenario).max > latency_range(scenario).min
     {
         return Some("a slow handshake can outlast its request".to_owned());
+    }
+    if sends_replies && scenario.message_size().1 > 1 && network.can_lose_messages() {
+        return Some("how often a message is lost depends on its size".to_owned());
     }
     if sends_replies && network.has_tcp() && network.can_lose_messages() {
         return Some("a request that is sent again can come too late for a reply".to_owned());

@@ -240,7 +240,7 @@ fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
     const NEGLIGIBLE: f64 = 1e-30;
     /// Latencies are whole nanoseconds. This makes comparisons independent of rounding errors.
     const HALF_NANOSECOND: f64 = 0.5e-9;
-    let delivery = &scenario.network.default;
+    let delivery = scenario.message_delivery();
     let no_bursts = BurstLoss { good_to_bad: 0.0, bad_to_good: 1.0, loss_good: 0.0, loss_bad: 0.0 };
     let bursts = delivery.bursts.unwrap_or(no_bursts);
     let BurstLoss { good_to_bad, bad_to_good, .. } = bursts;

@@ -16,7 +16,7 @@ const LONGEST_TIMEOUT_FACTOR: f64 = 2.0;
 pub(crate) struct Variant {
     pub kind: &'static str,
     /// The values for `--set` with which `hbsim run` has the same scenario.
-    changes: Vec<Assignment>,
+    pub(super) changes: Vec<Assignment>,
     settings: Settings,
     /// The timeouts of which `run` does not warn, in ascending order. There is at least one.
     timeouts: Vec<f64>,

@@ -74,7 +74,8 @@ impl CascadeRisk {
             opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED
         };
         for run in 0..RUNS {
-            let record = run_alone(&scenario, run, control).ok_or_else(Error::interrupted)?;
+            let record =
+                run_alone(&scenario, run, control).ok_or_else(|| control.reason_to_stop())?;
             let outcome = &record.outcome;
             risk.cascades += u32::from(
                 outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next),

@@ -1,6 +1,6 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
 
-use super::BurstLoss;
+use super::{BurstLoss, Transport};
 use crate::engine::network::key_numbers::KeyNumbers;
 use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
 
@@ -23,6 +23,13 @@ impl BurstLoss {
     pub(crate) fn mean_loss(&self) -> f64 {
         let bad = self.share_bad();
         bad * self.loss_bad + (1.0 - bad) * self.loss_good
+    }
+
+    /// The same bursts with the losses of messages instead of packets.
+    pub(crate) fn of_messages(self, transport: Transport, packets: u64) -> BurstLoss {
+        let [loss_good, loss_bad] =
+            [self.loss_good, self.loss_bad].map(|loss| transport.message_loss(loss, packets));
+        BurstLoss { loss_good, loss_bad, ..self }
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
+use super::packets::{exceeds_datagram, loses_any, packet_count};
 use super::raised_loss::{Draw, RaisedDraws};
 use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
@@ -21,6 +22,8 @@ pub(crate) struct NetworkState<'a> {
     sampler: &'a dyn Sampler,
     /// The packet loss of the default link.
     default_loss: Bernoulli,
+    /// That of `network`, which would be a further step away for each message.
+    mtu: u64,
     latency: RandomSource,
     loss: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost
@@ -50,6 +53,8 @@ pub(crate) struct SendAttempt {
     pub channel: u8,
     /// How often the message was already sent.
     pub previous_attempts: u8,
+    /// Its size. Zero stands for a single packet.
+    pub bytes: u64,
 }
 
 impl<'a> NetworkState<'a> {
@@ -65,8 +70,17 @@ impl<'a> NetworkState<'a> {
         let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
         let sampler = network.default_link.latency.sampler();
         let default_loss = Bernoulli::new(network.default_link.loss);
-        let mut network_state =
-            NetworkState { network, sampler, default_loss, latency, loss, is_plain: true, extras };
+        let mtu = network.mtu.into();
+        let mut network_state = NetworkState {
+            network,
+            sampler,
+            default_loss,
+            mtu,
+            latency,
+            loss,
+            is_plain: true,
+            extras,
+        };
         network_state.update_is_plain();
         network_state
     }
@@ -81,46 +95,47 @@ impl<'a> NetworkState<'a> {
     /// What happens to a message while the network is plain. The result depends only on the link
     /// and the message, so it does not change if other messages are added or removed.
     #[inline(always)]
-    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
+    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
         let (entity, index) = (link.stream_id(), message_key.stream_index());
-        if self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
-        {
+        let is_lost = if bytes <= self.mtu {
+            self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
+        } else {
+            exceeds_datagram(bytes)
+                || self.default_loss.is_possible() && self.loses_fragment(entity, index, bytes)
+        };
+        if is_lost {
             return Delivery::Lost;
         }
         Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))
     }
 
-    /// What happens to a message if the network is not plain. The result is the same as on a plain
-    /// network unless an extra feature affects the link.
-    #[cold]
-    pub(crate) fn deliver_with_extras(
-        &mut self,
-        ends: [NodeId; 2],
-        link: Link,
-        channel: u8,
-        message_key: MessageKey,
-    ) -> Delivery {
-        self.attempt(SendAttempt { ends, link, channel, previous_attempts: 0 }, message_key)
+    #[inline(never)]
+    fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
+        let packets = packet_count(bytes, self.network.mtu);
+        loses_any(self.network.default_link.loss, packets, self.loss.at(entity, index))
     }
 
-    /// Like [`NetworkState::deliver_with_extras`], for a message that may have been sent before.
+    /// What happens to a message on any network. The result is the same as on a plain one, unless
+    /// an extra feature affects the link.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link(attempt.ends, attempt.channel);
+        let transport = link_model.transport;
+        if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
+            return Delivery::Lost;
+        }
+
         let quality = self.extras.degradations.link_quality(attempt.ends);
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
-        let loss = quality.loss(link_model.loss);
+        let (packets, packet_loss) =
+            (packet_count(attempt.bytes, self.network.mtu), quality.loss(link_model.loss));
+        let loss = transport.message_loss(packet_loss, packets);
+        let bursts = link_model.bursts.map(|bursts| bursts.of_messages(transport, packets));
         let is_lost = if let Some(raised) = &mut self.extras.raised {
-            raised.loses(
-                attempt,
-                message_key.time,
-                loss,
-                link_model.bursts,
-                self.loss.at(entity, index),
-            )
+            raised.loses(attempt, message_key.time, loss, bursts, self.loss.at(entity, index))
         } else {
             // The state of the link must advance with every message, even if another loss applies.
             let channel_id = attempt.channel_stream_id();
-            let lost_in_burst = link_model.bursts.is_some_and(|bursts| {
+            let lost_in_burst = bursts.is_some_and(|bursts| {
                 self.extras.burst_states.loses(&bursts, channel_id, entity, index)
             });
             lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss)
@@ -128,8 +143,14 @@ impl<'a> NetworkState<'a> {
         if is_lost {
             return Delivery::Lost;
         }
+
         let mut random = self.latency.at(entity, index);
         let latency = quality.latency(link_model.latency.sample(&mut random));
+        if packets > 1 && transport != Transport::Udp && loses_any(packet_loss, packets - 1, random)
+        {
+            // The receiver reports the gap, and the sender fills it.
+            return Delivery::Arrives(latency + latency.times(2));
+        }
         Delivery::Arrives(latency)
     }
 
@@ -149,7 +170,7 @@ impl<'a> NetworkState<'a> {
             return self.loses_raised_acknowledgement(attempt, message_key);
         }
 
-        let loss = self.round_trip_loss(attempt.ends, attempt.channel);
+        let loss = self.round_trip_loss(attempt.ends, attempt.channel, attempt.bytes);
         loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
     }
 
@@ -169,15 +190,19 @@ impl<'a> NetworkState<'a> {
             .is_some_and(|raised| raised.loses(attempt, message_key.time, loss, None, random))
     }
 
-    /// The probability that a packet or its acknowledgement is lost, without bursts.
-    fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8) -> f64 {
+    /// The probability that a message or its acknowledgement is lost, without bursts.
+    fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8, bytes: u64) -> f64 {
         let loss =
             |ends| self.extras.degradations.link_quality(ends).loss(self.link(ends, channel).loss);
-        let outward = loss([from, to]);
+        let mut outward = loss([from, to]);
+        if bytes > self.mtu {
+            let packets = packet_count(bytes, self.network.mtu);
+            outward = self.transport([from, to], channel).message_loss(outward, packets);
+        }
         outward + (1.0 - outward) * loss([to, from])
     }
 
-    /// The link for messages of this kind and position, if it is stable.
+    /// The link for single packets of this kind and position, if it is stable.
     pub(crate) fn stable_link(
         &self,
         ends: [NodeId; 2],
@@ -194,7 +219,7 @@ impl<'a> NetworkState<'a> {
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
             loss: Bernoulli::new(match link_model.transport {
                 Transport::Udp => quality.loss(link_model.loss),
-                Transport::Tcp { .. } => self.round_trip_loss(ends, 0),
+                Transport::Tcp { .. } => self.round_trip_loss(ends, 0, 0),
             }),
             loss_random: self.loss.by_time(link.stream_id(), index_bits),
         })

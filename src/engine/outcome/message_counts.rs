@@ -25,6 +25,8 @@ pub struct MessageCounts {
     pub wait_times: Option<WaitTimes>,
     /// Bytes sent.
     pub bytes: u64,
+    /// The size of the first message that UDP could not carry. Then the run has no valid result.
+    pub too_large: Option<u64>,
     /// Messages sent from one region to another.
     pub between_regions: u64,
     /// The bytes of these messages.

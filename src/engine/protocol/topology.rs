@@ -10,9 +10,6 @@ use super::{
 };
 use crate::base::units::time::{Span, Time};
 
-/// The size of a message without tables and updates.
-pub(crate) const MESSAGE_BYTES: u64 = 64;
-
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
 ///
 /// `&self` holds the settings from the `[topology]` table. `Node` is the memory of one node; a
@@ -142,9 +139,15 @@ pub(crate) trait Topology: Sync {
         }
     }
 
-    /// How much larger a message is than [`MESSAGE_BYTES`].
+    /// How much larger a message is than [`Properties::heartbeat_bytes`].
     fn extra_bytes(&self, _message: &Self::Message) -> u64 {
         0
+    }
+
+    /// Whether the real system opens a TCP connection for this message, whatever the others use.
+    /// Then its size does not decide whether it arrives.
+    fn has_own_connection(_message: &Self::Message) -> bool {
+        false
     }
 
     /// The payload that a message carries.
@@ -211,6 +214,8 @@ pub(crate) trait Topology: Sync {
 /// new one.
 #[derive(Clone, Debug, Default)]
 pub struct Properties {
+    /// The size of a message without tables and updates.
+    pub heartbeat_bytes: u64,
     /// The kind of messages that need the application, and not only the heartbeat thread. If the
     /// application is paused, they wait.
     pub application_message: Option<usize>,

@@ -64,7 +64,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let delivery = if self.partitions().blocks(nodes[0], nodes[1]) {
             Delivery::Lost
         } else {
-            let attempt = SendAttempt { ends: nodes, link, channel: 0, previous_attempts };
+            let attempt =
+                SendAttempt { ends: nodes, link, channel: 0, previous_attempts, bytes: 0 };
             self.transit.network.attempt(attempt, message_key)
         };
         match delivery {

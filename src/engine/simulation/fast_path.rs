@@ -6,6 +6,7 @@
 //! calculated at once. A round is counted if:
 //!
 //! - no fault of its nodes or links starts or ends before it is over,
+//! - each of its messages is a single packet,
 //! - no other message of the exchange is in flight,
 //! - none of its messages is lost, and all arrive before any timeout expires.
 //!
@@ -30,7 +31,7 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
-use crate::engine::protocol::{Detector, MESSAGE_BYTES, Properties, Topology};
+use crate::engine::protocol::{Detector, Properties, Topology};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::simulation::node_state::NodeFlag;
 use interference::{FaultTimes, InFlightUntil};
@@ -125,6 +126,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             return None;
         }
         let mut exchange = self.exchange(sender, timer)?;
+        let bytes = self.state.properties.heartbeat_bytes + exchange.extra_bytes;
+        if bytes > u64::from(self.state.setup.network.mtu) {
+            return None;
+        }
         if let ScheduledEvent::PeriodicTimer(_) = event {
             exchange.due = self.state.now;
         }
@@ -401,7 +406,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         links: &[QuietLink<'_>],
         rounds: &RoundTimes,
     ) -> u64 {
-        let (count, bytes) = (rounds.sent.len() as u64, MESSAGE_BYTES);
+        let (count, bytes) = (rounds.sent.len() as u64, self.properties.heartbeat_bytes);
         if self.is_measuring() {
             self.count_load(
                 sender,

@@ -5,12 +5,13 @@ use super::{DeliveredOf, InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::monitoring::DropReason;
+use crate::engine::network::packets::exceeds_datagram;
 use crate::engine::network::receive_queue::Admission;
 use crate::engine::network::tcp::DisconnectPolicy;
-use crate::engine::network::{Delivery, Link, MessageKey, Transport};
+use crate::engine::network::{Delivery, Link, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultId, MESSAGE_BYTES, PauseScope, Topology};
+use crate::engine::protocol::{Detector, FaultId, PauseScope, Topology};
 use crate::engine::rng::RandomPurpose;
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
@@ -25,6 +26,17 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     #[inline(always)]
+    fn bytes_of(&self, message: &T::Message) -> u64 {
+        self.properties.heartbeat_bytes + self.topology.extra_bytes(message)
+    }
+
+    /// The size that decides whether a message arrives.
+    #[inline(always)]
+    pub(super) fn bytes_on_link(&self, message: &T::Message) -> u64 {
+        if T::has_own_connection(message) { 0 } else { self.bytes_of(message) }
+    }
+
+    #[inline(always)]
     pub(super) fn count_sent(&mut self, in_flight: &InFlight<T::Message>) {
         let now = self.now;
         if self.is_measuring() {
@@ -32,7 +44,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             self.count_load(in_flight.from, &[now], 1, extra_bytes);
             self.counters.traffic.count_sent(
                 T::message_kind(&in_flight.message),
-                MESSAGE_BYTES + extra_bytes,
+                self.properties.heartbeat_bytes + extra_bytes,
                 &[now],
             );
         }
@@ -76,7 +88,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
 
-        match self.transit.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
+        let link = self.link(in_flight.from, in_flight.to);
+        match self.transit.network.deliver(
+            link,
+            message_key,
+            self.bytes_on_link(&in_flight.message),
+        ) {
             Delivery::Arrives(delay) => self.schedule_arrival(0, in_flight, delay),
             Delivery::Lost => self.lose_in_network(in_flight),
         }
@@ -91,7 +108,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
         for channel in 0..self.transit.network.channels() {
             self.count_sent(&in_flight);
-            let bytes = MESSAGE_BYTES + self.topology.extra_bytes(&in_flight.message);
+            let bytes = self.bytes_of(&in_flight.message);
             self.count_between_regions([in_flight.from, in_flight.to], 1, bytes);
             self.log_message(channel, &in_flight, MessageStep::Sent);
             self.add_payload_reference(&in_flight);
@@ -109,7 +126,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 continue;
             }
 
-            match self.transit.network.deliver_with_extras([from, to], link, channel, message_key) {
+            let bytes = self.bytes_on_link(&in_flight.message);
+            let attempt =
+                SendAttempt { ends: [from, to], link, channel, previous_attempts: 0, bytes };
+            match self.transit.network.attempt(attempt, message_key) {
                 Delivery::Arrives(delay) => {
                     self.schedule_arrival(channel, in_flight, delay);
                 }
@@ -193,6 +213,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     #[cold]
     fn lose_in_network(&mut self, in_flight: InFlight<T::Message>) {
+        let bytes = self.bytes_on_link(&in_flight.message);
+        if exceeds_datagram(bytes) {
+            self.counters.traffic.too_large.get_or_insert(bytes);
+        }
         self.report_missing(&in_flight, DropReason::Lost);
         self.lose_message(&in_flight);
     }
@@ -367,12 +391,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
-        let delivery = if self.transit.network.is_plain() {
-            self.transit.network.deliver(link, message_key)
-        } else {
-            self.transit.network.deliver_with_extras([from, to], link, 0, message_key)
-        };
-        if let Delivery::Arrives(delay) = delivery {
+        let attempt =
+            SendAttempt { ends: [from, to], link, channel: 0, previous_attempts: 0, bytes: 0 };
+        if let Delivery::Arrives(delay) = self.transit.network.attempt(attempt, message_key) {
             self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);
             self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
         }

@@ -117,14 +117,17 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if self.partitions().blocks(ends[0], ends[1]) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
-        let (kind, position) = match first.and_then(|segment| segment.message) {
-            Some(TcpMessage { position, in_flight }) => {
-                (T::message_kind(&in_flight.message), position)
-            }
-            None => (CONTROL_KIND, direction as u32),
-        };
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
-        let attempt = SendAttempt { ends, link: self.link(from, to), channel, previous_attempts };
+        let (kind, position, bytes) = match first.and_then(|segment| segment.message) {
+            Some(TcpMessage { position, in_flight: InFlight { message, .. } }) => {
+                // A later attempt only repeats the packet that is missing.
+                let bytes = if previous_attempts == 0 { self.bytes_on_link(&message) } else { 0 };
+                (T::message_kind(&message), position, bytes)
+            }
+            None => (CONTROL_KIND, direction as u32, 0),
+        };
+        let link = self.link(from, to);
+        let attempt = SendAttempt { ends, link, channel, previous_attempts, bytes };
         let message_key = MessageKey { time: self.now, kind, position };
         let Delivery::Arrives(latency) = self.transit.network.attempt(attempt, message_key) else {
             return self.packet_lost(id, direction, packet, DropReason::Lost);

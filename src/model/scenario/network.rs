@@ -12,6 +12,7 @@ use crate::base::config::{
 use crate::base::error::printable;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
+use crate::engine::network::packets::{MAX_DATAGRAM_BYTES, SMALLEST_MTU, USUAL_MTU};
 use crate::engine::network::tcp::{ConnectionPolicy, DisconnectPolicy};
 use crate::engine::network::{LinkOverride, Network, Transport};
 use crate::engine::protocol::Properties;
@@ -25,6 +26,9 @@ crate::table! {
         /// The properties of all links and channels that have no others.
         #[serde(flatten)]
         pub default: DeliveryConfig => context.default.clone(),
+        /// The size of the largest packet. A larger message travels in several, and each can be
+        /// lost.
+        pub mtu: u32 = config::default(USUAL_MTU).between(SMALLEST_MTU, MAX_DATAGRAM_BYTES),
         /// Whether heartbeats and probes share a connection, or each opens its own. Only with
         /// `"tcp"`.
         connection: Option<ConnectionUse> = optional().or("`\"lasting\"`"),
@@ -276,6 +280,7 @@ impl NetworkConfig {
         Network {
             default_link: self.default.to_engine(),
             overrides: out_of_regions.chain(links).collect(),
+            mtu: self.mtu,
             regions: &self.regions,
             channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
             required_channels: self.required_channels.unwrap_or(1),

@@ -12,7 +12,7 @@ impl Scenario {
     /// Interval, delay and loss of heartbeats without faults, on links with the default properties.
     /// For probes, delay and loss include the request and the reply.
     pub(crate) fn steady_heartbeats(&self) -> SteadyHeartbeats {
-        let delivery = &self.network.default;
+        let delivery = self.message_delivery();
         let HeartbeatTiming { interval, probe_timeout, .. } = self.heartbeat_timing();
         let (delay, loss) = (delivery.latency.mean(), delivery.mean_loss());
         // It takes long to calculate, and only detectors that learn need it.

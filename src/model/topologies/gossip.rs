@@ -18,7 +18,7 @@ use partners::{Partners, Seeds};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
@@ -38,6 +38,9 @@ crate::table! {
             => fanout.unwrap_or(context.up_to_three_others()),
         /// Sends the own table, requests the other one, both, or compares digests first.
         exchange: ExchangeMode = default(ExchangeMode::Push),
+        /// The size of one node in a table or a digest: its name, its counter, and whatever else
+        /// the system sends about it.
+        entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
         /// How many nodes are seeds, which all others contact now and then.
         seeds: u32 = default(0),
         /// Which nodes are no longer contacted.
@@ -133,9 +136,6 @@ pub(crate) struct RoundTimer(DueTime);
 const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer", "delta"];
 /// How many of them occur without digests.
 const KINDS_WITHOUT_DIGESTS: usize = 3;
-
-/// The size of an entry: a member and its counter.
-const BYTES_PER_ENTRY: u64 = 8;
 
 /// How many entries are compared at once, so that they stay in the CPU cache.
 const CHUNK: usize = 1024;
@@ -335,7 +335,7 @@ impl Topology for Gossip {
             }
             Message::DigestReply(entries, _) | Message::Delta(entries, _) => entries.get(),
         };
-        BYTES_PER_ENTRY * entries
+        u64::from(self.entry_bytes) * entries
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
@@ -478,6 +478,7 @@ impl Predictable for Gossip {
             _ => EventTraffic::Nothing,
         };
         TopologyModel {
+            table_bytes: u64::from(cluster.members) * u64::from(self.entry_bytes),
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern {
                 replies: self.partners_per_round() * self.replies_per_message(),

@@ -14,7 +14,7 @@ use std::ops::Range;
 use super::shared::failover::Failover;
 use super::shared::quorum::{Quorum, Vote};
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable,
+    MAX_ENTRY_BYTES,    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable,
     TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{TableReader, default, keys_of, optional};
@@ -50,6 +50,8 @@ crate::table! {
         /// What a global monitor does with the nodes of a region that no longer reports: it keeps
         /// its last opinion of them, or declares them dead.
         pub silent_region: SilentRegion = default(SilentRegion::Keep),
+        /// How much each dead node adds to the size of a report.
+        entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
         #[serde(skip)]
         capacity: Option<Capacity> => context.capacity,
         #[serde(skip)]
@@ -134,9 +136,6 @@ pub(crate) enum Timer {
 
 /// The names of the kinds of messages. That of a leave comes last.
 const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
-
-/// How much each node in a list adds to the size of a message.
-const BYTES_PER_NODE: u64 = 8;
 
 impl Hierarchical {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
@@ -231,7 +230,7 @@ impl Topology for Hierarchical {
             Message::Report(list) | Message::VoteList(list) => list.count,
             _ => 0,
         };
-        u64::from(nodes) * BYTES_PER_NODE
+        u64::from(nodes) * u64::from(self.entry_bytes)
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {

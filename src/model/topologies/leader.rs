@@ -22,7 +22,7 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    MAX_ENTRY_BYTES,    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
@@ -61,6 +61,8 @@ crate::table! {
         election_delay: Span = default(Span::ZERO),
         /// Whether the leader declares silent followers dead for the cluster.
         pub evict_followers: bool = default(true),
+        /// How much each dead node adds to the size of a heartbeat.
+        entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
     }
     check Leader::check;
 }
@@ -132,9 +134,6 @@ pub(crate) enum Timer {
     /// The election delay of this term has passed.
     ElectionDelay(u32),
 }
-
-/// How much each dead node adds to the size of a heartbeat.
-const BYTES_PER_NODE: u64 = 8;
 
 impl Leader {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
@@ -244,7 +243,7 @@ impl Topology for Leader {
             Message::Heartbeat(_, Some(DeadNodes(_, count))) => u64::from(*count),
             _ => 0,
         };
-        BYTES_PER_NODE * dead_nodes
+        u64::from(self.entry_bytes) * dead_nodes
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
@@ -459,7 +458,7 @@ impl Leader {
             watches: followers,
             reserved_watches: members - followers,
             bytes: 64.0,
-            payload_bytes: BYTES_PER_NODE as f64,
+            payload_bytes: (2 * size_of::<NodeId>()) as f64,
             ..Cost::default()
         }
     }

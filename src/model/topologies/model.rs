@@ -22,6 +22,8 @@ pub(crate) struct TopologyModel {
     pub heartbeat_schedule: HeartbeatSchedule,
     /// What one member costs on average, without packet loss.
     pub cost: Cost,
+    /// How much the table of all members adds to the size of a message, if each round sends one.
+    pub table_bytes: u64,
     /// Whether each member has a single observer at a time.
     pub has_single_observer: bool,
     /// How long an observer waits for a reply, if heartbeats are replies.
@@ -54,6 +56,7 @@ impl TopologyModel {
         TopologyModel {
             heartbeat_schedule,
             cost,
+            table_bytes: 0,
             has_single_observer: false,
             probe_timeout: None,
             has_irregular_probes: false,

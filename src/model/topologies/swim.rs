@@ -30,12 +30,13 @@ use serde::{Deserialize, Serialize};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
+use crate::engine::network::packets::MAX_DATAGRAM_BYTES;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{Context, PayloadId, Properties, SuspicionReason, Topology, Watches};
 use broadcasts::BroadcastQueue;
@@ -83,6 +84,13 @@ crate::table! {
         /// Whether a node also pings over TCP if the direct ack is late. The first retransmission
         /// follows after 200 ms.
         tcp_fallback: bool = default(false),
+        /// The size of one update. memberlist needs 29 bytes and two names.
+        entry_bytes: u32 = default(12).between(1, MAX_ENTRY_BYTES),
+        /// A message takes as many updates as fit into this size.
+        packet_bytes: u32 = default(1400).at_most(MAX_DATAGRAM_BYTES),
+        #[serde(skip)]
+        updates_per_message: usize => (packet_bytes
+            .saturating_sub(heartbeat_schedule.heartbeat_bytes) / entry_bytes) as usize,
         /// When a node counts as dead for the cluster: when any node considers it dead, or when
         /// most living ones do. It changes no message.
         verdict_by: VerdictBy = default(VerdictBy::Majority),
@@ -125,8 +133,6 @@ const TCP_FALLBACK_RTO: Span = Span::from_millis(200);
 const TCP_TIMEOUT: Span = Span::from_secs(10);
 /// The worst local health.
 const MAX_HEALTH_SCORE: u8 = 7;
-/// The size of one update in a message.
-const UPDATE_BYTES: u64 = 12;
 /// The maximum of `gossip_fanout` and `indirect_probes`.
 const MAX_PICKED: u32 = 64;
 
@@ -158,6 +164,15 @@ impl Swim {
                 reason,
                 "make probe_timeout at most interval, better half of it",
             );
+        }
+        if self.updates_per_message == 0 {
+            let needed = self.heartbeat_schedule.heartbeat_bytes + self.entry_bytes;
+            let reason = format!(
+                "a message with one update has {needed} bytes, but packet_bytes is {}",
+                self.packet_bytes
+            );
+            let help = "increase packet_bytes, or decrease heartbeat_bytes or entry_bytes";
+            table.report("packet_bytes", reason, help);
         }
     }
 }
@@ -199,7 +214,11 @@ impl Topology for Swim {
             MessageKind::PushPullRequest | MessageKind::PushPullReply => u64::from(self.members),
             _ => u64::from(message.updates()),
         };
-        updates * UPDATE_BYTES
+        updates * u64::from(self.entry_bytes)
+    }
+
+    fn has_own_connection(message: &Message) -> bool {
+        matches!(message.kind, MessageKind::PushPullRequest | MessageKind::PushPullReply)
     }
 
     fn payload_of(message: &Message) -> Option<PayloadId> {

@@ -42,6 +42,10 @@ fn network_state<'a>(network: &'a Network<'a>) -> NetworkState<'a> {
     NetworkState::new(network, RandomStreams::new(3, 0))
 }
 
+fn first_attempt(ends: [NodeId; 2], link: Link, channel: u8) -> SendAttempt {
+    SendAttempt { ends, link, channel, previous_attempts: 0, bytes: 0 }
+}
+
 fn message_key(second: u64) -> MessageKey {
     MessageKey { time: Time::ZERO + Span::from_secs(second), kind: 0, position: 0 }
 }
@@ -59,7 +63,9 @@ fn deliveries(
 ) -> Vec<Delivery> {
     let (ends, link) = ([NodeId(from), NodeId(to)], link(from, to));
     (0..1000)
-        .map(|second| network_state.deliver_with_extras(ends, link, channel, message_key(second)))
+        .map(|second| {
+            network_state.attempt(first_attempt(ends, link, channel), message_key(second))
+        })
         .collect()
 }
 
@@ -80,7 +86,7 @@ fn is_near(share: f64, expected: f64) -> bool {
 fn overrides_and_degradations_of_other_links_change_nothing() {
     let plain = Network::uniform(LOSSY);
     let expected: Vec<Delivery> = (0..1000)
-        .map(|second| network_state(&plain).deliver(link(1, 2), message_key(second)))
+        .map(|second| network_state(&plain).deliver(link(1, 2), message_key(second), 0))
         .collect();
     let one = |node: u32| std::iter::once(node..node + 1).collect::<Vec<_>>();
     let exception = LinkOverride {
@@ -144,7 +150,7 @@ fn channels_and_attempts_have_their_own_random_numbers() {
         .map(|second| {
             let ends = [NodeId(1), NodeId(2)];
             network_state.attempt(
-                SendAttempt { ends, link: link(1, 2), channel: 0, previous_attempts: 1 },
+                SendAttempt { ends, link: link(1, 2), channel: 0, previous_attempts: 1, bytes: 0 },
                 message_key(second),
             )
         })
@@ -205,11 +211,11 @@ fn degradation_multiplies_latency() {
     };
     network_state.start_degradation(FaultId::Planned(1), &Arc::new(degradation), Some(NodeId(1)));
     let delivery =
-        network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(1));
+        network_state.attempt(first_attempt([NodeId(1), NodeId(2)], link(1, 2), 0), message_key(1));
     assert_eq!(delivery, Delivery::Arrives(Span::from_millis(25)));
     network_state.end_degradation(FaultId::Planned(1), Some(NodeId(1)));
     let delivery =
-        network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(2));
+        network_state.attempt(first_attempt([NodeId(1), NodeId(2)], link(1, 2), 0), message_key(2));
     assert_eq!(delivery, Delivery::Arrives(Span::from_millis(10)));
 }
 

@@ -17,7 +17,7 @@ crate::table! {
         /// How long a message travels in one direction.
         pub latency: LatencyDistribution = optional::<LatencyDistribution>().or("1 ms")
             => latency.unwrap_or_else(|| context.default.latency.clone()),
-        /// The probability that a message is lost.
+        /// The probability that a packet is lost.
         pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
             => loss.unwrap_or(context.default.loss),
         /// Additional losses that come in bursts.
@@ -68,7 +68,17 @@ impl DeliveryConfig {
         }
     }
 
-    /// The share of lost messages.
+    /// The same link with the losses of messages that have so many packets.
+    pub(crate) fn of_messages(&self, packets: u64) -> DeliveryConfig {
+        let transport = self.transport();
+        DeliveryConfig {
+            loss: transport.message_loss(self.loss, packets),
+            bursts: self.bursts.map(|bursts| bursts.of_messages(transport, packets)),
+            ..self.clone()
+        }
+    }
+
+    /// The share of lost messages, if each is one packet.
     pub(crate) fn mean_loss(&self) -> f64 {
         if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
     }

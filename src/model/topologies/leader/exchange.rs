@@ -1,7 +1,7 @@
 //! The heartbeats of an established leader, described for the fast path.
 
 use super::state::MemberState;
-use super::{BYTES_PER_NODE, DueTime, Leader, Message, Timer, majority, others};
+use super::{DueTime, Leader, Message, Timer, majority, others};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::NodeId;
@@ -47,7 +47,7 @@ impl Leader {
         }
         let kind = Self::message_kind(&Message::HeartbeatReply(leader.term));
         (living >= majority(view.cluster)).then(|| Exchange {
-            extra_bytes: BYTES_PER_NODE * leader.dead.as_slice().len() as u64,
+            extra_bytes: u64::from(self.entry_bytes) * leader.dead.as_slice().len() as u64,
             // An election timer starts when the heartbeat arrives, or when a restarted member may
             // vote again.
             reply: Some(Reply { kind, meaning: ReplyMeaning::Heartbeat, timeout: Some(max + max) }),

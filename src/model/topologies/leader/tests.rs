@@ -26,6 +26,7 @@ fn config() -> Leader {
         candidate: super::CandidateRule::First,
         election_delay: Span::ZERO,
         evict_followers: true,
+        entry_bytes: 8,
     }
 }
 

@@ -1,10 +1,11 @@
-//! When a node sends its heartbeats: the keys that all topologies have.
+//! When a node sends its heartbeats, and how large they are: the keys that all topologies have.
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
+use crate::engine::network::packets::HEADER_BYTES;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::protocol::{Context, MissedTimers, Properties, ResumeOrder, Topology};
@@ -28,9 +29,15 @@ crate::table! {
         /// What a node handles first after a pause: expired timeouts, or the messages that have
         /// waited.
         pub on_resume: ResumeOrder = default(ResumeOrder::TimersFirst),
+        /// The size of a message without entries, including 28 bytes for the headers of IP and UDP.
+        pub heartbeat_bytes: u32 = default(64).between(HEADER_BYTES, MAX_HEARTBEAT_BYTES),
     }
     check HeartbeatSchedule::check;
 }
+
+/// Far above any real heartbeat. With such sizes, the bytes of the longest run fit into 64 bits.
+const MAX_HEARTBEAT_BYTES: u32 = 1_000_000;
+pub(in crate::model::topologies) const MAX_ENTRY_BYTES: u32 = 10_000;
 
 /// When the first heartbeat is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -278,6 +285,7 @@ impl HeartbeatSchedule {
         Properties {
             phase_interval: (self.phase == Phase::Random).then_some(self.interval),
             on_resume: self.on_resume,
+            heartbeat_bytes: self.heartbeat_bytes.into(),
             ..Properties::default()
         }
     }

@@ -10,19 +10,19 @@ use super::messages::Update;
 use crate::engine::protocol::prefetch::{CACHE_LINE, prefetch};
 use backlog::Backlog;
 
-/// The maximum number of updates in one message: about as many as memberlist fits into a packet of
-/// 1400 bytes.
-pub(super) const MAX_UPDATES: usize = 32;
-/// A longer queue takes too long to sort for each message, and becomes a [`Backlog`].
-const LONG_QUEUE: usize = 3 * MAX_UPDATES;
-/// A backlog of this length becomes a queue again. That is still sorted for the next message, so
-/// the order stays the same.
-const SHORT_BACKLOG: usize = 2 * MAX_UPDATES;
+/// A message with this many updates needs no allocation. More fit into few usual packets.
+const USUAL_UPDATES: usize = 128;
+/// A queue with the updates of more messages takes too long to sort for each one, and becomes a
+/// [`Backlog`].
+const LONG_QUEUE: usize = 3;
+/// A backlog with the updates of this many messages becomes a queue again. That is still sorted for
+/// the next message, so the order stays the same.
+const SHORT_BACKLOG: usize = 2;
 
 const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 
 /// The updates of one message.
-pub(super) type Updates = SmallVec<[Update; MAX_UPDATES]>;
+pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
 
 /// The updates that a member still sends to others, each a limited number of times. There is at
 /// most one per member: a new update replaces the old one.
@@ -55,7 +55,7 @@ impl BroadcastQueue {
         match &self.backlog {
             Some(backlog) => prefetch::<Backlog>(backlog),
             None => {
-                self.queue.iter().take(MAX_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch)
+                self.queue.iter().take(USUAL_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch)
             }
         }
     }
@@ -72,29 +72,29 @@ impl BroadcastQueue {
         }
     }
 
-    /// Takes the updates for one message. Those that were sent least often come first, then the
-    /// newest. An update that was sent `limit` times leaves the queue.
-    pub(super) fn take_updates(&mut self, limit: u32, taken: &mut Updates) {
+    /// Takes updates for a message with `room` for so many. Those that were sent least often come
+    /// first, then the newest. An update that was sent `limit` times leaves the queue.
+    pub(super) fn take_updates(&mut self, limit: u32, room: usize, taken: &mut Updates) {
         self.end_backlog_if(|backlog| backlog.limit != limit);
         if let Some(backlog) = &mut self.backlog {
-            backlog.take_updates(taken);
+            backlog.take_updates(room, taken);
             self.end_backlog_if(|backlog| {
-                backlog.len() <= SHORT_BACKLOG || backlog.is_mostly_empty()
+                backlog.len() <= SHORT_BACKLOG * room || backlog.is_mostly_empty()
             });
         } else {
-            self.take_from_queue(limit, taken);
-            if self.queue.len() > LONG_QUEUE {
+            self.take_from_queue(limit, room, taken);
+            if self.queue.len() > LONG_QUEUE * room {
                 self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
             }
         }
     }
 
-    fn take_from_queue(&mut self, limit: u32, taken: &mut Updates) {
-        if self.queue.len() > MAX_UPDATES {
+    fn take_from_queue(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+        if self.queue.len() > room {
             self.queue
                 .sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
         }
-        for broadcast in self.queue.iter_mut().take(MAX_UPDATES) {
+        for broadcast in self.queue.iter_mut().take(room) {
             taken.push(broadcast.update);
             broadcast.transmits += 1;
         }
@@ -117,6 +117,8 @@ mod tests {
     use crate::engine::rng::{RandomPurpose, RandomStreams};
     use crate::model::topologies::swim::messages::MemberStatus;
 
+    const ROOM: usize = 32;
+
     fn update(member: u32, status: MemberStatus) -> Update {
         Update { member: NodeId(member), reported_by: NodeId(0), status, incarnation: 0 }
     }
@@ -127,7 +129,7 @@ mod tests {
 
     fn take_updates(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<Update> {
         let mut taken = Updates::new();
-        broadcasts.take_updates(limit, &mut taken);
+        broadcasts.take_updates(limit, ROOM, &mut taken);
         taken.to_vec()
     }
 
@@ -159,7 +161,7 @@ mod tests {
     #[test]
     fn updates_that_were_sent_least_often_come_first_then_the_newest() {
         let mut broadcasts = BroadcastQueue::default();
-        let all = MAX_UPDATES as u32 + 2;
+        let all = ROOM as u32 + 2;
         (0..all).for_each(|member| broadcasts.add(update(member, MemberStatus::Dead)));
         let first = take(&mut broadcasts, 2);
         assert!(first.iter().copied().eq((2..all).rev()), "the newest: {first:?}");
@@ -186,7 +188,7 @@ mod tests {
                 limit = 1 + random.below(8);
             }
             let mut expected = Updates::new();
-            plain.take_from_queue(limit, &mut expected);
+            plain.take_from_queue(limit, ROOM, &mut expected);
             assert_eq!(take_updates(&mut fast, limit), expected[..], "message {message}");
             assert_eq!(fast.is_empty(), plain.is_empty());
             with_backlog += u32::from(fast.backlog.is_some());

@@ -71,9 +71,8 @@ impl Swim {
         message: Message,
     ) {
         let mut piggybacked = Updates::new();
-        state
-            .broadcasts
-            .take_updates(retransmit_limit(self.retransmit_mult, state.members), &mut piggybacked);
+        let limit = retransmit_limit(self.retransmit_mult, state.members);
+        state.broadcasts.take_updates(limit, self.updates_per_message, &mut piggybacked);
         let payload_id = context.store_payload(&piggybacked);
         context.send(to, message.with_updates(payload_id, piggybacked.len()));
     }

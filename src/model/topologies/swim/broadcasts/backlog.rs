@@ -9,7 +9,7 @@ use std::num::NonZeroU32;
 
 use smallvec::SmallVec;
 
-use super::{Broadcast, MAX_UPDATES, Updates};
+use super::{Broadcast, USUAL_UPDATES, Updates};
 use crate::engine::protocol::node_map::NodeMap;
 use crate::model::topologies::swim::messages::Update;
 
@@ -91,14 +91,14 @@ impl Backlog {
     }
 
     /// Fills `taken` with the updates for one message.
-    pub(super) fn take_updates(&mut self, taken: &mut Updates) {
+    pub(super) fn take_updates(&mut self, room: usize, taken: &mut Updates) {
         // They join their next group afterwards, so that the message has none of them twice.
-        let mut sent = SmallVec::<[(Group, u64); MAX_UPDATES]>::new();
-        while taken.len() < MAX_UPDATES
+        let mut sent = SmallVec::<[(Group, u64); USUAL_UPDATES]>::new();
+        while taken.len() < room
             && let Some((group, in_group)) = self.groups.pop()
         {
             let (waiting, mut bits) = (in_group & self.waiting[group.block()], 0);
-            for position in newest_first(waiting).take(MAX_UPDATES - taken.len()) {
+            for position in newest_first(waiting).take(room - taken.len()) {
                 taken.push(self.updates[group.block() * BLOCK + position]);
                 bits |= 1 << position;
             }
