@@ -163,6 +163,7 @@ pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/hdfs-datanode",
     "systems/yarn",
     "systems/cassandra",
+    "systems/chitchat",
     "systems/akka-cluster",
     "systems/akka-remote",
     "systems/memberlist-lan",

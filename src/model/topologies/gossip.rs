@@ -36,8 +36,12 @@ crate::table! {
         /// each costs a table.
         fanout: u32 = optional::<u32>().at_least(1).or("`3`, fewer in a small cluster")
             => fanout.unwrap_or(context.up_to_three_others()),
-        /// Sends the own table, requests the other one, both, or compares digests first.
+        /// Sends the own table, requests the other one, does both without or with a last
+        /// acknowledgement, or compares digests first.
         exchange: ExchangeMode = default(ExchangeMode::Push),
+        /// Whether a node also raises its counter with each message that it receives, as chitchat
+        /// does. Others then get news of it more often.
+        counts_messages: bool = default(false),
         /// The size of one node in a table or a digest: its name, its counter, and whatever else
         /// the system sends about it.
         entry_bytes: u32 = default(8).between(1, MAX_ENTRY_BYTES),
@@ -71,6 +75,9 @@ enum ExchangeMode {
     Pull,
     /// Both. Updates spread in both directions, for twice the messages.
     PushPull,
+    /// The same with a third message. It has the changed values of the application, and so no
+    /// counters.
+    PushPullAck,
     /// A member sends a digest. Then both send each other only what is newer.
     Digests,
 }
@@ -120,6 +127,8 @@ pub(crate) enum Message {
     TableExchange(PayloadId),
     /// A request for the table of the receiver.
     TableRequest,
+    /// The table of the receiver has arrived.
+    Ack,
     /// The counters of the sender, for a comparison.
     Digest(PayloadId),
     /// The newer entries of the sender, and which entries it wants.
@@ -131,11 +140,6 @@ pub(crate) enum Message {
 /// The next round is due.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RoundTimer(DueTime);
-
-/// The names of the kinds of messages. Those that only occur with digests come last.
-const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer", "delta"];
-/// How many of them occur without digests.
-const KINDS_WITHOUT_DIGESTS: usize = 3;
 
 /// How many entries are compared at once, so that they stay in the CPU cache.
 const CHUNK: usize = 1024;
@@ -182,7 +186,7 @@ impl Gossip {
         match self.exchange {
             ExchangeMode::Push => 0.0,
             ExchangeMode::Pull | ExchangeMode::PushPull => 1.0,
-            ExchangeMode::Digests => 2.0,
+            ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
         }
     }
 
@@ -190,7 +194,7 @@ impl Gossip {
     fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
         match self.exchange {
             ExchangeMode::Push => Message::Table(context.store_payload(counters)),
-            ExchangeMode::PushPull => Message::TableExchange(context.store_payload(counters)),
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck => Message::TableExchange(context.store_payload(counters)),
             ExchangeMode::Pull => Message::TableRequest,
             ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
         }
@@ -301,7 +305,7 @@ impl Topology for Gossip {
             leave_takes: Some(Span::ZERO),
             follows_sample: self.follow == Follow::Sample,
             // At a fixed rate, jitter only shifts the rounds.
-            shortest_interval: Some(
+            shortest_interval: (!self.counts_messages).then_some(
                 self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval),
             ),
             ..self.heartbeat_schedule.properties()
@@ -309,10 +313,10 @@ impl Topology for Gossip {
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        if self.exchange == ExchangeMode::Digests {
-            MESSAGE_KINDS
-        } else {
-            &MESSAGE_KINDS[..KINDS_WITHOUT_DIGESTS]
+        match self.exchange {
+            ExchangeMode::Digests => &["table", "offer", "request", "digest", "answer", "delta"],
+            ExchangeMode::PushPullAck => &["table", "offer", "request", "ack"],
+            _ => &["table", "offer", "request"],
         }
     }
 
@@ -321,7 +325,8 @@ impl Topology for Gossip {
             Message::Table(_) => 0,
             Message::TableExchange(_) => 1,
             Message::TableRequest => 2,
-            Message::Digest(_) => 3,
+            // No exchange has both.
+            Message::Digest(_) | Message::Ack => 3,
             Message::DigestReply(..) => 4,
             Message::Delta(..) => 5,
         }
@@ -329,7 +334,7 @@ impl Topology for Gossip {
 
     fn extra_bytes(&self, message: &Message) -> u64 {
         let entries = match message {
-            Message::TableRequest => 0,
+            Message::TableRequest | Message::Ack => 0,
             Message::Table(_) | Message::TableExchange(_) | Message::Digest(_) => {
                 u64::from(self.members)
             }
@@ -340,7 +345,7 @@ impl Topology for Gossip {
 
     fn payload_of(message: &Message) -> Option<PayloadId> {
         match *message {
-            Message::TableRequest => None,
+            Message::TableRequest | Message::Ack => None,
             Message::Table(payload_id)
             | Message::TableExchange(payload_id)
             | Message::Digest(payload_id) => Some(payload_id),
@@ -404,6 +409,14 @@ impl Topology for Gossip {
         sent: Time,
         message: Message,
     ) {
+        // A further heartbeat would overrule the news that this member has left.
+        if self.counts_messages
+            && !context.is_leaving()
+            && let Some(entry) = my_entry(context)
+        {
+            state.counters.count_heartbeat(entry);
+        }
+
         match message {
             Message::Digest(theirs) => {
                 digests::reply_to_digest(&mut state.counters, context, from, theirs)
@@ -419,12 +432,18 @@ impl Topology for Gossip {
             | Message::Delta(_, payload_id) => {
                 self.merge_table(state, context, (payload_id, 0), sent)
             }
-            Message::TableRequest => {}
+            Message::TableRequest | Message::Ack => {}
         }
 
-        if let Message::TableExchange(_) | Message::TableRequest = message {
-            let table = Message::Table(context.store_payload(state.counters.words()));
-            context.send(from, table);
+        match message {
+            Message::TableExchange(_) | Message::TableRequest => {
+                let table = Message::Table(context.store_payload(state.counters.words()));
+                context.send(from, table);
+            }
+            Message::Table(_) if self.exchange == ExchangeMode::PushPullAck => {
+                context.send(from, Message::Ack)
+            }
+            _ => (),
         }
     }
 
@@ -472,7 +491,7 @@ impl Predictable for Gossip {
             (ExcludedPartners::Dead, _) => {
                 EventTraffic::Other("opinions change how many partners a member contacts")
             }
-            (ExcludedPartners::Nobody, ExchangeMode::Digests) => EventTraffic::Fewer(
+            (ExcludedPartners::Nobody, ExchangeMode::PushPullAck | ExchangeMode::Digests) => EventTraffic::Fewer(
                 "an exchange ends early if a reply is lost, or contains no request",
             ),
             _ => EventTraffic::Nothing,
@@ -503,7 +522,7 @@ impl Gossip {
             if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
         let directions = match self.exchange {
             ExchangeMode::Push | ExchangeMode::Pull => 1.0,
-            ExchangeMode::PushPull | ExchangeMode::Digests => 2.0,
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
         };
 
         // The half event is for timeouts of the table, which are checked every few intervals.

@@ -14,6 +14,7 @@ fn config(exchange: ExchangeMode) -> Gossip {
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         fanout: 2,
         exchange,
+        counts_messages: false,
         entry_bytes: 8,
         seeds: 0,
         avoid: ExcludedPartners::Nobody,
