@@ -88,6 +88,7 @@ const PLATFORMS: &[Row] = &[
 const GOSSIP: &[Row] = &[
     ("cassandra", &["cluster.nodes=3"], 150, First, Mean(18.5)),
     ("cassandra", &["cluster.nodes=3"], 150, All, Mean(19.0)),
+    ("chitchat", &[], 20, First, Model(4.0, 5.1, 7.0)),
     ("akka-remote", &[], 40, First, Bounds(10.6, 11.6, 12.6)),
     ("memberlist-lan", &["cluster.nodes=10"], 300, First, Model(5.0, 5.9, 8.3)),
     ("memberlist-wan", &[], 100, First, Model(65.0, 70.0, 90.0)),
