@@ -205,6 +205,18 @@ const OF_MACHINES: &[&str] = &[
 ];
 const CHANCE_OF_MACHINES: f64 = 0.4;
 
+/// The sizes of messages, and gossip as chitchat has it. With 8 nodes, none is too large for UDP.
+const OF_SIZES: &[&str] = &[
+    "topology.heartbeat_bytes = <28|1500|1501|9000>",
+    "topology.entry_bytes = <1|50|700|4000>",
+    "topology.packet_bytes = <80|1400|20000>",
+    "network.mtu = <576|9001>",
+    "network.loss = <0.01|0.05>",
+    "topology.counts_messages = true",
+    "topology.exchange = 'push-pull-ack'",
+];
+const CHANCE_OF_SIZES: f64 = 0.6;
+
 const WORDS: &[(&str, &[&str])] = &[
     (
         "LEAVE",
@@ -320,6 +332,7 @@ const LONG_TERM_STREAM: u64 = 1000;
 const OPERATIONS_STREAM: u64 = 1001;
 const MACHINES_STREAM: u64 = 1002;
 const SMALL_STREAM: u64 = 1003;
+const SIZES_STREAM: u64 = 1004;
 
 const OF_SMALL_CLUSTERS: &[&str] = &[
     "cluster.nodes = 2",
@@ -389,10 +402,20 @@ impl Generated {
         generated
     }
 
-    /// The scenario of [`Generated::new`], or for a third of the seeds that in regions.
+    /// The same scenario with other sizes of messages.
+    pub(crate) fn with_sizes(mut self) -> Generated {
+        Choices::new(self.seed(), SIZES_STREAM).add_some(&mut self, OF_SIZES, CHANCE_OF_SIZES);
+        self
+    }
+
+    /// The scenario of [`Generated::new`], or for a third of the seeds that in regions. A seventh
+    /// has other sizes of messages.
     pub(crate) fn anywhere(seed: u64) -> Generated {
-        let generated =
+        let mut generated =
             if seed.is_multiple_of(3) { Generated::in_regions(seed) } else { Generated::new(seed) };
+        if seed % 7 == 6 {
+            generated = generated.with_sizes();
+        }
         // They need no random number, so that all other choices of a seed stay.
         let probes = "actions.restart = { startup_misses = 3, startup_interval = '1s' }";
         generated.changed(&[], probes).filter(|_| seed % 4 == 3).unwrap_or(generated)

@@ -33,6 +33,13 @@ fn sampled_rates_agree_with_longer_runs_in_many_more_scenarios() {
     }
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn sampled_rates_agree_with_messages_of_other_sizes() {
+    let generate = |seed| Generated::for_long_term(seed).with_sizes();
+    assert_most_agree(&for_each_scenario(0..12, generate, |generated| compare(generated, 1e6)));
+}
+
 /// The false positives per second of one scenario.
 #[derive(Debug)]
 struct Comparison {

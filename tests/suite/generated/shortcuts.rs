@@ -41,6 +41,14 @@ fn a_followed_sample_has_a_true_interval_in_many_more_scenarios() {
     }
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_followed_sample_loses_the_packets_of_whole_tables() {
+    let generate = |seed| Generated::new(seed).with_sizes();
+    let is_too_low = for_each_scenario(0..100, generate, compare_followed_sample);
+    assert_rarely_too_low(&Vec::from_iter(is_too_low.into_iter().flatten()));
+}
+
 /// How much the shortcuts had to do.
 #[derive(Debug, Default)]
 struct Work {

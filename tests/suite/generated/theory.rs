@@ -31,6 +31,13 @@ fn theory_agrees_in_regions() {
     for_each_scenario(0..90, generate, |one| agreeing_claims([one.text()]));
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn theory_agrees_with_messages_of_other_sizes() {
+    let generate = |seed| add_crashes(&Generated::new(seed).with_sizes(), seed);
+    for_each_scenario(0..90, generate, |one| agreeing_claims([one.text()]));
+}
+
 /// Refusing is no way to agree. So the formulas must decide more than one claim for each plain
 /// scenario, and some for the others.
 fn check(seeds: Range<u64>) {
