@@ -21,6 +21,7 @@ mod golden;
 mod known_answers;
 mod layers;
 mod library;
+mod message_sizes;
 mod metrics;
 mod once_misleading;
 mod papers;
