@@ -16,6 +16,14 @@ const SIZES: [Size; 2] = [
 
 const QUICK: [Size; 1] = [Size { nodes: 1_000, seconds: 120, rounds: 1 }];
 
+/// With more nodes, a table of hbsim's default size no longer fits into UDP.
+const MAX_NODES_OVER_UDP: u32 = 8_183;
+
+/// What gossip needs for a cluster of this size.
+pub fn transport(nodes: u32) -> Vec<String> {
+    Vec::from_iter((nodes > MAX_NODES_OVER_UDP).then(|| "network.transport=tcp".to_owned()))
+}
+
 pub const GOSSIP: Workload = Workload {
     title: "W2, gossip",
     unit: "message",
@@ -49,7 +57,7 @@ pub const GOSSIP: Workload = Workload {
         },
     ],
     expected: check::expected,
-    hbsim: Scenario { file: "w2.toml", settings: |_| Vec::new() },
+    hbsim: Scenario { file: "w2.toml", settings: |size| transport(size.nodes) },
     peers: &[
         Baseline {
             name: "std BinaryHeap",

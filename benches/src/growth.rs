@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::measure::{Measured, measured};
 use crate::programs::{build_hbsim, folder};
-use crate::{Effort, Failure};
+use crate::{Effort, Failure, gossip};
 
 const SIZES: [u32; 7] = [100, 300, 1_000, 3_000, 10_000, 30_000, 100_000];
 const QUICK_SIZES: usize = 2;
@@ -78,9 +78,11 @@ fn run_topology(
     // SWIM has its own failure detector.
     let lines = text.lines().filter(|line| name != "swim" || !line.starts_with("detector"));
     std::fs::write(&file, lines.collect::<Vec<_>>().join("\n"))?;
+    let transport = if name.starts_with("gossip") { gossip::transport(nodes) } else { Vec::new() };
+    let changes = changes.iter().copied().chain(transport.iter().map(String::as_str));
     let (path, nodes) = (file.to_string_lossy(), nodes.to_string());
     let mut arguments = vec![&*path, "--nodes", &nodes];
-    arguments.extend(changes.iter().flat_map(|change| ["--set", change]));
+    arguments.extend(changes.flat_map(|change| ["--set", change]));
     let options = ["--replications", "1", "--threads", "1", "--format", "json", "--quiet"];
     measured(Command::new(hbsim).current_dir(folder()).arg("run").args(arguments).args(options))
 }
