@@ -56,8 +56,8 @@ fn main() -> Result<(), Error> {
     let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
     let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(1) };
     for (name, summary) in [
-        ("fixed timeout", Simulation::new(&scenario)?.run(&session)?),
-        ("own detector", Simulation::new(&scenario)?.with_detector(&detector).run(&session)?),
+        ("fixed timeout", Simulation::new(&scenario).run(&session)?),
+        ("own detector", Simulation::new(&scenario).with_detector(&detector).run(&session)?),
     ] {
         let value = |metric| summary.estimate(metric).expect("the scenario has this metric").value;
         println!(
@@ -72,11 +72,11 @@ fn main() -> Result<(), Error> {
 #[test]
 fn only_a_timeout_that_does_not_grow_gives_the_results_of_the_scenario() -> Result<(), Error> {
     let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
-    let fixed = Simulation::new(&scenario)?.run(&session)?;
+    let fixed = Simulation::new(&scenario).run(&session)?;
     for (growth, is_same) in [(0, true), (1, false)] {
         let detector =
             GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(growth) };
-        let own = Simulation::new(&scenario)?.with_detector(&detector).run(&session)?;
+        let own = Simulation::new(&scenario).with_detector(&detector).run(&session)?;
         assert_eq!(own.digest() == fixed.digest(), is_same);
     }
     Ok(())

@@ -14,6 +14,7 @@
 
 pub(crate) mod cell;
 pub(crate) mod cost;
+pub(crate) mod repeatability;
 pub(crate) mod runner;
 pub(crate) mod sampling;
 mod search;

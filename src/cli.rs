@@ -39,7 +39,8 @@ use std::process::ExitCode;
 
 use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::base::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind, panic_message};
+use crate::commands::Session;
 use printing::{Status, print_to_stderr};
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
@@ -91,13 +92,16 @@ enum Command {
     Shard(Box<shard::ShardArguments>),
 }
 
-/// Runs the command in the arguments and returns its exit code.
-pub fn main() -> ExitCode {
+/// The whole command line of hbsim, with the protocols of this session. Runs the command in the
+/// arguments of the program, and returns its exit code.
+pub fn main(session: Session) -> ExitCode {
     let arguments = parse_arguments();
     signals::report_system_limits();
-    // A panic is reported like any other error, without a backtrace.
-    set_hook(Box::new(|_| {}));
-    let result = catch_unwind(AssertUnwindSafe(|| run_command(&arguments.command)));
+    // A panic is reported like any other error. Only authors of a protocol want to see its line.
+    if !session.has_protocols() {
+        set_hook(Box::new(|_| {}));
+    }
+    let result = catch_unwind(AssertUnwindSafe(|| run_command(&arguments.command, &session)));
     ExitCode::from(match result.unwrap_or_else(|panic| Err(internal_error(panic.as_ref()))) {
         Ok(Status::Success) => 0,
         Ok(Status::MissedGoal) => 1,
@@ -127,22 +131,22 @@ fn parse_arguments() -> Cli {
     })
 }
 
-fn run_command(command: &Command) -> Result<Status, Error> {
+fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {
     match command {
-        Command::Run(arguments) => run::run(arguments),
-        Command::Sweep(arguments) => sweep::sweep(arguments),
-        Command::Tune(arguments) => tune::tune(arguments),
+        Command::Run(arguments) => run::run(arguments, session),
+        Command::Sweep(arguments) => sweep::sweep(arguments, session),
+        Command::Tune(arguments) => tune::tune(arguments, session),
         Command::Play(arguments) => play::play(arguments),
-        Command::Merge(arguments) => merge::merge(arguments),
-        Command::Shard(arguments) => shard::shard(arguments),
-        Command::Compare(arguments) => compare::compare(arguments),
-        Command::Report(arguments) => report::report(arguments),
-        Command::Explain(arguments) => explain::explain(arguments),
-        Command::Check(arguments) => check::check(arguments),
-        Command::Show(arguments) => show::show(arguments),
+        Command::Merge(arguments) => merge::merge(arguments, session),
+        Command::Shard(arguments) => shard::shard(arguments, session),
+        Command::Compare(arguments) => compare::compare(arguments, session),
+        Command::Report(arguments) => report::report(arguments, session),
+        Command::Explain(arguments) => explain::explain(arguments, session),
+        Command::Check(arguments) => check::check(arguments, session),
+        Command::Show(arguments) => show::show(arguments, session),
         Command::List(arguments) => list::list(arguments),
         Command::New(arguments) => new::new(arguments),
-        Command::Why(arguments) => why::why(arguments),
+        Command::Why(arguments) => why::why(arguments, session),
         Command::Generate(file) => generate::generate(file, program()),
     }
 }
@@ -159,11 +163,9 @@ fn print_error(error: &Error) -> u8 {
     code
 }
 
-/// The error for a panic, which is always a bug in hbsim.
+/// The error for a panic outside a protocol, which is a bug in hbsim.
 fn internal_error(panic: &(dyn Any + Send)) -> Error {
-    let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    let message = message.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default();
-    Error::system(format!("internal error: {message}")).with_help(concat!(
+    Error::system(format!("internal error: {}", panic_message(panic))).with_help(concat!(
         "this is a bug in hbsim, not in the scenario; please report it with the scenario and the \
          version ",
         env!("CARGO_PKG_VERSION")

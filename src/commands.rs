@@ -18,6 +18,7 @@ mod input;
 mod job;
 mod list;
 mod measure;
+mod protocols;
 mod replay;
 mod request;
 mod run;
@@ -37,6 +38,7 @@ pub use input::ConditionsInput;
 pub use input::ScenarioInput;
 pub(crate) use job::Job;
 pub(crate) use list::{list_all, list_presets, list_scenarios, list_sweeps};
+pub use protocols::Protocols;
 pub use request::Request;
 #[cfg(test)]
 pub(crate) use run::timeline;
@@ -53,13 +55,14 @@ impl Session {
     ///
     /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
     pub fn answer(&self, request: &Request) -> Result<Report, Error> {
-        match request {
+        let request = self.with_protocols_in(request.clone());
+        match &request {
             Request::Run { .. }
             | Request::Sweep { .. }
             | Request::Compare { .. }
             | Request::CompareTopologies { .. }
             | Request::Tune { .. } => {
-                Job::prepare(request.clone())?.execute(&mut Workspace::new(self))
+                Job::prepare(request, self)?.execute(&mut Workspace::new(self))
             }
             Request::Why { scenario, run, wrong_opinion, crash } => {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)

@@ -59,7 +59,8 @@
 //! scenario are wrong.
 //!
 //! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a
-//! [`Detector`] of your own.
+//! [`Detector`] of your own. A [`Node`] is a whole protocol of your own, such as a real membership
+//! library.
 //!
 //! The default feature `cli` builds the command line. Without it, the library needs fewer crates.
 //! To change hbsim itself, start with `docs/internals/architecture.md`.
@@ -77,7 +78,6 @@ mod analysis;
 mod answers;
 mod base;
 #[cfg(feature = "cli")]
-#[doc(hidden)]
 pub mod cli;
 mod commands;
 mod engine;
@@ -94,7 +94,10 @@ pub use base::config::{Assignment, InputFile};
 pub use base::error::{Diagnostic, Error, ErrorKind};
 pub use base::statistics::{Estimate, Interval};
 pub use base::units::time::{Span, Time};
-pub use commands::{ConditionsInput, Request, ScenarioInput, Session, Simulation};
+pub use commands::{ConditionsInput, Protocols, Request, ScenarioInput, Session, Simulation};
 pub use engine::control::Progress;
+pub use engine::protocol::opinion::Opinion;
 pub use engine::protocol::{Detector, HeartbeatArrival, MissedReply};
+pub use engine::rng::Random;
 pub use model::metrics::Metric;
+pub use model::topologies::own::{Detection, Host, Node};

@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    hbsim::cli::main()
+    hbsim::cli::main(hbsim::Session::new())
 }

@@ -1,5 +1,8 @@
 //! Simulates one run of a scenario.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use crate::base::error::Error;
 use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
@@ -13,6 +16,7 @@ use crate::model::logs::ReplayKind;
 use crate::model::metrics::{PossibleEvents, RunRecord};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::TopologyVisitor;
+use crate::model::topologies::own::ProtocolFailure;
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
@@ -70,7 +74,7 @@ pub(super) fn run_planned(
 ) -> Option<EngineOutput> {
     // Nobody knows how many will follow, so each adds its own work to the progress.
     control.plan(1);
-    let output = start_engine(&[scenario], None, setup, &control.with_work(1))?.pop()?;
+    let output = start_engine(&[scenario], None, setup, None, &control.with_work(1))?.pop()?;
     unless_too_large(output, scenario, control)
 }
 
@@ -104,14 +108,16 @@ pub fn simulate_scenarios(
         startup: scenario.members.startup,
         load: scenario.load(),
     };
-    start_engine(scenarios, detector, &setup, control)
+    start_engine(scenarios, detector, &setup, Some(run), control)
 }
 
-/// Simulates a run with the detector of each scenario, or with `detector` in their place.
+/// Simulates a run with the detector of each scenario, or with `detector` in their place. A trial
+/// has no number.
 fn start_engine(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
     setup: &RunSetup<'_>,
+    run: Option<u32>,
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let first = scenarios.first().filter(|_| !control.must_stop())?;
@@ -128,7 +134,30 @@ fn start_engine(
         })
         .collect();
     let properties = first.topology_properties();
-    first.topology.visit(EngineVisitor { properties, setup, detectors: &detectors, control })
+    let visitor = EngineVisitor { properties, setup, detectors: &detectors, control };
+    catch_unwind(AssertUnwindSafe(|| first.topology.visit(visitor))).unwrap_or_else(|panic| {
+        let failure = panic.downcast().unwrap_or_else(|other| resume_unwind(other));
+        control.fail(protocol_error(&failure, first, run));
+        None
+    })
+}
+
+fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Option<u32>) -> Error {
+    let ProtocolFailure { node, time, reason } = failure;
+    let topology = toml::Value::try_from(&scenario.topology);
+    Error::invalid(format!(
+        "the protocol {} has failed on {} at {time}, in {} with seed {}: {}",
+        scenario.topology.kind(),
+        scenario.node_name(*node),
+        run.map_or("a trial".to_owned(), |run| format!("run {run}")),
+        scenario.seed,
+        reason.trim(),
+    ))
+    .with_help(format!(
+        "correct its code; there were {} nodes, and topology = {}",
+        scenario.cluster().members,
+        topology.map_or(String::new(), |keys| keys.to_string()),
+    ))
 }
 
 /// The memory that one node, pair, event and so on needs.

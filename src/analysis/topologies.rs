@@ -9,6 +9,7 @@
 mod short_runs;
 mod variant;
 
+pub(super) use short_runs::short_runs;
 pub(crate) use variant::Variant;
 
 use super::search::Search;
@@ -19,7 +20,6 @@ use crate::engine::protocol::cluster::NodeRole;
 use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;
-use short_runs::short_runs;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
 /// problem.

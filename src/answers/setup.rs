@@ -26,6 +26,12 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
     let (send, are) = if cluster.members == 1 { ("sends", "is") } else { ("send", "are") };
     let heartbeats = format!("{nodes} {send} a heartbeat {every}");
     let traffic = match (scenario.topology.kind(), model.detection) {
+        (kind, _) if scenario.topology.own().is_some() => {
+            let run = if cluster.members == 1 { "runs" } else { "run" };
+            let with =
+                if cluster.monitors > 0 { format!(", with {monitors}") } else { String::new() };
+            format!("{nodes} {run} the protocol {kind}{with}")
+        }
         ("centralized", _) => format!("{heartbeats} to {monitors}"),
         ("pull", _) => format!("{nodes} {are} probed {every} by {monitors}"),
         ("hierarchical", _) if scenario.members.regions.is_empty() => format!(

@@ -5,6 +5,7 @@
 //! [`Document`] remembers the location of every value, and each table declares its keys with
 //! [`table!`](crate::table).
 
+mod added_kind;
 mod assignment;
 mod declaration;
 mod document;
@@ -19,6 +20,7 @@ mod text_value;
 mod value_type;
 mod values;
 
+pub(crate) use added_kind::AddedKind;
 pub use assignment::Assignment;
 #[cfg(test)]
 pub(crate) use declaration::KeyDeclaration;

@@ -2,6 +2,7 @@
 
 mod diagnostic;
 
+use std::any::Any;
 use std::{fmt, io};
 
 use serde::Serialize;
@@ -110,6 +111,12 @@ impl Error {
     pub(crate) fn with_context(self, context: String) -> Error {
         Error { context: Some(context), ..self }
     }
+}
+
+/// What a panic says.
+pub(crate) fn panic_message(panic: &(dyn Any + Send)) -> String {
+    let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+    message.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default()
 }
 
 impl fmt::Display for Error {

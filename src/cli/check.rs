@@ -6,7 +6,7 @@ use super::inputs::ScenarioArguments;
 use super::printing::{Status, print_cost};
 use super::session::Resources;
 use crate::base::error::Error;
-use crate::commands;
+use crate::commands::{self, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct CheckArguments {
@@ -16,6 +16,9 @@ pub(super) struct CheckArguments {
     resources: Resources,
 }
 
-pub(super) fn check(arguments: &CheckArguments) -> Result<Status, Error> {
-    print_cost(commands::check(&arguments.scenario.read()?, &arguments.resources.session())?)
+pub(super) fn check(arguments: &CheckArguments, session: &Session) -> Result<Status, Error> {
+    print_cost(commands::check(
+        &arguments.scenario.read()?,
+        &arguments.resources.apply_to(session),
+    )?)
 }

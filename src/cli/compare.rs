@@ -10,7 +10,7 @@ use super::printing::Status;
 use crate::base::error::{Error, printable};
 use crate::base::files::ResultsFolder;
 use crate::cli::storage::StoredResults;
-use crate::commands::{Job, Request};
+use crate::commands::{Job, Request, Session};
 use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
@@ -29,10 +29,10 @@ pub(super) struct CompareArguments {
     options: ExperimentOptions,
 }
 
-pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
+pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result<Status, Error> {
     let CompareArguments { scenarios, topologies, overrides, options } = arguments;
     let Some(topologies) = topologies.clone() else {
-        return side_by_side(scenarios, overrides, options);
+        return side_by_side(scenarios, overrides, options, session);
     };
     let [source] = &scenarios[..] else {
         let help = "name one scenario first, and separate topologies by commas: my.toml \
@@ -40,18 +40,22 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
         return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
     };
     let scenario = read_scenario(source, overrides.read()?)?;
-    let job = Job::prepare(Request::CompareTopologies {
-        scenario,
-        topologies,
-        curves: options.output.report.is_some(),
-    })?;
-    options.execute_with(&job, Vec::new(), &mut |_| Ok(()))
+    let job = Job::prepare(
+        Request::CompareTopologies {
+            scenario,
+            topologies,
+            curves: options.output.report.is_some(),
+        },
+        session,
+    )?;
+    options.execute(&job, session)
 }
 
 pub(super) fn side_by_side(
     sources: &[String],
     overrides: &Overrides,
     options: &ExperimentOptions,
+    session: &Session,
 ) -> Result<Status, Error> {
     if sources.iter().filter(|name| *name == "-").count() > 1 {
         return Err(Error::invalid(
@@ -63,7 +67,7 @@ pub(super) fn side_by_side(
     for source in sources {
         if ResultsFolder::contains_results(Path::new(source)) {
             reject_changes_of_results(overrides, source)?;
-            let results = StoredResults::open(Path::new(source))?;
+            let results = StoredResults::open(Path::new(source), session)?;
             let cell = scenarios.len() as u32;
             scenarios.push(results.scenario()?);
             stored.push((cell, results));
@@ -73,10 +77,10 @@ pub(super) fn side_by_side(
             }
         }
     }
-    let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() })?;
+    let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() }, session)?;
     let folders =
         sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
-    options.execute_with(&job, folders.collect(), &mut |workspace| {
+    options.execute_with(&job, session, folders.collect(), &mut |workspace| {
         stored
             .iter_mut()
             .try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))

@@ -71,14 +71,15 @@ pub(super) struct OutputOptions {
 
 impl ExperimentOptions {
     /// Simulates a job, stores its results and prints its report.
-    pub(super) fn execute(&self, job: &Job) -> Result<Status, Error> {
-        self.execute_with(job, Vec::new(), &mut |_| Ok(()))
+    pub(super) fn execute(&self, job: &Job, session: &Session) -> Result<Status, Error> {
+        self.execute_with(job, session, Vec::new(), &mut |_| Ok(()))
     }
 
     /// The same, after `add_runs` has added finished runs from the folders `inputs`.
     pub(super) fn execute_with(
         &self,
         job: &Job,
+        session: &Session,
         mut inputs: Vec<PathBuf>,
         add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
@@ -87,7 +88,7 @@ impl ExperimentOptions {
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
         // behind.
         let (report, page, mut workspace) =
-            with_progress(self.resources.session(), self.output.quiet, |session| {
+            with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session));
                 let page = self.output.create_page()?;
                 let table = self.output.create_table(job, &inputs)?;
@@ -110,11 +111,16 @@ impl ExperimentOptions {
     }
 
     /// Only simulates one shard of a sweep, and stores its runs.
-    pub(super) fn simulate_shard(&self, job: &Job, shard: Shard) -> Result<Status, Error> {
+    pub(super) fn simulate_shard(
+        &self,
+        job: &Job,
+        shard: Shard,
+        session: &Session,
+    ) -> Result<Status, Error> {
         if self.output.out.as_deref().is_some_and(is_single_table) {
             return Err(needs_folder("--shard"));
         }
-        with_progress(self.resources.session(), self.output.quiet, |session| {
+        with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
             let mut workspace = self.workspace(session);
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
             job.as_sweep()?.simulate(shard, &mut workspace)?;

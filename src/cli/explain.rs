@@ -6,7 +6,7 @@ use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::{Resources, with_progress};
 use crate::base::error::Error;
-use crate::commands::Request;
+use crate::commands::{Request, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct ExplainArguments {
@@ -25,11 +25,12 @@ pub(super) struct ExplainArguments {
     quiet: bool,
 }
 
-pub(super) fn explain(arguments: &ExplainArguments) -> Result<Status, Error> {
+pub(super) fn explain(arguments: &ExplainArguments, session: &Session) -> Result<Status, Error> {
     let request =
         Request::Explain { scenario: arguments.scenario.read()?, simulate: arguments.run };
-    let report = with_progress(arguments.resources.session(), arguments.quiet, |session| {
-        session.answer(&request)
-    })?;
+    let report =
+        with_progress(arguments.resources.apply_to(session), arguments.quiet, |session| {
+            session.answer(&request)
+        })?;
     arguments.format.print(&report, arguments.quiet)
 }

@@ -9,7 +9,7 @@ use super::printing::{Status, print_to_stderr};
 use super::session::Resources;
 use crate::base::error::Error;
 use crate::cli::storage::Parts;
-use crate::commands::Job;
+use crate::commands::{Job, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct MergeArguments {
@@ -20,9 +20,9 @@ pub(super) struct MergeArguments {
     output: OutputOptions,
 }
 
-pub(super) fn merge(arguments: &MergeArguments) -> Result<Status, Error> {
-    let parts = Parts::open(&arguments.parts)?;
-    let job = Job::prepare(parts.request())?;
+pub(super) fn merge(arguments: &MergeArguments, session: &Session) -> Result<Status, Error> {
+    let parts = Parts::open(&arguments.parts, session)?;
+    let job = Job::prepare(parts.request(), session)?;
     let (resources, output) = (Resources::default(), arguments.output.clone());
     let options = ExperimentOptions { resources, output, resume: true, no_fast_path: false };
     let notify = |note| {
@@ -30,7 +30,7 @@ pub(super) fn merge(arguments: &MergeArguments) -> Result<Status, Error> {
             print_to_stderr(note);
         }
     };
-    options.execute_with(&job, vec![arguments.parts.clone()], &mut |workspace| {
+    options.execute_with(&job, session, vec![arguments.parts.clone()], &mut |workspace| {
         parts.copy_runs(&job, workspace, notify)
     })
 }

@@ -22,10 +22,10 @@ pub(super) struct ReportArguments {
     out: PathBuf,
 }
 
-pub(super) fn report(arguments: &ReportArguments) -> Result<Status, Error> {
-    with_progress(Session::new(), true, |session| {
+pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<Status, Error> {
+    with_progress(session.clone(), true, |session| {
         let write = output_target(&arguments.out, REPORT_SIGNATURE, REPORT_HELP)?;
-        let results = arguments.results.iter().map(|folder| StoredResults::open(folder));
+        let results = arguments.results.iter().map(|folder| StoredResults::open(folder, session));
         let mut results = results.collect::<Result<Vec<_>, _>>()?;
         let report = match results.len() {
             1 => results.remove(0).report(session)?,

@@ -10,7 +10,7 @@ use super::inputs::ScenarioArguments;
 use super::printing::Status;
 use super::trace::{OPTIONS_OF_RESULTS, TraceOptions, trace};
 use crate::base::error::Error;
-use crate::commands::{Job, Request};
+use crate::commands::{Job, Request, Session};
 
 #[derive(Debug, Args)]
 #[command(mut_arg("detections", |detections| {
@@ -34,17 +34,17 @@ pub(super) struct RunArguments {
     trace_options: TraceOptions,
 }
 
-pub(super) fn run(arguments: &RunArguments) -> Result<Status, Error> {
+pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status, Error> {
     if !arguments.more.is_empty() {
         let ScenarioArguments { scenario, overrides } = &arguments.scenario;
         let sources = [std::slice::from_ref(scenario), &arguments.more].concat();
-        return side_by_side(&sources, overrides, &arguments.options);
+        return side_by_side(&sources, overrides, &arguments.options, session);
     }
 
     let scenario = arguments.scenario.read()?;
     if let Some(file) = &arguments.trace {
-        return trace(file, scenario, &arguments.trace_options, &arguments.options);
+        return trace(file, scenario, &arguments.trace_options, &arguments.options, session);
     }
-    let job = Job::prepare(Request::Run { scenario, traffic: arguments.traffic })?;
-    arguments.options.execute(&job)
+    let job = Job::prepare(Request::Run { scenario, traffic: arguments.traffic }, session)?;
+    arguments.options.execute(&job, session)
 }

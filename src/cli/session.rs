@@ -42,8 +42,8 @@ fn parse_memory_size(text: &str) -> Result<f64, String> {
 }
 
 impl Resources {
-    pub(super) fn session(&self) -> Session {
-        let mut session = Session::new();
+    pub(super) fn apply_to(&self, session: &Session) -> Session {
+        let mut session = session.clone();
         if let Some(threads) = self.threads {
             session = session.threads(threads.into());
         }

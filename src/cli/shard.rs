@@ -9,7 +9,7 @@ use super::experiment::ExperimentOptions;
 use super::printing::Status;
 use crate::analysis::runner::Shard;
 use crate::base::error::Error;
-use crate::commands::Job;
+use crate::commands::{Job, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct ShardArguments {
@@ -20,11 +20,11 @@ pub(super) struct ShardArguments {
     options: ExperimentOptions,
 }
 
-pub(super) fn shard(arguments: &ShardArguments) -> Result<Status, Error> {
+pub(super) fn shard(arguments: &ShardArguments, session: &Session) -> Result<Status, Error> {
     let request = serde_json::from_reader(io::stdin().lock()).map_err(|error| {
         Error::invalid(format!("standard input is not a sweep: {error}")).with_help(
             "use the output of hbsim sweep --print-request, with the same version of hbsim",
         )
     })?;
-    arguments.options.simulate_shard(&Job::prepare(request)?, arguments.shard)
+    arguments.options.simulate_shard(&Job::prepare(request, session)?, arguments.shard, session)
 }

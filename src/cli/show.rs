@@ -27,9 +27,9 @@ pub(super) struct ShowArguments {
     out: Option<PathBuf>,
 }
 
-pub(super) fn show(arguments: &ShowArguments) -> Result<Status, Error> {
+pub(super) fn show(arguments: &ShowArguments, session: &Session) -> Result<Status, Error> {
     let text = match &arguments.scenario {
-        Some(name) => scenario_text(name, arguments)?,
+        Some(name) => scenario_text(name, arguments, session)?,
         None => measured_conditions(&arguments.overrides)?,
     };
     match &arguments.out {
@@ -41,7 +41,11 @@ pub(super) fn show(arguments: &ShowArguments) -> Result<Status, Error> {
     }
 }
 
-fn scenario_text(name: &str, arguments: &ShowArguments) -> Result<String, Error> {
+fn scenario_text(
+    name: &str,
+    arguments: &ShowArguments,
+    session: &Session,
+) -> Result<String, Error> {
     let ShowArguments { overrides, resolved, .. } = arguments;
     if !Path::new(name).exists() {
         // The files of built-in scenarios can be printed, too, so that users can copy them together
@@ -60,7 +64,7 @@ fn scenario_text(name: &str, arguments: &ShowArguments) -> Result<String, Error>
         }
     }
 
-    let input = read_scenario(name, overrides.read()?)?;
+    let input = session.with_protocols(read_scenario(name, overrides.read()?)?);
     if *resolved {
         return Ok(input.resolved()?.text);
     }

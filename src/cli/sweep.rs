@@ -8,7 +8,7 @@ use super::printing::{Status, print, print_cost};
 use crate::analysis::runner::Shard;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::commands::{Job, Request};
+use crate::commands::{Job, Request, Session};
 
 #[derive(Debug, Args)]
 pub(super) struct SweepArguments {
@@ -35,13 +35,16 @@ pub(super) struct SweepArguments {
     print_request: bool,
 }
 
-pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
+pub(super) fn sweep(arguments: &SweepArguments, session: &Session) -> Result<Status, Error> {
     let axes = arguments.sweeps.iter().map(|axis| Assignment::parse("--sweep", axis));
-    let job = Job::prepare(Request::Sweep {
-        scenario: arguments.scenario.read()?,
-        axes: axes.collect::<Result<_, _>>()?,
-        filters: arguments.filters.clone(),
-    })?;
+    let job = Job::prepare(
+        Request::Sweep {
+            scenario: arguments.scenario.read()?,
+            axes: axes.collect::<Result<_, _>>()?,
+            filters: arguments.filters.clone(),
+        },
+        session,
+    )?;
     let options = &arguments.options;
     if arguments.print_request {
         options.check_folder(&job)?;
@@ -51,11 +54,12 @@ pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
     }
     if arguments.dry_run {
         return print_cost(
-            job.as_sweep()?.cost(&options.resources.session(), options.output.out.is_none()),
+            job.as_sweep()?
+                .cost(&options.resources.apply_to(session), options.output.out.is_none()),
         );
     }
     match arguments.shard {
-        Some(shard) => options.simulate_shard(&job, shard),
-        None => options.execute(&job),
+        Some(shard) => options.simulate_shard(&job, shard, session),
+        None => options.execute(&job, session),
     }
 }

@@ -9,7 +9,7 @@ use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
 use crate::base::error::Error;
 use crate::base::units::time::Span;
-use crate::commands::{self, ScenarioInput, TRACE_SIGNATURE, TraceRequest, TracedNodes};
+use crate::commands::{self, ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
 /// These would have no effect on a trace.
 pub(super) const OPTIONS_OF_RESULTS: [&str; 8] =
@@ -47,6 +47,7 @@ pub(super) fn trace(
     scenario: ScenarioInput,
     arguments: &TraceOptions,
     options: &ExperimentOptions,
+    session: &Session,
 ) -> Result<Status, Error> {
     let TraceOptions { run, from, until, .. } = *arguments;
     let request = TraceRequest {
@@ -64,7 +65,7 @@ pub(super) fn trace(
 
     let quiet = options.output.quiet;
     let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
-    let (text, note) = with_progress(options.resources.session(), quiet, |session| {
+    let (text, note) = with_progress(options.resources.apply_to(session), quiet, |session| {
         commands::trace(&request, session)
     })?;
     write(&text)?;

@@ -8,7 +8,7 @@ use super::printing::Status;
 use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::commands::{Job, Request};
+use crate::commands::{Job, Request, Session};
 use crate::model::sweep::split_axes;
 
 // The answer of `tune` always has all details and columns.
@@ -48,20 +48,25 @@ pub(super) struct TuneArguments {
     options: ExperimentOptions,
 }
 
-pub(super) fn tune(arguments: &TuneArguments) -> Result<Status, Error> {
+pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Status, Error> {
     if arguments.options.output.detections {
         return Err(Error::invalid("tune does not list crashes")
             .with_help("use --detections with sweep or compare"));
     }
     let over = arguments.over.iter().flat_map(|over| split_axes(over));
-    let job = Job::prepare(Request::Tune {
-        scenario: arguments.scenario.read()?,
-        detect: arguments.detect,
-        false_positives: arguments.false_positives,
-        survive: arguments.survive,
-        messages: arguments.messages,
-        keep: arguments.keep.clone(),
-        over: over.map(|choice| Assignment::parse("--over", &choice)).collect::<Result<_, _>>()?,
-    })?;
-    arguments.options.execute(&job)
+    let job = Job::prepare(
+        Request::Tune {
+            scenario: arguments.scenario.read()?,
+            detect: arguments.detect,
+            false_positives: arguments.false_positives,
+            survive: arguments.survive,
+            messages: arguments.messages,
+            keep: arguments.keep.clone(),
+            over: over
+                .map(|choice| Assignment::parse("--over", &choice))
+                .collect::<Result<_, _>>()?,
+        },
+        session,
+    )?;
+    arguments.options.execute(&job, session)
 }

@@ -1,6 +1,7 @@
 //! `check` and the dry run of a sweep: what a simulation would cost.
 
 use super::{ScenarioInput, Session};
+use crate::analysis::repeatability::check_repeatable;
 use crate::analysis::runner::Plan;
 use crate::answers::formats::{Block, DataTable, Report, ReportTable};
 use crate::answers::{TOO_LARGE, predicted_detection};
@@ -21,9 +22,9 @@ impl CostEstimate {
     }
 }
 
-/// Reads a scenario and estimates its cost without simulating it.
+/// Reads a scenario and estimates its cost. Only a protocol of the user's own is simulated.
 pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEstimate, Error> {
-    let scenario = input.read()?;
+    let scenario = session.with_protocols(input.clone()).read()?;
     let plan = Plan::of_scenarios(vec![scenario.clone()], false);
     let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
     let seconds = plan.seconds(0, *threads.as_ref().unwrap_or(&1));
@@ -38,6 +39,8 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         ("conditions", scenario.conditions_text()),
         ("latency", scenario.network.describe_latency()),
         ("faults", faults_text(&scenario.faults)),
+    ];
+    let costs = [
         ("messages per run", format_number(cost.messages)),
         ("events per run", format_number(cost.events)),
         ("memory per run", format_bytes(cost.memory_bytes)),
@@ -55,6 +58,15 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
                 + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
         ),
     ];
+    let mut numbers = [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number);
+    if scenario.topology.own().is_some() {
+        check_repeatable(&scenario, &session.control_single_runs(&scenario, 2)?)?;
+        lines.push(("protocol", "a short run gave the same events twice".to_owned()));
+        // What its code sends and remembers is not known.
+        numbers = Default::default();
+    } else {
+        lines.extend(costs);
+    }
     if let (bytes, packets @ 2..) = scenario.message_size() {
         let size = format_bytes(bytes as f64);
         lines.push(("size of a message", format!("{size}, in {packets} packets")));
@@ -73,12 +85,10 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         );
     }
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
-    let numbers =
-        [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number).to_vec();
     let report = Report {
         data: DataTable::new(
             &["messages_per_run", "events_per_run", "memory_bytes_per_run", "time_s"],
-            vec![numbers],
+            vec![numbers.to_vec()],
         ),
         warnings: scenario.warnings(),
         ..Report::of_blocks(vec![Block::Lines(text)])

@@ -50,6 +50,7 @@ pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
         text: _,
         files: _,
         folder: _,
+        protocols: _,
     } = scenario;
     let (named, ping, gc) = match conditions {
         Some(ConditionsInput::Measured { ping, gc, base, .. }) => {

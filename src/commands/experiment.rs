@@ -1,10 +1,12 @@
 //! Describes an experiment, so that its runs can be continued, combined and shown without the
 //! original files.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::command_line::{CommandOption, command_and_options, command_line, scenario_options};
-use super::{Request, ScenarioInput};
+use super::{Request, ScenarioInput, Session};
 use crate::analysis::runner::JournalHeader;
 use crate::base::error::printable;
 use crate::engine::ENGINE_REVISION;
@@ -16,6 +18,9 @@ pub struct Experiment {
     pub(crate) version: String,
     /// The revision of the engine.
     pub(crate) engine_revision: u32,
+    /// The versions of the user's own protocols in it, by their names.
+    #[serde(default)]
+    pub(crate) protocols: BTreeMap<String, String>,
     /// The request, with the content of all files that it names.
     pub(crate) request: Request,
 }
@@ -23,11 +28,33 @@ pub struct Experiment {
 impl Experiment {
     /// An experiment with this version of the program.
     pub(crate) fn new(request: Request) -> Experiment {
+        // A protocol can be named in the text, in an option or in a sweep.
+        let text = serde_json::to_string(&request).unwrap_or_default();
+        let added = request.scenarios().iter().flat_map(|scenario| &scenario.protocols.0);
+        let named = added.filter(|kind| text.contains(kind.name));
         Experiment {
+            protocols: named.map(|kind| (kind.name.into(), kind.version.into())).collect(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             engine_revision: ENGINE_REVISION,
             request,
         }
+    }
+
+    /// Returns an error unless the session has the same versions of its protocols.
+    pub(crate) fn check_protocols(&self, session: &Session) -> Result<(), String> {
+        for (name, there) in &self.protocols {
+            let here = session.protocols.0.iter().find(|kind| kind.name == name);
+            let made_by =
+                format!("version {} of the protocol {}", printable(there), printable(name));
+            match here {
+                Some(here) if here.version == there => (),
+                Some(here) => {
+                    return Err(format!("{made_by}, but this is version {}", here.version));
+                }
+                None => return Err(format!("{made_by}, which this program does not have")),
+            }
+        }
+        Ok(())
     }
 
     /// The command line that repeats the experiment; empty if there is none.
@@ -39,9 +66,12 @@ impl Experiment {
     fn facts(&self) -> Vec<CommandOption> {
         let (command, options) = command_and_options(&self.request).unwrap_or_default();
         let scenarios = self.request.scenarios();
+        let protocols =
+            self.protocols.iter().map(|(name, version)| format!("{name} version {version}"));
         let mut facts = vec![
             ("version", vec![self.version.clone()]),
             ("engine revision", vec![self.engine_revision.to_string()]),
+            ("protocol", protocols.collect()),
             ("command", vec![command.to_owned()]),
             ("number of scenarios", vec![scenarios.len().to_string()]),
         ];

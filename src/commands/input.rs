@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::list_presets;
+use super::{Protocols, list_presets};
 use crate::base::config::{
     Assignment, Document, InputFile, InputFiles, Value, closest_match, parse_path,
 };
@@ -42,6 +42,9 @@ pub struct ScenarioInput {
     pub seed: Option<u64>,
     /// Changes the number of runs.
     pub replications: Option<u32>,
+    /// The protocols that it can name. The [`Session`](super::Session) fills this in.
+    #[serde(skip)]
+    pub protocols: Protocols,
 }
 
 /// How the network and the processes behave.
@@ -94,6 +97,7 @@ impl ScenarioInput {
     pub(super) fn base_document(&self) -> Result<Document, Error> {
         let mut document = Document::parse(&self.name, &self.text)
             .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
+        document.added_kinds.clone_from(&self.protocols.0);
         if let Some(conditions) = &self.conditions {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
         }
@@ -143,7 +147,8 @@ impl ScenarioInput {
     pub(crate) fn resolved(&self) -> Result<ScenarioInput, Error> {
         let scenario = self.read()?;
         let text = scenario.to_resolved_toml()?;
-        Ok(ScenarioInput { files: scenario.files, ..ScenarioInput::new(&self.name, &text) })
+        let (files, protocols) = (scenario.files, self.protocols.clone());
+        Ok(ScenarioInput { files, protocols, ..ScenarioInput::new(&self.name, &text) })
     }
 
     /// Whether more than the name, the seed and the number of runs differs from the text.

@@ -10,7 +10,7 @@ use super::run::RunCommand;
 use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::TuneCommand;
-use super::{Experiment, Request, Workspace};
+use super::{Experiment, Request, Session, Workspace};
 use crate::analysis::tuning::Goals;
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
@@ -33,7 +33,8 @@ enum Command {
 
 impl Job {
     /// Reads all scenarios, and reports their errors.
-    pub(crate) fn prepare(mut request: Request) -> Result<Job, Error> {
+    pub(crate) fn prepare(request: Request, session: &Session) -> Result<Job, Error> {
+        let mut request = session.with_protocols_in(request);
         let command = match &mut request {
             Request::Run { scenario, traffic } => {
                 Command::Run(RunCommand::prepare(scenario, *traffic)?)

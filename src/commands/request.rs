@@ -284,4 +284,21 @@ impl Request {
             Request::Measure { .. } | Request::ListBuiltIn | Request::ListSystems => &[],
         }
     }
+
+    /// The same, to change them.
+    pub(super) fn scenarios_mut(&mut self) -> &mut [ScenarioInput] {
+        match self {
+            Request::Run { scenario, .. }
+            | Request::Sweep { scenario, .. }
+            | Request::CompareTopologies { scenario, .. }
+            | Request::Tune { scenario, .. }
+            | Request::Why { scenario, .. }
+            | Request::Explain { scenario, .. }
+            | Request::Replay { scenario, .. }
+            | Request::Describe { scenario, .. }
+            | Request::Check { scenario } => std::slice::from_mut(scenario),
+            Request::Compare { scenarios, .. } => scenarios,
+            Request::Measure { .. } | Request::ListBuiltIn | Request::ListSystems => &mut [],
+        }
+    }
 }

@@ -4,18 +4,20 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use super::Protocols;
 use crate::analysis::runner::{Plan, available_memory};
 use crate::base::error::{Error, ErrorKind};
 use crate::engine::control::{Progress, ProgressCallback, RunControl};
 use crate::model::scenario::Scenario;
 
-/// Answers requests. None of its settings changes a result.
+/// Answers requests. Threads, memory and progress never change a result.
 #[derive(Clone, Default)]
 #[must_use]
 pub struct Session {
     threads: Option<usize>,
     memory: Option<u64>,
     on_progress: Option<ProgressCallback>,
+    pub(super) protocols: Protocols,
 }
 
 impl Session {

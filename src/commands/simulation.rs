@@ -15,7 +15,7 @@ use crate::model::scenario::Scenario;
 /// # use hbsim::*;
 /// let scenario = ScenarioInput::built_in("first")?.set("cluster.nodes", 50);
 ///
-/// let summary = Simulation::new(&scenario)?.run(&Session::new())?;
+/// let summary = Simulation::new(&scenario).run(&Session::new())?;
 ///
 /// let detection_time = summary.estimate(Metric::DetectionMean).expect("there are crashes");
 /// assert!((10.0..15.2).contains(&detection_time.value));
@@ -24,14 +24,14 @@ use crate::model::scenario::Scenario;
 /// ```
 #[must_use]
 pub struct Simulation<'a> {
-    scenario: Scenario,
+    scenario: &'a ScenarioInput,
     detector: Option<AnyDetector<'a>>,
 }
 
 impl<'a> Simulation<'a> {
-    /// Reads the scenario, and reports its errors.
-    pub fn new(scenario: &ScenarioInput) -> Result<Simulation<'a>, Error> {
-        Ok(Simulation { scenario: scenario.read()?, detector: None })
+    /// A simulation of the scenario as it is.
+    pub fn new(scenario: &'a ScenarioInput) -> Simulation<'a> {
+        Simulation { scenario, detector: None }
     }
 
     /// Uses another detector. All other settings of the scenario still apply.
@@ -42,14 +42,15 @@ impl<'a> Simulation<'a> {
 
     /// Simulates all runs. The summary is the same as that of `hbsim run`.
     pub fn run(&self, session: &Session) -> Result<Summary, Error> {
-        if self.detector.is_some() && self.scenario.detector.is_disabled() {
+        let scenario = session.with_protocols(self.scenario.clone()).read()?;
+        if self.detector.is_some() && scenario.detector.is_disabled() {
             let reason = format!(
                 "topology kind \"{}\" has its own failure detector",
-                self.scenario.topology.kind()
+                scenario.topology.kind()
             );
             return Err(Error::invalid(reason).with_help("try your detector with another topology"));
         }
-        Ok(Summary::of(&self.scenario, &simulate_all(&self.scenario, self.detector, session)?))
+        Ok(Summary::of(&scenario, &simulate_all(&scenario, self.detector, session)?))
     }
 }
 

@@ -45,7 +45,7 @@ pub(crate) fn trace(
     session: &Session,
 ) -> Result<(String, Option<String>), Error> {
     let TraceRequest { run, max_events, .. } = *request;
-    let scenario = &request.scenario.read()?;
+    let scenario = &session.with_protocols(request.scenario.clone()).read()?;
     check_run(run, scenario)?;
     let window = time_window(request, scenario.duration)?;
     let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;

@@ -37,6 +37,14 @@ impl TuneCommand {
 
         let (mut document, files) = (input.document()?, input.input_files());
         let scenario = Scenario::read(&document, files.clone())?;
+        if scenario.topology.own_timeout().is_some() && goals.count() > 0 && over.is_empty() {
+            let kind = scenario.topology.kind();
+            let reason = format!("tune does not know which setting of {kind} is its timeout");
+            let help =
+                "name it with --over topology.KEY=2s..20s, or leave out the goals for a review";
+            return Err(Error::invalid(reason).with_help(help));
+        }
+
         let has_own_world = input.conditions.is_some()
             || input.set.iter().any(|set| set.key == "conditions")
             || scenario.conditions.as_ref().is_some_and(|conditions| conditions.name != "quiet")

@@ -340,7 +340,13 @@ impl<D: Detector> FailureDetector<D> {
         pair: IndexPair,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.watched_pairs.slot_or_insert(node_order, pair.observer, pair.subject)?;
+        let is_watched = |slot: usize| self.subjects[slot].is_watched;
+        let slot = self.watched_pairs.slot_or_insert(
+            node_order,
+            pair.observer,
+            pair.subject,
+            is_watched,
+        )?;
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
         self.facts.log(now, Event::WatchingStarted(ids));

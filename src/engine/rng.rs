@@ -128,9 +128,15 @@ impl RandomByTime {
 impl Random {
     /// 64 random bits.
     #[inline]
-    pub(crate) fn bits(&mut self) -> u64 {
+    pub fn bits(&mut self) -> u64 {
         self.state = self.state.wrapping_add(STEP);
         mix(self.state)
+    }
+
+    /// A further stream, for a library that wants to own its generator. A copy would repeat the
+    /// numbers of this one.
+    pub fn split(&mut self) -> Random {
+        Random { state: self.bits() }
     }
 
     /// A random number in [0, 1), a multiple of 2⁻⁵³.

@@ -28,9 +28,9 @@ use std::path::Path;
 use serde::Serialize;
 
 use crate::base::config::{
-    DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
-    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional,
-    read_document,
+    AddedKind, DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table,
+    TableDeclaration, TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of,
+    optional, read_document,
 };
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
@@ -289,9 +289,11 @@ impl Scenario {
             let context =
                 members.as_ref().map_or(TopologyReadContext::of(None), ClusterConfig::for_topology);
             let timeout = document.text_at("detector.timeout").and_then(|text| text.parse().ok());
+            let (has_leaves, protocol) = (has_leaves(document), own_protocol(document));
+            table.added_kinds = document.added_kinds.iter().map(|kind| kind.name).collect();
             TopologyConfig::read_for(
                 table,
-                TopologyReadContext { has_leaves: has_leaves(document), timeout, ..context },
+                TopologyReadContext { has_leaves, timeout, protocol, ..context },
             )
         });
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
@@ -312,6 +314,13 @@ impl Scenario {
         let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
         let mut protocol_timeout = None;
         let detector = match &topology {
+            Some(topology) if topology.own_timeout().is_some() => {
+                if table.entry("detector").is_some() {
+                    let reason = format!("{} has its own failure detector", topology.kind());
+                    table.report("detector", reason, "delete [detector]");
+                }
+                Some(DetectorConfig::disabled())
+            }
             Some(topology) if !has_detector => {
                 protocol_timeout = table.optional_table("detector", |table| {
                     read_only_timeout(table, document, topology.kind())
@@ -504,7 +513,9 @@ impl Scenario {
 
     /// A document with all its values.
     pub(crate) fn to_document(&self) -> Result<Document, Error> {
-        Document::parse(&self.name, &self.to_resolved_toml()?)
+        let mut document = Document::parse(&self.name, &self.to_resolved_toml()?)?;
+        document.added_kinds.extend(self.topology.own().map(|own| own.added_kind.clone()));
+        Ok(document)
     }
 
     /// The scenario after a change to its document.
@@ -522,6 +533,11 @@ impl Scenario {
         toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
             .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
+}
+
+/// The protocol of the user's program that a document names.
+fn own_protocol(document: &Document) -> Option<&AddedKind> {
+    document.added_kinds.iter().find(|kind| Some(kind.name) == document.text_at(TOPOLOGY_KIND))
 }
 
 /// The topology must know this, but faults can only be read after it.

@@ -10,7 +10,7 @@ mod shared;
 
 use std::ops::Range;
 
-use crate::base::config::{Table, TableDeclaration, TableReader, defaults};
+use crate::base::config::{AddedKind, Table, TableDeclaration, TableReader, defaults};
 use crate::base::units::time::Span;
 use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::Cluster;
@@ -36,6 +36,7 @@ crate::family! {
     "hierarchical" => hierarchical::Hierarchical,
     "leader" => leader::Leader,
     "lease" => lease::Lease,
+    _ => own::Own,
 }
 
 /// What a topology needs to know while it reads its keys.
@@ -58,6 +59,8 @@ pub(crate) struct TopologyReadContext<'a> {
     pub capacity: Option<Capacity>,
     /// The `timeout` of `[detector]`, for a topology that detects failures itself.
     pub timeout: Option<Span>,
+    /// The protocol of the user's program that `kind` names.
+    pub protocol: Option<&'a AddedKind>,
 }
 
 impl TopologyReadContext<'_> {
@@ -72,6 +75,7 @@ impl TopologyReadContext<'_> {
             heartbeats_by: NodePart::Process,
             capacity: None,
             timeout: None,
+            protocol: None,
         }
     }
 
@@ -104,6 +108,10 @@ impl TopologyConfig {
         table: &mut TableReader<'_>,
         mut context: TopologyReadContext<'_>,
     ) -> Option<TopologyConfig> {
+        if let Some(protocol) = context.protocol {
+            return Own::read(table, protocol, &context).map(TopologyConfig::Own);
+        }
+
         // If it is invalid, the other keys are read, too, to find all errors.
         if let Some(schedule) = HeartbeatSchedule::read(table, &()) {
             context.heartbeat_schedule = schedule;
@@ -151,6 +159,16 @@ impl TopologyConfig {
             }
         }
         self.visit(PropertiesIn(cluster))
+    }
+
+    /// The protocol of the user's program, if it is one.
+    pub(crate) fn own(&self) -> Option<&Own> {
+        if let TopologyConfig::Own(own) = self { Some(own) } else { None }
+    }
+
+    /// The timeout that such a protocol states, if it needs no detector.
+    pub(crate) fn own_timeout(&self) -> Option<Span> {
+        self.own()?.own_timeout()
     }
 
     /// How it behaves in this cluster, for predictions.

@@ -20,7 +20,7 @@ pub(crate) fn summary_with(mut scenario: ScenarioInput, changes: &[impl AsRef<st
         let (key, value) = change.as_ref().split_once('=').expect("a key and a value");
         scenario = scenario.set(key, value);
     }
-    Simulation::new(&scenario).expect("it is valid").run(&Session::new()).expect("it is small")
+    Simulation::new(&scenario).run(&Session::new()).expect("it is small")
 }
 
 fn input(text: &str) -> Value {

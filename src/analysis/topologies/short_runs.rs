@@ -48,7 +48,7 @@ struct Rounds {
 }
 
 /// The scenario with crashes that last `longer_by` times as long as their detection should need.
-pub(super) fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
+pub(in crate::analysis) fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
     let (rounds, scale) = (rounds(scenario, longer_by), scenario.time_scale());
     let expected = longer_by * (scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
 

@@ -30,7 +30,7 @@ impl Variant {
         files: &InputFiles,
         tried: &TriedKinds,
     ) -> Result<Variant, Error> {
-        let kind = known_kind(kind)?;
+        let kind = known_kind(kind, base)?;
         let mut changes = vec![Assignment::new(TOPOLOGY_KIND, kind)];
         if base.text_at(DETECTOR_KIND) != Some("timeout") {
             changes.push(Assignment::new(DETECTOR_KIND, "timeout"));
@@ -60,6 +60,15 @@ impl Variant {
 
         let mut settings = Settings::of(document, files.clone()).map_err(|error| error.with_context(format!(
 "So the scenario cannot have the topology {kind}. Replace that part with --set, or list other topologies after --topologies.")))?;
+        if settings.current.topology.own_timeout().is_some() {
+            let help = format!(
+                "make {kind} the topology of the scenario, and list only the others after \
+                 --topologies"
+            );
+            let reason =
+                format!("{kind} has its own failure detector, whose timeout hbsim cannot vary");
+            return Err(Error::invalid(reason).with_help(help));
+        }
         settings.follow(DETECTOR_KIND);
         let timeouts = timeouts_without_warning(&settings).ok_or_else(|| {
             Error::invalid(format!(
@@ -122,8 +131,9 @@ fn faults_of_leader(document: &Document) -> impl Iterator<Item = String> {
         .filter(|path| document.text_at(path) == Some("leader"))
 }
 
-fn known_kind(kind: &str) -> Result<&'static str, Error> {
-    let kinds = TopologyConfig::KINDS;
+fn known_kind(kind: &str, document: &Document) -> Result<&'static str, Error> {
+    let added = document.added_kinds.iter().map(|kind| kind.name);
+    let kinds = Vec::from_iter(TopologyConfig::KINDS.iter().copied().chain(added));
     kinds.iter().copied().find(|known| *known == kind).ok_or_else(|| {
         let help = match closest_match(kind, kinds.iter().copied()) {
             Some(meant) => format!("did you mean {meant}?"),

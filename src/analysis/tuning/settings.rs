@@ -443,6 +443,8 @@ impl Settings {
 /// The keys of the interval and of the timeout in hbsim's own words.
 fn own_axes(scenario: &Scenario) -> [Axis; 2] {
     let timeouts = match scenario.timeout_key() {
+        // Only the user knows which setting of the protocol is its timeout.
+        _ if scenario.topology.own_timeout().is_some() => Axis::default(),
         (key, Some(step)) => Axis::new(key, None, step),
         (key, None) => Axis::of_durations(key, None),
     };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
-use super::Assignment;
+use super::{AddedKind, Assignment};
 use crate::base::error::{Diagnostic, Diagnostics, Error, SourceFile, SourceLocation, printable};
 
 /// A parsed TOML file with the changes of the command line.
@@ -19,6 +19,8 @@ pub struct Document {
     written: Arc<Value>,
     /// What changes have replaced besides their own keys. Users are told of it.
     pub(crate) notes: Vec<String>,
+    /// The protocols of the user's program, which are further kinds of topologies.
+    pub(crate) added_kinds: Vec<AddedKind>,
 }
 
 /// A value and its location.
@@ -124,7 +126,8 @@ impl Document {
         let origin = SourceLocation::Document;
         let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
         let root = Value { kind, origin };
-        Ok(Document { written: Arc::new(root.clone()), root, file, notes: Vec::new() })
+        let (notes, added_kinds) = Default::default();
+        Ok(Document { written: Arc::new(root.clone()), root, file, notes, added_kinds })
     }
 
     /// The outermost table.

@@ -7,20 +7,24 @@
 /// type `Member` that is declared with [`table!`](crate::table). `seen as dyn Trait` adds the
 /// method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
 /// the method `visit()`, which passes the member with its own type, so that code is compiled
-/// separately for each member.
+/// separately for each member. A last line `_ => module::Member,` is the member for all
+/// [added kinds](super::AddedKind). The family reads it itself.
 macro_rules! family {
     (
         $(#[doc = $about:literal])+
         $vis:vis enum $name:ident, a $what:literal read with $context:ty
             $(, seen as dyn $seen:path)? $(, visited by $visitor:path)?;
         $($kind:literal => $module:ident::$member:ident,)+
+        $(_ => $added_module:ident::$added:ident,)?
     ) => {
         $(pub(crate) mod $module; pub(crate) use $module::$member;)+
+        $(pub(crate) mod $added_module; pub(crate) use $added_module::$added;)?
 
         $crate::kinds! {
             $(#[doc = $about])+
             $vis enum $name, a $what read with $context;
             $($kind => $member,)+
+            $(_ => $added,)?
         }
 
         impl $name {
@@ -29,12 +33,12 @@ macro_rules! family {
 
             /// The value of `kind` for this member.
             $vis fn kind(&self) -> &'static str {
-                match self { $(Self::$member(_) => $kind,)+ }
+                match self { $(Self::$member(_) => $kind,)+ $(Self::$added(added) => added.kind,)? }
             }
         }
 
-        $crate::family!(@seen [$($seen)?] $name $($member)+);
-        $crate::family!(@visited [$($visitor)?] $name $($member)+);
+        $crate::family!(@seen [$($seen)?] $name $($member)+ $($added)?);
+        $crate::family!(@visited [$($visitor)?] $name $($member)+ $($added)?);
     };
     (@seen [] $name:ident $($member:ident)+) => {};
     (@seen [$seen:path] $name:ident $($member:ident)+) => {
@@ -63,6 +67,7 @@ macro_rules! kinds {
         $(#[doc = $about:literal])+
         $vis:vis enum $name:ident, a $what:literal read with $context:ty;
         $($kind:literal => $member:ident,)+
+        $(_ => $added:ident,)?
     ) => {
         $(#[doc = $about])+
         #[derive(Clone, Debug, serde::Serialize)]
@@ -73,6 +78,11 @@ macro_rules! kinds {
                 #[serde(rename = $kind)]
                 $member($member),
             )+
+            $(
+                /// A kind that the user's program has added.
+                #[serde(untagged)]
+                $added($added),
+            )?
         }
 
         impl $crate::base::config::Table<$context> for $name {

@@ -30,6 +30,8 @@ pub(crate) struct TableReader<'a> {
     ignores_unknown_keys: bool,
     /// Declares the keys of all kinds, if the table has a `kind`.
     pub all_kinds: Option<fn() -> TableDeclaration>,
+    /// Further values of `kind`.
+    pub added_kinds: Vec<&'static str>,
 }
 
 /// A key that the table can have.
@@ -116,6 +118,7 @@ fn open_table<'a>(
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
         all_kinds: None,
+        added_kinds: Vec::new(),
     })
 }
 
@@ -183,11 +186,8 @@ impl<'a> TableReader<'a> {
 
     /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by
     /// it, such as `latency kind "normal"`.
-    pub(crate) fn kind(
-        &mut self,
-        what: &str,
-        kinds: &'static [&'static str],
-    ) -> Option<&'static str> {
+    pub(crate) fn kind(&mut self, what: &str, kinds: &[&'static str]) -> Option<&'static str> {
+        let kinds = &[kinds, &self.added_kinds].concat();
         let found = match self.entry("kind") {
             Some(entry) => {
                 self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind"))
@@ -445,7 +445,7 @@ impl<'a> ValuePosition<'a> {
     pub(super) fn read_word(
         &self,
         value: &Value,
-        words: &'static [&'static str],
+        words: &[&'static str],
         what: &str,
     ) -> Option<&'static str> {
         let ValueKind::Text(text) = &value.kind else {

@@ -5,6 +5,7 @@
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
+use std::time::Duration;
 
 /// A point in time, in nanoseconds since the start of the simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Deserialize)]
@@ -153,6 +154,18 @@ fn to_integer(nanos: f64, max: u64) -> u64 {
     }
     // The conversion to 32 bits is faster, and enough for most latencies.
     if nanos < f64::from(u32::MAX) { u64::from(nanos as u32) } else { large(nanos, max) }
+}
+
+impl From<Duration> for Span {
+    fn from(duration: Duration) -> Span {
+        Span(duration.as_nanos().min(Span::LONGEST.0.into()) as u64)
+    }
+}
+
+impl From<Span> for Duration {
+    fn from(span: Span) -> Duration {
+        Duration::from_nanos(span.0)
+    }
 }
 
 impl Add<Span> for Time {

@@ -6,7 +6,7 @@ use super::results::check_revision;
 use crate::analysis::runner::{Journal, JournalHeader, Shard};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::files::{file_error, shown};
-use crate::commands::{Experiment, Job, Request, Workspace, quote_for_shell};
+use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_shell};
 
 /// A folder with a file for each shard.
 pub(crate) struct Parts<'a> {
@@ -16,13 +16,13 @@ pub(crate) struct Parts<'a> {
 }
 
 impl Parts<'_> {
-    pub(crate) fn open(folder: &Path) -> Result<Parts<'_>, Error> {
+    pub(crate) fn open<'a>(folder: &'a Path, session: &Session) -> Result<Parts<'a>, Error> {
         let paths = part_files(folder)?;
         let first = paths.iter().find_map(|path| ShardFile::read(path).transpose()).transpose()?;
         let first = first.ok_or_else(|| {
             Error::invalid(format!("there are no part files in {}", shown(folder)))
         })?;
-        check_revision(&first.experiment, folder)?;
+        check_revision(&first.experiment, folder, session)?;
         Ok(Parts { folder, paths, first })
     }
 

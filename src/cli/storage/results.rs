@@ -20,7 +20,7 @@ pub struct StoredResults {
 
 impl StoredResults {
     /// Opens the results in a folder.
-    pub fn open(folder: &Path) -> Result<StoredResults, Error> {
+    pub fn open(folder: &Path, session: &Session) -> Result<StoredResults, Error> {
         if !ResultsFolder::contains_results(folder) {
             let reason = if folder.exists() { "contains no results" } else { "does not exist" };
             return Err(Error::invalid(format!("{} {reason}", shown(folder))).with_help(
@@ -33,11 +33,12 @@ impl StoredResults {
                 .with_help("run the simulation again")
         };
         let (experiment, _, journal) = Journal::read(&path)?.ok_or_else(damaged)?;
-        check_revision(&experiment, &path)?;
+        check_revision(&experiment, &path, session)?;
         if journal.lost_bytes() > 0 {
             return Err(damaged());
         }
-        Ok(StoredResults { folder: folder.to_path_buf(), request: experiment.request, journal })
+        let request = session.with_protocols_in(experiment.request);
+        Ok(StoredResults { folder: folder.to_path_buf(), request, journal })
     }
 
     /// The report of the command that made the results.
@@ -86,13 +87,20 @@ fn report_of_runs(request: Request, journal: Journal, session: &Session) -> Resu
         detail: Detail::Sections,
         ..Workspace::new(session)
     };
-    Job::prepare(request)?.execute(&mut workspace)
+    Job::prepare(request, session)?.execute(&mut workspace)
 }
 
 /// Returns an error if another engine has simulated the runs in a file.
-pub(super) fn check_revision(experiment: &Experiment, path: &Path) -> Result<(), Error> {
+pub(super) fn check_revision(
+    experiment: &Experiment,
+    path: &Path,
+    session: &Session,
+) -> Result<(), Error> {
     if experiment.engine_revision == ENGINE_REVISION {
-        return Ok(());
+        return experiment.check_protocols(session).map_err(|other| {
+            Error::invalid(format!("{} was made by {other}", shown(path)))
+                .with_help("use the program that made it, or run the simulation again")
+        });
     }
     let there = format!(
         "version {} (engine revision {})",

@@ -121,12 +121,14 @@ impl WatchedPairs {
         }
     }
 
-    /// The slot of a pair. Assigns a free one if members choose their subjects.
+    /// The slot of a pair. If members choose their subjects, it assigns one that is new, or else
+    /// one that is no longer watched.
     pub(in crate::engine) fn slot_or_insert(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
         subject: NodeIndex,
+        is_watched: impl Fn(usize) -> bool,
     ) -> Option<usize> {
         let existing = self.slot(node_order, observer, subject);
         let MemberWatches::Some(max) = self.by_members else { return existing };
@@ -134,11 +136,11 @@ impl WatchedPairs {
             return existing;
         }
         let offset = observer.as_usize() * max as usize;
-        let free = self.chosen_subjects[offset..offset + max as usize]
-            .iter()
-            .position(|node| *node == FREE)?;
-        self.chosen_subjects[offset + free] = node_order.node_at(subject);
-        Some(offset + free)
+        let mut slots = offset..offset + max as usize;
+        let new = slots.clone().find(|slot| self.chosen_subjects[*slot] == FREE);
+        let slot = new.or_else(|| slots.find(|slot| !is_watched(*slot)))?;
+        self.chosen_subjects[slot] = node_order.node_at(subject);
+        Some(slot)
     }
 
     /// The slots of an observer, each with its subject.
@@ -222,7 +224,11 @@ mod tests {
                 for (observer, subject) in [(0, 1), (0, 2), (3, 0)] {
                     let [observer, subject] =
                         [observer, subject].map(|node| node_order.index_of(NodeId(node)));
-                    assert!(watched_pairs.slot_or_insert(&node_order, observer, subject).is_some());
+                    assert!(
+                        watched_pairs
+                            .slot_or_insert(&node_order, observer, subject, |_| true)
+                            .is_some()
+                    );
                 }
             }
             let mut seen = Vec::new();

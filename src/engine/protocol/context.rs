@@ -21,6 +21,10 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn cluster(&self) -> Cluster;
     /// The present time.
     fn now(&self) -> Time;
+    /// How fast the clock of this node runs; 1 is exact.
+    fn clock_rate(&self) -> f64 {
+        1.0
+    }
     /// Whether this node has begun a planned leave.
     fn is_leaving(&self) -> bool {
         false

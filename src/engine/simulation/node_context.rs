@@ -92,6 +92,10 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         self.state.now
     }
 
+    fn clock_rate(&self) -> f64 {
+        self.state.clock_rate(self.node_index)
+    }
+
     fn is_leaving(&self) -> bool {
         self.state.faults.absences.contains_key(&self.me)
     }

@@ -382,7 +382,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// How long a span on the clock of a node takes in true time.
     pub(super) fn real_duration(&self, node_index: NodeIndex, span: Span) -> Span {
-        span.at_rate(self.faults.clock_rates.get(node_index.as_usize()).copied().unwrap_or(1.0))
+        span.at_rate(self.clock_rate(node_index))
+    }
+
+    #[inline]
+    pub(super) fn clock_rate(&self, node_index: NodeIndex) -> f64 {
+        self.faults.clock_rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
     }
 
     /// The active network partitions.

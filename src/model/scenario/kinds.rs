@@ -5,11 +5,11 @@
 
 use std::sync::LazyLock;
 
-use super::{Scenario, parameters};
+use super::{Scenario, own_protocol, parameters};
 use crate::base::config::{
     Assignment, DefaultValue, Document, InputFiles, Table, TableDeclaration, ValueKind,
 };
-use crate::base::error::Error;
+use crate::base::error::{Diagnostic, Error};
 use crate::base::units::time::Span;
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming, rounded_up};
 use crate::model::topologies::TopologyConfig;
@@ -144,6 +144,14 @@ fn first_misfit(
     None
 }
 
+/// Whether the topology takes no `[detector]` at all, as a protocol of the user's own may do.
+fn refuses_detector(document: &Document, files: &InputFiles) -> bool {
+    let is_refusal = |one: &Diagnostic| one.misfit.as_deref() == Some(".detector");
+    own_protocol(document).is_some()
+        && Scenario::read(document, files.clone())
+            .is_err_and(|error| error.diagnostics().iter().any(is_refusal))
+}
+
 fn set(document: &mut Document, path: &str, value: impl ToString) {
     // This fails if the table is none, which is reported when the scenario is read.
     let _ = document.set(&Assignment::new(path, value).to_string());
@@ -197,9 +205,15 @@ impl Request<'_> {
                 // Every topology takes a plain timeout.
                 Some(path) if path == DETECTOR_KIND => change.choose(&path, "timeout"),
                 Some(path) => change.drop_key(&path),
-                None => return Ok(change),
+                None => break,
             }
         }
+
+        if self.changes(TOPOLOGY_KIND) && refuses_detector(&change.document, self.files) {
+            change.chosen.retain(|chosen| !chosen.key.starts_with("detector."));
+            change.drop_key("detector");
+        }
+        Ok(change)
     }
 
     /// Whether a key stays with one of the kinds that are tried.

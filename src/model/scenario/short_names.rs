@@ -1,8 +1,8 @@
 //! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system
 //! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
 
-use super::Scenario;
 use super::cluster_size::{NODES_KEY, set_cluster_size};
+use super::{Scenario, own_protocol};
 use crate::base::config::{Document, TableDeclaration, Value, ValueKind};
 use crate::base::error::SourceLocation;
 
@@ -50,6 +50,9 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     if is_path || settings.iter().any(|setting| setting.name == key) {
         return Ok(key.to_owned());
     }
+    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&key)) {
+        return Ok(format!("topology.{key}"));
+    }
     let mut paths: Vec<String> = tables
         .iter()
         .filter(|table| match root.get(&[table.name.to_owned()]) {
@@ -75,6 +78,9 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
                 paths.push(format!("{}.{key}", table.name));
             }
         }
+    }
+    if paths.is_empty() && document.added_kinds.iter().any(|kind| kind.keys.contains(&key)) {
+        paths.push(format!("topology.{key}"));
     }
     match &paths[..] {
         [] => Ok(key.to_owned()),

@@ -121,6 +121,10 @@ impl Scenario {
 
     fn stated_timeouts(&self) -> MinMax {
         let interval = self.heartbeat_timing().interval;
+        if let Some(timeout) = self.topology.own_timeout() {
+            return MinMax { min: timeout.seconds(), max: timeout.seconds() };
+        }
+
         let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);
         let MinMax { min, max } = match (self.topology_model().detection, of_detector) {
             (DetectionModel::Probes { suspicion_timeout, .. }, _) => suspicion_timeout,

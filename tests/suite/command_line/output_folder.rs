@@ -93,7 +93,8 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
             utf8(&out),
         ]);
         let summary = read(&out.join("summary.csv"));
-        let report = StoredResults::open(&out).and_then(|results| results.report(&Session::new()));
+        let report = StoredResults::open(&out, &Session::new())
+            .and_then(|results| results.report(&Session::new()));
         assert_eq!(report.expect("a report").to_csv(true), summary, "{name}");
     }
 }

@@ -1,0 +1,242 @@
+//! Runs a protocol of the user's own as a topology.
+//!
+//! [`Topology`] and [`Context`] have too many methods to be public, and change with the engine. So
+//! users get the narrow [`Node`] and [`Host`]. All their protocols share this one topology, for
+//! which the event loop is compiled once. That costs an indirect call for each event.
+
+mod node;
+mod process;
+
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
+
+use super::shared::verdict_by::VerdictBy;
+use super::{Cost, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext};
+use crate::base::config::{AddedKind, TableReader, default};
+use crate::base::error::panic_message;
+use crate::base::units::time::{Span, Time};
+use crate::engine::network::packets::HEADER_BYTES;
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::protocol::{
+    Authority, Context, MessageRole, Opinion, PayloadId, Properties, ResumeOrder, Topology, Watches,
+};
+pub use node::{Detection, Host, Node};
+use process::{AnyProcess, AnyProtocol, Event, Protocol};
+
+/// As many as `centralized` can have.
+const MAX_MONITORS: u32 = 1000;
+
+/// A protocol with its settings.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct Own {
+    pub(crate) kind: &'static str,
+    #[serde(flatten)]
+    settings: toml::Table,
+    on_resume: ResumeOrder,
+    /// `None` with monitors, which always decide alone.
+    verdict_by: Option<VerdictBy>,
+    #[serde(skip)]
+    pub(crate) added_kind: AddedKind,
+    #[serde(skip)]
+    protocol: Arc<dyn AnyProtocol>,
+    #[serde(skip)]
+    detection: Detection,
+    #[serde(skip)]
+    interval: Span,
+}
+
+/// What a node sends.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Packet {
+    payload_id: PayloadId,
+    bytes: u32,
+}
+
+/// A panic or a mistake in the user's code. It unwinds to the start of the run, so that the event
+/// loop needs no check for it.
+pub(crate) struct ProtocolFailure {
+    pub node: NodeId,
+    pub time: Time,
+    pub reason: String,
+}
+
+impl Own {
+    /// The kind of topology whose nodes are `N`.
+    pub(crate) fn kind_of<N: Node>(name: &'static str, version: &'static str) -> AddedKind {
+        AddedKind::new::<N::Settings>(name, version, |values| {
+            let settings = values.try_into().map_err(|error| error.message().to_owned())?;
+            let protocol: Arc<dyn AnyProtocol> = Arc::new(Protocol::<N>(settings));
+            Ok(Box::new(protocol) as Box<dyn Any>)
+        })
+    }
+
+    pub(super) fn read(
+        table: &mut TableReader<'_>,
+        added_kind: &AddedKind,
+        context: &TopologyReadContext<'_>,
+    ) -> Option<Own> {
+        let kind = table.kind("topology", &[added_kind.name])?;
+        let on_resume = default(ResumeOrder::TimersFirst).read(table, "on_resume", "", &());
+        let (settings, protocol): (_, Arc<dyn AnyProtocol>) = added_kind.read(table)?;
+        let members = context.members?;
+
+        let interval = settings.get("interval").and_then(|value| value.as_str()?.parse().ok());
+        let Some(interval) = interval.filter(|interval| *interval > Span::ZERO) else {
+            let help = "give its settings the field `interval: hbsim::Span`, and a value above 0";
+            table.report("interval", format!("{kind} needs an interval"), help);
+            return None;
+        };
+
+        let detection = catch_unwind(AssertUnwindSafe(|| protocol.detection(members)))
+            .map_err(|panic| panic_message(&*panic))
+            .and_then(|detection| match detection {
+                Detection::ByPeers(0) | Detection::ByMonitors(0) => Err("nobody watches".into()),
+                Detection::ByMonitors(count) if count > MAX_MONITORS => {
+                    Err(format!("there can be only {MAX_MONITORS} monitors"))
+                }
+                _ => Ok(detection),
+            });
+        let report = |reason| {
+            let help = "change the settings, or correct `detection` in the code of the protocol";
+            table.report("kind", format!("`detection` of {kind} has failed: {reason}"), help);
+        };
+        let detection = detection.map_err(report).ok()?;
+
+        // A majority can only agree if all nodes have an opinion.
+        let usual = match detection {
+            Detection::ByMonitors(_) => None,
+            Detection::ByPeers(most) if most < members - 1 => Some(VerdictBy::First),
+            _ => Some(VerdictBy::Majority),
+        };
+        let verdict_by = match usual {
+            Some(usual) => Some(default(usual).read(table, "verdict_by", "", &())?),
+            None => None,
+        };
+
+        let (on_resume, added_kind) = (on_resume?, added_kind.clone());
+        Some(Own { kind, settings, on_resume, verdict_by, added_kind, protocol, detection, interval })
+    }
+
+    /// The timeout that the protocol states, if it detects failures itself.
+    pub(crate) fn own_timeout(&self) -> Option<Span> {
+        let Detection::ByProtocol { timeout } = self.detection else { return None };
+        Some(timeout)
+    }
+}
+
+/// Calls the user's code, and adds the node and the time to its failure.
+fn guarded<R>(context: &mut dyn Context<Own>, call: impl FnOnce(&mut dyn Context<Own>) -> R) -> R {
+    let (node, time) = (context.me(), context.now());
+    catch_unwind(AssertUnwindSafe(|| call(context))).unwrap_or_else(|panic| {
+        resume_unwind(Box::new(ProtocolFailure { node, time, reason: panic_message(&*panic) }))
+    })
+}
+
+fn handle(process: &mut dyn AnyProcess, context: &mut dyn Context<Own>, event: Event) {
+    guarded(context, |context| process.handle(context, event));
+}
+
+impl Topology for Own {
+    type Node = Box<dyn AnyProcess>;
+    type Message = Packet;
+    type Timer = u32;
+    type PayloadItem = u8;
+
+    fn cluster(&self, members: u32) -> Cluster {
+        match self.detection {
+            Detection::ByMonitors(monitors) => Cluster::monitored(members, monitors),
+            _ => Cluster::of_peers(members),
+        }
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let watches = match self.detection {
+            Detection::ByPeers(most) if most < cluster.members - 1 => Watches::Some(most),
+            Detection::ByPeers(_) => Watches::group(members.clone(), members),
+            Detection::ByMonitors(_) => Watches::group(cluster.range(NodeRole::Monitor), members),
+            Detection::ByProtocol { .. } => Watches::Nobody,
+        };
+        Properties {
+            heartbeat_bytes: HEADER_BYTES.into(),
+            leave_takes: Some(self.interval),
+            on_resume: self.on_resume,
+            authority: self.verdict_by.map_or(Authority::FirstObserver, VerdictBy::authority),
+            reacts_to_verdicts: true,
+            // The protocol is not known, so any of these can be the cause of a silence.
+            polls_subjects: true,
+            relays_heartbeats: watches == Watches::Nobody,
+            relays_opinions: watches == Watches::Nobody,
+            watches,
+            ..Properties::default()
+        }
+    }
+
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["message"]
+    }
+
+    fn message_role(&self, _: &Packet) -> MessageRole {
+        MessageRole::Request
+    }
+
+    fn extra_bytes(&self, packet: &Packet) -> u64 {
+        packet.bytes.into()
+    }
+
+    fn payload_of(packet: &Packet) -> Option<PayloadId> {
+        Some(packet.payload_id)
+    }
+
+    fn start(&self, context: &mut impl Context<Self>) -> Self::Node {
+        guarded(context, |context| self.protocol.start(context, self.detection))
+    }
+
+    fn on_timer(&self, process: &mut Self::Node, context: &mut impl Context<Self>, timer: u32) {
+        handle(&mut **process, context, Event::Timer(timer));
+    }
+
+    fn on_message(
+        &self,
+        process: &mut Self::Node,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        Packet { payload_id, .. }: Packet,
+    ) {
+        handle(&mut **process, context, Event::Packet { from, sent, payload_id });
+    }
+
+    fn on_verdict(
+        &self,
+        process: &mut Self::Node,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        handle(&mut **process, context, Event::Opinion(subject, opinion));
+    }
+
+    fn leave(&self, process: &mut Self::Node, context: &mut impl Context<Self>) {
+        handle(&mut **process, context, Event::Leave);
+    }
+}
+
+impl Predictable for Own {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let watches = f64::from(match self.detection {
+            Detection::ByPeers(most) => most.min(cluster.members - 1),
+            Detection::ByMonitors(monitors) => monitors,
+            Detection::ByProtocol { .. } => 0,
+        });
+        // This is a guess: a heartbeat for each observer, or else a probe and its reply.
+        let messages = if watches > 0.0 { watches } else { 2.0 };
+        let cost = Cost { messages, events: 1.0 + messages, timers: 1.0, watches, ..Cost::default() };
+        let schedule = TopologyReadContext::of(None).schedule_with_default_interval(self.interval);
+        TopologyModel {
+            has_single_observer: watches == 1.0,
+            ..TopologyModel::new(HeartbeatSchedule { on_resume: self.on_resume, ..schedule }, cost)
+        }
+    }
+}
