@@ -15,13 +15,14 @@ const RECIPES: [(&str, &str); 2] = [
 ];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 7] = [
+const SOURCES: [&str; 8] = [
     "Cargo.toml",
     "Cargo.lock",
     "build.rs",
     "src",
     "scenarios",
     "examples/own_detector.rs",
+    "examples/ring.rs",
     "tests/suite/main.rs",
 ];
 

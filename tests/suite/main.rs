@@ -24,6 +24,7 @@ mod library;
 mod message_sizes;
 mod metrics;
 mod once_misleading;
+mod own_protocols;
 mod papers;
 mod program;
 mod real_servers;
