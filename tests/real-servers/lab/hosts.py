@@ -89,6 +89,8 @@ class Host:
     def __init__(self) -> None:
         number = next(self.numbers)
         self.name, self.address = f"h{number}", f"10.9.0.{number}"
+        # It is only in use if a system gives it to the host.
+        self.loopback_address = f"127.9.0.{number}"
         self.folder = FOLDER / self.name
         self.namespace = f"--net=/run/netns/{self.name}"  # for nsenter
         self.folder.mkdir()
@@ -170,7 +172,8 @@ class Host:
             yield
             self.send(end)
         else:
-            firewall(f"add element bridge lab {kind} {{ {self.address} }}")
+            addresses = f"{{ {self.address}, {self.loopback_address} }}"
+            firewall(f"add element bridge lab {kind} {addresses}")
             yield
-            firewall(f"delete element bridge lab {kind} {{ {self.address} }}")
+            firewall(f"delete element bridge lab {kind} {addresses}")
         log.info("%s END %s", self.name, kind)
