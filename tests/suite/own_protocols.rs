@@ -88,6 +88,20 @@ fn the_digest_does_not_depend_on_the_threads() {
     }
 }
 
+#[test]
+fn packets_of_simultaneous_events_are_lost_independently() {
+    // A false positive is a round without a heartbeat, after one with a heartbeat.
+    for (mistake, loss_of_round) in [("none", 0.2), ("sends-twice", 0.2 * 0.2)] {
+        let mistake = format!("mistake={mistake}");
+        let scenario = small(&["topology=faulty", &mistake, "timeout=1500ms", "faults=[]"]);
+
+        let count = summary(&scenario, &session()).estimate(Metric::FalsePositivesPerRun);
+
+        let expected = 8.0 * 179.0 * loss_of_round * (1.0 - loss_of_round);
+        assert!((count.expect("it is counted").value / expected - 1.0).abs() < 0.2, "{count:?}");
+    }
+}
+
 /// The engine asserts its invariants while it runs.
 #[test]
 fn protocols_run_in_generated_worlds() {

@@ -49,6 +49,11 @@ pub(crate) trait Context<T: Topology + ?Sized> {
 
     /// Sends a message.
     fn send(&mut self, to: NodeId, message: T::Message);
+    /// The same, with the random numbers of the message at this position of an event. Otherwise
+    /// the first messages of two simultaneous events would be lost together.
+    fn send_as(&mut self, _position: u32, to: NodeId, message: T::Message) {
+        self.send(to, message);
+    }
     /// Stores a payload for messages that are sent during this call of the topology.
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId;
     /// The payload of the message that is being handled.

@@ -139,6 +139,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
+    fn send_as(&mut self, position: u32, to: NodeId, message: T::Message) {
+        self.sent_messages = position;
+        self.send(to, message);
+    }
+
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time {
         let node_state = &self.state.node_states[self.node_index.as_usize()];
         let (node_index, generation) = (self.node_index, node_state.generation());

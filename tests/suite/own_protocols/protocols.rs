@@ -125,6 +125,8 @@ enum Mistake {
     None,
     /// No mistake: it watches the next node when one is dead.
     MovesOn,
+    /// No mistake: it has two timers for the same heartbeat.
+    SendsTwice,
     InDetection,
     Panic,
     UnknownReceiver,
@@ -155,6 +157,9 @@ impl Node for Faulty {
     fn start(settings: &Settings, host: &mut Host<Self>) -> Faulty {
         host.watch((host.me() + 1) % host.nodes());
         host.set_timer(settings.interval, Timer::Heartbeat);
+        if settings.mistake == Mistake::SendsTwice {
+            host.set_timer(settings.interval, Timer::Heartbeat);
+        }
         if host.me() == 3 {
             host.set_timer(Span::from_secs(20), Timer::Mistake);
         }
@@ -167,7 +172,7 @@ impl Node for Faulty {
             return host.set_timer(self.0.interval, Timer::Heartbeat);
         }
         match self.0.mistake {
-            Mistake::None | Mistake::MovesOn | Mistake::InDetection => (),
+            Mistake::None | Mistake::MovesOn | Mistake::SendsTwice | Mistake::InDetection => (),
             Mistake::Panic => host.send([0, 1][host.me() as usize], b""),
             Mistake::UnknownReceiver => host.send(host.nodes(), b""),
             Mistake::EndlessTimers => host.set_timer(Span::ZERO, Timer::Mistake),

@@ -84,6 +84,8 @@ pub(super) struct HostState<T> {
     clock: Time,
     /// The timers and packets at this time that had no delay.
     steps_without_delay: u32,
+    /// The packets that it has sent at this time.
+    sent_packets: u32,
 }
 
 /// More steps of one node at the same time, besides one for each other node, are an endless loop.
@@ -105,13 +107,14 @@ impl<T> HostState<T> {
             last_event: context.now(),
             clock: context.now(),
             steps_without_delay: 0,
+            sent_packets: 0,
         }
     }
 
     pub(super) fn advance(&mut self, context: &dyn Context<Own>) {
         if context.now() > self.last_event {
             self.clock += (context.now() - self.last_event).at_rate(1.0 / context.clock_rate());
-            (self.last_event, self.steps_without_delay) = (context.now(), 0);
+            (self.last_event, self.steps_without_delay, self.sent_packets) = (context.now(), 0, 0);
         }
     }
 
@@ -132,7 +135,8 @@ impl<N: Node> Host<'_, N> {
         self.context.cluster().members
     }
 
-    /// The time since the run began, by the clock of this node. A fault can make it drift.
+    /// The time since the run began, by the clock of this node. A fault can make it drift. A new
+    /// process begins with the true time.
     pub fn now(&self) -> Time {
         self.state.clock
     }
@@ -146,7 +150,9 @@ impl<N: Node> Host<'_, N> {
     pub fn send(&mut self, to: u32, packet: &[u8]) {
         let to = self.existing(to, "sends a packet to");
         let payload_id = self.context.store_payload(packet);
-        self.context.send(to, Packet { payload_id, bytes: packet.len() as u32 });
+        let packet = Packet { payload_id, bytes: packet.len() as u32 };
+        self.context.send_as(self.state.sent_packets, to, packet);
+        self.state.sent_packets += 1;
     }
 
     /// Sets a timer that expires once. It waits while the process is paused, and ends with a crash.
