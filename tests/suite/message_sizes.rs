@@ -121,6 +121,19 @@ fn a_message_of_swim_has_as_many_updates_as_fit_into_its_packet() {
 }
 
 #[test]
+fn a_counter_that_grows_with_each_message_is_higher_after_a_restart() {
+    let text = "duration = '3m'\ncluster.nodes = 20\ntopology.kind = 'gossip'\n\
+        detector = { kind = 'timeout', timeout = '8s' }\n\
+        faults = [{ kind = 'crash', nodes = 'n0..n4', at = '2m', for = '30s' }]";
+    let [by_rounds, by_messages] = [false, true].map(|counts| {
+        simulate(text, &[&format!("topology.counts_messages={counts}")])
+            .outcome
+            .false_downtime_nanos
+    });
+    assert!(by_messages <= by_rounds, "{by_messages:?} and {by_rounds:?}");
+}
+
+#[test]
 fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
     for (text, command) in [
         (GOSSIP, "run -"),

@@ -153,6 +153,15 @@ fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
 }
 
 impl Gossip {
+    /// A counter grows by less than this in an average round.
+    fn most_counts_per_round(&self) -> u32 {
+        /// An exchange has up to three messages. One more leaves room for chance.
+        const COUNTS_PER_PARTNER: u32 = 4;
+        /// A seed and a dead member.
+        const EXTRA_PARTNERS: u32 = 2;
+        if self.counts_messages { COUNTS_PER_PARTNER * (self.fanout + EXTRA_PARTNERS) } else { 1 }
+    }
+
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let Gossip { fanout, seeds, members, .. } = *self;
         if fanout >= members {
@@ -362,7 +371,7 @@ impl Topology for Gossip {
         // After a restart, the counter continues from the clock, so that it is higher than before.
         if let Some(entry) = my_entry(context) {
             let rounds = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
-            counters.start_at(entry, rounds);
+            counters.start_at(entry, rounds.wrapping_mul(self.most_counts_per_round()));
         }
         MemberState { counters, partners: Partners::new(me) }
     }
