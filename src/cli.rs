@@ -154,7 +154,7 @@ fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {
 /// Prints an error and returns its exit code.
 fn print_error(error: &Error) -> u8 {
     let (start, code) = match error.kind() {
-        ErrorKind::InvalidInput => ("error: ", 2),
+        ErrorKind::InvalidInput | ErrorKind::MessageTooLarge => ("error: ", 2),
         ErrorKind::System => ("error: ", 3),
         ErrorKind::Incomplete => ("incomplete: ", 4),
         ErrorKind::Interrupted => ("", 130),

@@ -32,18 +32,14 @@ pub fn run_in_detail(
     control: &RunControl,
 ) -> Option<EngineOutput> {
     let output = simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()?;
-    unless_too_large(output, scenario, control)
+    unless_too_large(output, scenario).map_err(|error| control.fail(error)).ok()
 }
 
-/// Stops the command if UDP could not carry a message of the run.
-fn unless_too_large(
-    output: EngineOutput,
-    scenario: &Scenario,
-    control: &RunControl,
-) -> Option<EngineOutput> {
-    let Some(bytes) = output.traffic.too_large else { return Some(output) };
-    control.fail(scenario.too_large_error(bytes));
-    None
+fn unless_too_large(output: EngineOutput, scenario: &Scenario) -> Result<EngineOutput, Error> {
+    match output.traffic.too_large {
+        Some(bytes) => Err(scenario.too_large_error(bytes)),
+        None => Ok(output),
+    }
 }
 
 /// The maximum number of scenarios for [`run_together`]. More would save little time and need more
@@ -71,11 +67,11 @@ pub(super) fn run_planned(
     scenario: &Scenario,
     setup: &RunSetup<'_>,
     control: &RunControl,
-) -> Option<EngineOutput> {
+) -> Result<EngineOutput, Error> {
     // Nobody knows how many will follow, so each adds its own work to the progress.
     control.plan(1);
-    let output = start_engine(&[scenario], None, setup, None, &control.with_work(1))?.pop()?;
-    unless_too_large(output, scenario, control)
+    let outputs = start_engine(&[scenario], None, setup, None, &control.with_work(1));
+    unless_too_large(outputs.ok_or_else(|| control.reason_to_stop())?.remove(0), scenario)
 }
 
 /// Plans the faults of a run and simulates it. The first scenario determines the traffic.

@@ -182,10 +182,8 @@ impl Alternatives {
             true => &self.all[0].conditions,
             false => "under different conditions",
         };
-        let mut notes = vec![format!(
-            "{} each, {conditions}.",
-            range_text([fewest, most].map(|runs| counted(runs.into(), "run")))
-        )];
+        let each = range_text([fewest, most].map(|runs| counted(runs.into(), "run")));
+        let mut notes = Vec::from_iter((most > 0).then(|| format!("{each} each, {conditions}.")));
 
         notes.extend_from_slice(further);
         notes.extend(
@@ -199,7 +197,10 @@ impl Alternatives {
             );
         }
         notes.extend(self.is_estimated().then(|| ESTIMATED.to_owned()));
-        [Block::Note(notes.join(" "))].into_iter().chain(few_runs_note(fewest)).collect()
+        [Block::Note(notes.join(" "))]
+            .into_iter()
+            .chain(runs().min().and_then(few_runs_note))
+            .collect()
     }
 
     fn is_estimated(&self) -> bool {

@@ -49,6 +49,7 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
         None if results.len() == 1 => {
             "There is only one scenario, so there is nothing to compare.".to_owned()
         }
+        None if reference.records.is_empty() => "No scenario has a result.".to_owned(),
         None if first.is_empty() => "There are no crashes to detect.".to_owned(),
         None => format!("All scenarios have the same {}.", counted(first.len() as f64, "crash")),
         Some(other) => format!(

@@ -43,6 +43,8 @@ pub struct Error {
 pub enum ErrorKind {
     /// The request, a scenario or a log is invalid.
     InvalidInput,
+    /// The scenario has a message that UDP cannot carry.
+    MessageTooLarge,
     /// A file cannot be read or written, or the machine has too little memory.
     System,
     /// Runs are missing.

@@ -12,6 +12,7 @@ pub(super) fn explain(
     session: &Session,
 ) -> Result<Report, Error> {
     let scenario = input.read()?;
+    scenario.too_large_message().map_or(Ok(()), Err)?;
     let explanation = if simulate {
         let records = simulate_all(&scenario, None, session)?;
         Explanation::with_runs(&scenario, &Summary::of(&scenario, &records), &records)

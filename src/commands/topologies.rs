@@ -85,7 +85,7 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let mut steps = Steps { workspace, count: 0 };
+        let mut steps = Steps { workspace, count: 0, marks_too_large: false };
         let own = steps.runs(self.reference.clone(), true)?;
         // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.
         if own.records.iter().any(|run| !run.outcome.crashes.is_empty()) {
@@ -118,6 +118,8 @@ impl TopologiesCommand {
         has_added_crash: bool,
         mut steps: Steps<'_>,
     ) -> Result<Report, Error> {
+        // The scenario itself works, so there is something to show.
+        steps.marks_too_large = true;
         let comparison = &compare_topologies(own, &self.variants, self.with_curves, &mut steps)?;
         let answer = TopologiesReport {
             comparison,
@@ -152,6 +154,7 @@ impl TopologiesCommand {
 struct Steps<'a> {
     workspace: &'a mut Workspace,
     count: u32,
+    marks_too_large: bool,
 }
 
 impl Simulator for Steps<'_> {
@@ -162,7 +165,9 @@ impl Simulator for Steps<'_> {
     ) -> Result<Vec<CellResult>, Error> {
         let plan = Plan::of_step(self.count, scenarios);
         self.count += plan.cells();
-        self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
+        let runner =
+            Runner { samples_faults, marks_too_large: self.marks_too_large, ..Runner::new(&plan) };
+        self.workspace.simulate(runner, &mut [])?;
         (0..plan.cells()).map(|cell| self.workspace.result(&plan, cell)).collect()
     }
 }

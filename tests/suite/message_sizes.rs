@@ -138,6 +138,7 @@ fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
     for (text, command) in [
         (GOSSIP, "run -"),
         (GOSSIP, "check -"),
+        (GOSSIP, "explain -"),
         (GOSSIP, "why -"),
         (GOSSIP, "tune -"),
         (GOSSIP, "sweep - --sweep timeout=8s,9s"),
@@ -159,8 +160,15 @@ fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
 fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
     let topologies = "compare - --nodes 20 --set topology=centralized --set entry_bytes=4000 \
         --topologies pull,gossip";
+    // Only rare faults, or the crashes of the search, make these reports too large.
+    let rare = "sweep - --set faults=[{kind='pause',nodes='each',mtbf='30d',for='10s'}] \
+        --sweep entry_bytes=8,70000";
+    let reports = "compare - --nodes 10 --set topology=centralized --set heartbeat_bytes=65530 \
+        --topologies hierarchical,pull";
     for (text, command, marks) in [
-        (GOSSIP, "sweep - --sweep nodes=70,20", &[true, false][..]),
+        (HIERARCHY, rare, &[false, true][..]),
+        (GOSSIP, reports, &[false, true, false, true, false]),
+        (GOSSIP, "sweep - --sweep nodes=70,20", &[true, false]),
         (GOSSIP, "sweep - --sweep transport=tcp,udp", &[false, true]),
         (HIERARCHY, "sweep - --sweep entry_bytes=10000,8", &[true, false]),
         (GOSSIP, "compare - swim --replications 2", &[true, false]),

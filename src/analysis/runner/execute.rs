@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard};
 use super::{Journal, Plan, Shard, WorkUnit};
 use crate::analysis::sampling::sample_rate;
 use crate::analysis::single_run::run_together;
-use crate::base::error::Error;
+use crate::base::error::{Error, ErrorKind};
 use crate::engine::control::RunControl;
 use crate::model::detectors::AnyDetector;
 use crate::model::metrics::{RunRecord, RunSink};
@@ -26,6 +26,9 @@ pub(crate) struct Runner<'a> {
     pub detector: Option<AnyDetector<'a>>,
     /// Whether the first run of a scenario with rare faults also samples these.
     pub samples_faults: bool,
+    /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
+    /// an error.
+    pub marks_too_large: bool,
 }
 
 /// What all threads share.
@@ -45,7 +48,14 @@ struct SharedState<'a, 's> {
 impl Runner<'_> {
     /// Runs the whole plan on one thread.
     pub(crate) fn new(plan: &Plan) -> Runner<'_> {
-        Runner { plan, shard: Shard::ALL, threads: 1, detector: None, samples_faults: true }
+        Runner {
+            plan,
+            shard: Shard::ALL,
+            threads: 1,
+            detector: None,
+            samples_faults: true,
+            marks_too_large: plan.cells() > 1,
+        }
     }
 
     /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the
@@ -142,13 +152,20 @@ impl Runner<'_> {
         );
         let mut records = records.ok_or_else(|| control.reason_to_stop())?;
         if let Some(bytes) = records[0].traffic.too_large {
-            // Among several cells, only this one has no result.
-            if self.plan.cells() == 1 {
+            if !self.marks_too_large {
                 return Err(scenarios[0].too_large_error(bytes));
             }
         } else if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
             for (record, scenario) in records.iter_mut().zip(scenarios) {
-                record.long_term = Some(Box::new(sample_rate(scenario, &control)?));
+                match sample_rate(scenario, &control) {
+                    Err(error)
+                        if self.marks_too_large && error.kind() == ErrorKind::MessageTooLarge =>
+                    {
+                        // A mark needs no size.
+                        record.traffic.too_large = Some(u64::MAX);
+                    }
+                    rate => record.long_term = Some(Box::new(rate?)),
+                }
             }
         }
         Ok(records)

@@ -189,8 +189,7 @@ impl<'a> Trials<'a> {
             startup: run.startup,
             load: scenario.load(),
         };
-        let output = run_planned(scenario, &setup, self.control)
-            .ok_or_else(|| self.control.reason_to_stop())?;
+        let output = run_planned(scenario, &setup, self.control)?;
 
         // One message can carry the heartbeats of many nodes.
         let pairs =

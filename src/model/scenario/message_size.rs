@@ -1,7 +1,7 @@
 //! How large the usual messages of a scenario are, and whether UDP can carry them.
 
 use super::{DeliveryConfig, Scenario};
-use crate::base::error::Error;
+use crate::base::error::{Error, ErrorKind};
 use crate::engine::network::Transport;
 use crate::engine::network::packets::{
     HEADER_BYTES, MAX_DATAGRAM_BYTES, exceeds_datagram, packet_count,
@@ -35,7 +35,7 @@ impl Scenario {
             bytes - u64::from(HEADER_BYTES),
             MAX_DATAGRAM_BYTES - HEADER_BYTES,
         );
-        Error::invalid(reason).with_help(
+        Error::new(ErrorKind::MessageTooLarge, reason).with_help(
             "use TCP with --set network.transport=tcp, or make the message smaller: with fewer \
              nodes, or a lower heartbeat_bytes or entry_bytes in [topology]",
         )
