@@ -25,13 +25,21 @@ pub struct Experiment {
     pub(crate) request: Request,
 }
 
+fn has_word(text: &str, word: &str) -> bool {
+    text.match_indices(word).any(|(start, _)| {
+        let (before, after) = (&text[..start], &text[start + word.len()..]);
+        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
+    })
+}
+
 impl Experiment {
     /// An experiment with this version of the program.
     pub(crate) fn new(request: Request) -> Experiment {
-        // A protocol can be named in the text, in an option or in a sweep.
+        // A protocol can be named in the text, in an option or in a sweep. To read all cells of a
+        // sweep would take long, so any word with its name counts.
         let text = serde_json::to_string(&request).unwrap_or_default();
         let added = request.scenarios().iter().flat_map(|scenario| &scenario.protocols.0);
-        let named = added.filter(|kind| text.contains(kind.name));
+        let named = added.filter(|kind| has_word(&text, kind.name));
         Experiment {
             protocols: named.map(|kind| (kind.name.into(), kind.version.into())).collect(),
             version: env!("CARGO_PKG_VERSION").to_owned(),

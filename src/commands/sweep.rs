@@ -52,6 +52,9 @@ impl SweepCommand {
     pub(crate) fn cost(&self, session: &Session, keeps_runs: bool) -> CostEstimate {
         let mut cost = cost_of_cells(&self.plan, session.threads_for(&self.plan, keeps_runs));
         cost.report.warnings = self.warnings();
+        if session.has_protocols() {
+            cost.report.warnings.push("for a protocol of your own, these costs are a guess".into());
+        }
         cost
     }
 
