@@ -134,6 +134,12 @@ fn a_counter_that_grows_with_each_message_is_higher_after_a_restart() {
 }
 
 #[test]
+fn another_topology_does_not_inherit_the_size_of_an_entry() {
+    let shown = hbsim(GOSSIP, "show - --resolved --set topology=swim").stdout;
+    assert!(shown.contains("entry_bytes = 12\n"), "{shown}");
+}
+
+#[test]
 fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
     for (text, command) in [
         (GOSSIP, "run -"),

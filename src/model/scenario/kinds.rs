@@ -27,6 +27,9 @@ const OF_REAL_SYSTEM: [&str; 4] = ["parameters", "rules", "not_simulated", "evid
 /// Both keys count the machines that decide for the cluster.
 const MONITOR_COUNTS: [[&str; 2]; 2] = [["monitors", "globals"], ["globals", "monitors"]];
 
+/// Several topologies have this key, but their entries hold different things.
+const ENTRY_BYTES: &str = "topology.entry_bytes";
+
 /// A follower must be able to miss a heartbeat or two.
 const MIN_ELECTION_INTERVALS: u64 = 3;
 
@@ -259,6 +262,10 @@ impl Request<'_> {
             {
                 change.choose_if_missing(&format!("topology.{new}"), entry.value.kind);
             }
+        }
+
+        if !self.document.is_given(ENTRY_BYTES) {
+            change.drop_key(ENTRY_BYTES);
         }
 
         // The defaults of an election are much shorter than those of all other topologies.
