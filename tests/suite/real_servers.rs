@@ -38,6 +38,9 @@ struct Preset {
     /// The faults in which verdicts about other nodes are compared, too.
     #[serde(default)]
     others: Vec<String>,
+    /// Whether only the observer watches in the real system, although peers watch each other here.
+    #[serde(default)]
+    one_way: bool,
     nodes: u32,
     runs: u32,
     observer: String,
@@ -329,7 +332,7 @@ impl Experiment<'_> {
             simulated: Estimate::exactly(simulated),
         };
         // With a quorum, the opinion of one observer is no verdict.
-        let has_peers = self.model(&[]).topology.kind() == "peers";
+        let has_peers = self.model(&[]).topology.kind() == "peers" && !self.preset.one_way;
         if self.has_lease() {
             // A holder that gives up has lost its lease, even if the trial ends before another node
             // takes it.
@@ -557,12 +560,16 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
 
 #[test]
 fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
+    let libraries: Vec<BTreeMap<String, String>> =
+        read_rows(&project().join("tests/real-libraries/samples.csv"));
     for name in
         built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/"))
     {
         let mut expected = "from documentation only".to_owned();
-        let versions: BTreeSet<String> =
+        let mut versions: BTreeSet<String> =
             samples_of(name).into_iter().map(|sample| sample.version).collect();
+        let of_library = libraries.iter().map(|sample| sample["version"].clone());
+        versions.extend(of_library.filter(|version| version.starts_with(name)));
         if !versions.is_empty() {
             expected = format!("measured against {}", Vec::from_iter(versions).join(" and "));
         }

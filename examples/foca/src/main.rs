@@ -52,13 +52,14 @@ impl Settings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Id {
     node: u32,
-    life: u64,
+    /// foca spends most of its time scanning members, so an identity should be small.
+    life: u32,
     /// Makes it about as long as an IPv4 address with a port.
     padding: [u8; 6],
 }
 
 impl Id {
-    fn new(node: u32, life: u64) -> Id {
+    fn new(node: u32, life: u32) -> Id {
         Id { node, life, padding: Default::default() }
     }
 }
@@ -126,8 +127,8 @@ impl Node for Process {
     }
 
     fn start(settings: &Settings, host: &mut Host<Process>) -> Process {
-        // After a restart, the time is higher than any earlier life.
-        let life = Duration::from(host.now() - Time::ZERO).as_millis() as u64;
+        // After a restart, the time is higher than any earlier life. It wraps after 49 days.
+        let life = Duration::from(host.now() - Time::ZERO).as_millis() as u32;
         let (id, config) = (Id::new(host.me(), life), settings.config(host.nodes()));
         let mut foca = Foca::new(id, config, host.random().split(), PostcardCodec);
 

@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""Compares hbsim with stored samples of the real chitchat and foca, or records new samples."""
+
+import argparse
+import csv
+import difflib
+import math
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from statistics import mean, variance
+
+from experiments import Experiment, Run, WrongOpinion, all_experiments
+
+HERE = Path(__file__).resolve().parent
+PROJECT = HERE.parents[1]
+VERSIONS = {"chitchat": "chitchat 0.13.0", "foca": "foca 2.0.0"}
+COLUMNS = ["model", "experiment", "metric", "samples", "real", "simulated", "agrees", "predicted", "agreed"]
+
+# A row agrees within so many standard errors, plus a slack. These were fixed before the measurement.
+STANDARD_ERRORS = 3
+SLACK_S, SLACK_SHARE, SLACK_OF_COUNT = 0.05, 0.02, 0.1
+# From this size on, a run takes seconds.
+LARGE_CLUSTER = 1000
+MIN_RUNS, MIN_LARGE_RUNS = 4, 2
+
+
+@dataclass(frozen=True)
+class Model:
+    """A way to simulate a library."""
+
+    name: str
+    library: str
+    scenario: str
+    settings: tuple[str, ...] = ()
+    # The real code is too slow for more than crashes in large clusters.
+    is_real_code: bool = False
+
+    def covers(self, experiment: Experiment) -> bool:
+        is_small = experiment.nodes < LARGE_CLUSTER or experiment.nodes == LARGE_CLUSTER and bool(experiment.crashes)
+        return experiment.library == self.library and (is_small or not self.is_real_code)
+
+
+MODELS = [
+    # The harness loses whole messages, not packets.
+    Model("preset chitchat", "chitchat", "chitchat", ("network.latency=1ms", "network.mtu=65535")),
+    Model("swim", "foca", str(HERE / "foca-as-swim.toml")),
+    Model("foca itself", "foca", str(PROJECT / "examples/foca/foca.toml"), ("network={latency='1ms'}",), True),
+]
+
+
+@dataclass(frozen=True)
+class Summary:
+    mean: float
+    variance: float | None
+    count: int
+
+    def agrees_with(self, model: "Summary", metric: str) -> bool:
+        if metric.endswith("(s)"):
+            slack = SLACK_S
+        else:
+            slack = SLACK_SHARE if metric.startswith("share") else SLACK_OF_COUNT * self.mean
+        # A single real run has the spread of the model.
+        spread = model.variance or 0
+        error = math.sqrt((spread if self.variance is None else self.variance) / self.count + spread / model.count)
+        return abs(self.mean - model.mean) <= STANDARD_ERRORS * error + slack
+
+
+def summarise(experiment: Experiment, runs: Iterable[Run]) -> dict[str, Summary]:
+    pooled = defaultdict(list)
+    for run in runs:
+        for metric, values in experiment.measure(run).items():
+            pooled[metric] += values
+    return {
+        metric: Summary(mean(values), variance(values) if len(values) > 1 else None, len(values))
+        for metric, values in pooled.items()
+    }
+
+
+def rows_of(path: Path) -> list[dict[str, str]]:
+    with path.open() as file:
+        return list(csv.DictReader(file))
+
+
+def stored(name: str) -> dict[str, dict[str, Summary]]:
+    """The summaries in a file, by experiment and metric."""
+    summaries: dict[str, dict[str, Summary]] = defaultdict(dict)
+    for row in rows_of(HERE / name):
+        spread = float(row["variance"]) if row["variance"] else None
+        summaries[row["experiment"]][row["metric"]] = Summary(float(row["mean"]), spread, int(row["count"]))
+    return summaries
+
+
+def build(package: Path, program: str) -> Path:
+    target = Path(os.environ.get("CARGO_TARGET_DIR", PROJECT / "target")).resolve() / "libraries"
+    subprocess.run(["cargo", "build", "--quiet", "--release", "--target-dir", target], cwd=package, check=True)
+    return target / "release" / program
+
+
+def simulate(program: Path, model: Model, experiment: Experiment) -> Iterator[Run]:
+    runs = max(experiment.runs, MIN_RUNS if experiment.nodes < LARGE_CLUSTER else MIN_LARGE_RUNS)
+    settings = [word for value in [*model.settings, *experiment.settings()] for word in ("--set", value)]
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = Path(scratch, "results")
+        options = ["--replications", str(runs), "--quiet", "--threads", "1", "--all-columns", "--out", str(folder)]
+        subprocess.run([program, "run", model.scenario, *settings, *options], stdout=subprocess.DEVNULL, check=True)
+        detections, opinions = (rows_of(folder / f"{name}.csv") for name in ("detections", "wrong_opinions"))
+
+        for row in rows_of(folder / "runs.csv"):
+            wrong = [
+                WrongOpinion(
+                    int(one["observer"][1:]),
+                    int(one["subject"][1:]),
+                    float(one["start_s"]),
+                    float(one["end_s"] or experiment.end),
+                )
+                for one in opinions
+                if one["run"] == row["run"]
+            ]
+            crashes = [one for one in detections if one["run"] == row["run"]]
+            first, last = (
+                [float(one[column] or experiment.end - float(one["crash_s"])) for one in crashes]
+                for column in ("detection_first_s", "detection_all_s")
+            )
+            size = float(row["bytes_per_s"]) * experiment.seconds
+            yield Run(wrong, int(row["wrong_opinions"]), first, last, int(row["messages_sent"]), size)
+
+
+def run_harness(program: Path, experiment: Experiment, seed: int) -> Run:
+    command = [str(program), experiment.library, f"--seed={seed}", *experiment.harness_options()]
+    dead_since: dict[tuple[int, int], float] = {}
+    opinions, messages, size = [], 0, 0
+    for line in subprocess.check_output(command, text=True).splitlines():
+        match line.split():
+            case ["dead", time, observer, subject]:
+                dead_since[int(observer), int(subject)] = int(time) / 1000
+            case ["alive", time, observer, subject] if (pair := (int(observer), int(subject))) in dead_since:
+                opinions.append(WrongOpinion(*pair, dead_since.pop(pair), int(time) / 1000))
+            case ["traffic", count, total]:
+                messages, size = int(count), int(total)
+
+    opinions += [WrongOpinion(*pair, start, experiment.end) for pair, start in dead_since.items()]
+    wrong = [one for one in opinions if experiment.warmup <= one.start < experiment.crashes.get(one.subject, math.inf)]
+    survivors = [node for node in range(experiment.nodes) if node not in experiment.crashes]
+    times = [
+        [max(0, dead_since.get((observer, node), experiment.end) - at) for observer in survivors]
+        for node, at in experiment.crashes.items()
+    ]
+    return Run(wrong, len(wrong), list(map(min, times)), list(map(max, times)), messages, size)
+
+
+def record(experiments: list[Experiment]) -> None:
+    """Prints rows for samples.csv."""
+    program, output = build(HERE / "harness", "real-libraries"), csv.writer(sys.stdout, lineterminator="\n")
+    for experiment in experiments:
+        runs = (run_harness(program, experiment, seed) for seed in range(experiment.runs))
+        for metric, one in summarise(experiment, runs).items():
+            spread = None if one.variance is None else round(one.variance, 6)
+            version = VERSIONS[experiment.library]
+            output.writerow([version, experiment.title, metric, round(one.mean, 4), spread, one.count])
+
+
+def compare(experiments: list[Experiment]) -> list[list[str]]:
+    """The rows of comparison.csv. The program of the example can simulate all models."""
+    program = build(PROJECT / "examples/foca", "hbsim-foca")
+    samples, predictions = stored("samples.csv"), stored("predictions.csv")
+
+    def compare_one(model: Model, experiment: Experiment) -> list[list[str]]:
+        simulated, rows = summarise(experiment, simulate(program, model, experiment)), []
+        for metric, real in samples[experiment.title].items():
+            row = [model.name, experiment.title, metric, str(real.count), f"{real.mean:.2f}"]
+            for summary in [simulated[metric], None if model.is_real_code else predictions[experiment.title][metric]]:
+                row += [f"{summary.mean:.2f}", str(real.agrees_with(summary, metric)).lower()] if summary else ["", ""]
+            rows.append(row)
+        return rows
+
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        tasks = [pool.submit(compare_one, model, one) for model in MODELS for one in experiments if model.covers(one)]
+        return [row for task in tasks for row in task.result()]
+
+
+def check_stored(rows: list[list[str]]) -> None:
+    """The table must be up to date, and the validation must state its scores."""
+    path, table = HERE / "comparison.csv", "".join(",".join(row) + "\n" for row in [COLUMNS, *rows])
+    if os.environ.get("SNAPSHOTS") == "overwrite":
+        path.write_text(table)
+    if difference := "".join(difflib.unified_diff(path.read_text().splitlines(True), table.splitlines(True), n=0)):
+        sys.exit(f"{difference}error: {path.name} differs; to accept that, set SNAPSHOTS=overwrite")
+
+    page = (PROJECT / "docs/reference/validation.md").read_text()
+    for model in MODELS:
+        for column in ("agrees", "agreed"):
+            verdicts = Counter(row[column] for row in rows_of(path) if row["model"] == model.name and row[column])
+            if verdicts and (score := f"{verdicts['true']} of {verdicts.total()}") not in page:
+                sys.exit(f"error: docs/reference/validation.md must say {score} for {model.name}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("pattern", nargs="?", default="", help="only these experiments, such as 'foca 100 crash'")
+    parser.add_argument("--record", action="store_true", help="run the libraries in the harness, and print samples")
+    arguments = parser.parse_args()
+    experiments = [one for one in all_experiments() if re.search(arguments.pattern, one.title)]
+    if not experiments:
+        parser.error("no experiment matches; samples.csv has their names")
+
+    if arguments.record:
+        record(experiments)
+        return
+    rows = compare(experiments)
+    csv.writer(sys.stdout, lineterminator="\n").writerows([COLUMNS, *rows])
+    if not arguments.pattern:
+        check_stored(rows)
+
+
+if __name__ == "__main__":
+    main()
