@@ -70,9 +70,9 @@ def draw_columns() -> None:
 
 
 def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
-    """A line for each topology, as far as its faster case is not overloaded."""
+    """A line for each topology, with the first of its cases that works at each size."""
     for topology, style in STYLES.items():
-        healthy = cells[(cells.topology == topology) & ~cells.is_overloaded].drop_duplicates("nodes")
+        healthy = cells[(cells.topology == topology) & cells.problem.isna()].drop_duplicates("nodes")
         axes.plot(healthy.nodes, healthy[column], label=topology, **style)
     axes.set(xlabel="nodes", xscale="log")
     axes.xaxis.set_major_formatter(PLAIN_NUMBER)
@@ -105,17 +105,40 @@ def draw_overload(cells: pd.DataFrame) -> None:
     states = {
         "works": (~cells.is_overloaded & cells.queue_wait_s_mean.notna(), "o", "#0072B2"),
         "overloaded": (cells.is_overloaded, "X", "#D55E00"),
-        "no simulated limit": (cells.queue_wait_s_mean.isna(), ".", "0.5"),
+        "too large for UDP": (cells.problem == "too large", "s", "#E69F00"),
+        "no time for a message": (cells.queue_wait_s_mean.isna() & cells.problem.isna(), ".", "0.5"),
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
-    axes.set(title="Overload, by the time for one message", xlabel="nodes", xscale="log")
+    axes.set(title="Limits: the time for a message, and its size", xlabel="nodes", xscale="log")
     axes.set_xticks(cells.nodes.unique())
     axes.xaxis.set_major_formatter(PLAIN_NUMBER)
     axes.xaxis.set_minor_formatter(NullFormatter())
     axes.invert_yaxis()
     figure.legend(loc="outside lower center", ncols=len(states))
     save(figure, "cluster-size/overload.png")
+
+
+def draw_data_centres() -> None:
+    cells = pd.read_csv(RESULTS / "three-data-centres/summary.csv")
+    design = cells.topology.mask(cells.monitors == 3, "centralized, 2 of 3 monitors")
+    cells = cells.assign(design=design.mask(cells.silent_region == "dead", "hierarchical, silent is dead"))
+
+    figure, panels = pyplot.subplots(1, 4, figsize=(10, 3.2), sharey=True)
+    for axes, (case, rows) in zip(panels, cells.groupby("case", sort=False)):
+        if rows.crashes.any():
+            values, unit = rows.detection_s_mean.where(rows.undetected == 0), "mean detection time (s)"
+        else:
+            values, unit = rows.false_positives_per_run, "false positives per run"
+        bars = axes.barh(rows.design, values.fillna(0), color=[STYLES[kind]["color"] for kind in rows.topology])
+        axes.bar_label(bars, ["never" if pd.isna(value) else f"{value:.3g}" for value in values], padding=3)
+        axes.set_title(str(case), fontsize="medium")
+        axes.set(xlabel=unit, xticks=[], xlim=(0, 1.3 * values.max()))
+        axes.grid(False)
+        axes.spines.bottom.set_visible(False)
+    panels[0].invert_yaxis()
+    figure.suptitle("A design that detects a destroyed region also evicts one that is cut off", x=0.01, ha="left", weight="bold")
+    save(figure, "three-data-centres/faults.png")
 
 
 def save(figure: Figure, name: str) -> None:
@@ -125,3 +148,4 @@ def save(figure: Figure, name: str) -> None:
 draw_curves()
 draw_columns()
 draw_size()
+draw_data_centres()

@@ -211,6 +211,7 @@ pub(crate) const SWEEPS: &[BuiltIn] = built_in![
     "sweeps/phi-threshold",
     "sweeps/detectors",
     "sweeps/cluster-size",
+    "sweeps/three-data-centres",
 ];
 
 /// Conditions, from the best to the worst.
