@@ -89,7 +89,7 @@ impl TopologiesReport<'_> {
         )];
 
         if !shown.all.iter().any(|one| one.has_false_positives) {
-            let needs_faults = "No row has a false positive: the scenario needs faults to tell \
+            let needs_faults = "No row has a false positive: the scenario needs more faults to tell \
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());
         }

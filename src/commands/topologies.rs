@@ -51,7 +51,10 @@ impl TopologiesCommand {
 
         let mut variants: Vec<Variant> = Vec::new();
         for kind in kinds {
-            if variants.iter().all(|variant| variant.kind != kind) {
+            // A timeout that cannot be varied only has the row of the scenario itself.
+            let topology = &reference.topology;
+            let is_shown = topology.kind() == kind && topology.own_timeout().is_some();
+            if !is_shown && variants.iter().all(|variant| variant.kind != kind) {
                 variants.push(Variant::of(kind, &document, &files, &tried)?);
             }
         }

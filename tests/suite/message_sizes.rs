@@ -168,7 +168,7 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
         --topologies pull,gossip";
     // Only rare faults, or the crashes of the search, make these reports too large.
     let rare = "sweep - --set faults=[{kind='pause',nodes='each',mtbf='30d',for='10s'}] \
-        --sweep entry_bytes=8,70000";
+        --sweep heartbeat_bytes=64,60000";
     let reports = "compare - --nodes 10 --set topology=centralized --set heartbeat_bytes=65530 \
         --topologies hierarchical,pull";
     for (text, command, marks) in [

@@ -165,12 +165,14 @@ fn all_commands_take_a_protocol() {
         ("run", json!({}), everybody, "declared dead by the protocol if most nodes agree"),
         ("why", json!({}), &[], "because messages were lost"),
         ("why", json!({ "wrong_opinion": 1 }), everybody, "because messages were lost"),
+        ("why", json!({ "wrong_opinion": 1 }), everybody, "No other setting was tried"),
         ("check", json!({}), everybody, "the same events twice"),
-        ("explain", json!({}), everybody, "there is no formula for this topology"),
+        ("explain", json!({}), everybody, "none is known for this topology"),
         ("compare_topologies", json!({ "topologies": ["central", "pull"] }), everybody, "central"),
-        ("tune", json!({ "survive": "10s" }), &["network.loss=0"], "Use detector.timeout="),
-        ("tune", json!({}), everybody, "A failed node is detected within"),
-        ("tune", json!({ "survive": "10s", "over": over }), everybody, "Use topology.patience="),
+        ("tune", json!({ "survive": "10s" }), &["network.loss=0"], "--set detector.timeout="),
+        ("compare_topologies", json!({ "topologies": ["everybody", "pull"] }), everybody, "pull"),
+        ("tune", json!({}), everybody, "patience"),
+        ("tune", json!({ "survive": "10s", "over": over }), everybody, "--set topology.patience="),
     ] {
         let report = answer(command, fields, changes).unwrap_or_else(|error| panic!("{error}"));
 

@@ -68,7 +68,8 @@ impl TuningReport<'_> {
         )
     }
 
-    /// The parameters that change, or else the interval and the timeout.
+    /// The parameters that change, the settings of a protocol with its own timeout, or else the
+    /// interval and the timeout.
     fn setting_rows(&self) -> Vec<[String; 4]> {
         let both @ [chosen, current] =
             [&self.tuning.chosen, &self.tuning.current].map(|review| &review.setting.scenario);
@@ -92,6 +93,15 @@ impl TuningReport<'_> {
                     [new, old]
                         .map(|one| one.value.map_or("-".to_owned(), |value| one.format(value))),
                 ));
+            }
+        }
+        if let [Some(new), Some(old)] = both.map(|one| one.topology.own())
+            && new.own_timeout().is_some()
+        {
+            for key in new.settings.keys() {
+                let text = |value: &toml::Value| value.to_string().replace('"', "");
+                let values = [new, old].map(|own| own.settings.get(key).map_or("-".into(), text));
+                rows.push(row(key, values));
             }
         }
         if rows.is_empty() {

@@ -391,10 +391,12 @@ impl serde::Serialize for Span {
 impl<'a> serde::Deserialize<'a> for Span {
     /// The reverse of serialising it.
     fn deserialize<D: serde::Deserializer<'a>>(deserializer: D) -> Result<Span, D::Error> {
-        match deserializer.is_human_readable() {
-            true => String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom),
-            false => u64::deserialize(deserializer).map(Span),
+        if !deserializer.is_human_readable() {
+            return u64::deserialize(deserializer).map(Span);
         }
+        let no_text = |_| serde::de::Error::custom("expected a duration with its unit, in quotes");
+        let text = String::deserialize(deserializer).map_err::<D::Error, _>(no_text)?;
+        text.parse().map_err(serde::de::Error::custom)
     }
 }
 

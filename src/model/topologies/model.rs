@@ -52,7 +52,7 @@ pub(crate) struct TopologyModel {
 impl TopologyModel {
     /// A topology of which only the schedule and the cost are known.
     pub(crate) fn new(heartbeat_schedule: HeartbeatSchedule, cost: Cost) -> TopologyModel {
-        const UNKNOWN: &str = "there is no formula for this topology";
+        const UNKNOWN: &str = "none is known for this topology";
         TopologyModel {
             heartbeat_schedule,
             cost,

@@ -32,7 +32,7 @@ const MAX_MONITORS: u32 = 1000;
 pub struct Own {
     pub(crate) kind: &'static str,
     #[serde(flatten)]
-    settings: toml::Table,
+    pub(crate) settings: toml::Table,
     on_resume: ResumeOrder,
     /// `None` with monitors, which always decide alone.
     verdict_by: Option<VerdictBy>,

@@ -146,7 +146,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
         ),
         (
             &["--set", "timeout=30s", "--topologies", "pull"],
-            "needs faults to tell topologies apart",
+            "needs more faults to tell topologies apart",
         ),
         (&["--set", "faults.0.nodes=n9", "--topologies", "pull"], "Your median is uncertain"),
         (&["--set", "faults=[]", "--topologies"], "A crash was added"),

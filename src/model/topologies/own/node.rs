@@ -55,8 +55,8 @@ pub enum Detection {
     ByMonitors(u32),
     /// The protocol itself, whose nodes [report](Host::report) their opinions.
     ByProtocol {
-        /// About the longest silence before it declares a node dead. No result is calculated from
-        /// this. It says how long trials must last.
+        /// About the longest silence before it declares a node dead. It says how long trials must
+        /// last, tables show it, and another topology gets it when the kind is changed.
         timeout: Span,
     },
 }
