@@ -137,7 +137,9 @@ def draw_data_centres() -> None:
         axes.grid(False)
         axes.spines.bottom.set_visible(False)
     panels[0].invert_yaxis()
-    figure.suptitle("A design that detects a destroyed region also evicts one that is cut off", x=0.01, ha="left", weight="bold")
+    figure.suptitle(
+        "A design that detects a destroyed region also evicts one that is cut off", x=0.01, ha="left", weight="bold"
+    )
     save(figure, "three-data-centres/faults.png")
 
 

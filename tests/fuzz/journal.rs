@@ -12,7 +12,10 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     fs::write(folder.path().join("manifest.toml"), "").expect("it can be written");
     fs::write(folder.path().join("records.part"), with_valid_checksums(bytes))
         .expect("it can be written");
-    show(StoredResults::open(folder.path(), &small_session()).and_then(|results| results.report(&small_session())));
+    show(
+        StoredResults::open(folder.path(), &small_session())
+            .and_then(|results| results.report(&small_session())),
+    );
 });
 
 /// Keeps the first line, and writes each block again. The last one may be shorter than it claims.

@@ -102,7 +102,11 @@ class Experiment:
 
     def harness_options(self) -> list[str]:
         options = [f"nodes={self.nodes}", f"warmup={millis(self.warmup)}", f"end={millis(self.end)}"]
-        options += [f"loss={self.loss_percent}", f"first-estimate={millis(self.first_estimate)}", f"window={self.window}"]
+        options += [
+            f"loss={self.loss_percent}",
+            f"first-estimate={millis(self.first_estimate)}",
+            f"window={self.window}",
+        ]
         options += [f"crash={node},{millis(at)},{millis(self.end)}" for node, at in self.crashes.items()]
         options += [f"pause={node},{millis(at)},{millis(at + self.pause)}" for node, at in self.pauses.items()]
         if self.partition:

@@ -18,8 +18,8 @@ use partners::{Partners, Seeds};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable, TopologyModel,
-    TopologyReadContext, TrafficPattern, WaitsFor,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
@@ -203,7 +203,9 @@ impl Gossip {
     fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
         match self.exchange {
             ExchangeMode::Push => Message::Table(context.store_payload(counters)),
-            ExchangeMode::PushPull | ExchangeMode::PushPullAck => Message::TableExchange(context.store_payload(counters)),
+            ExchangeMode::PushPull | ExchangeMode::PushPullAck => {
+                Message::TableExchange(context.store_payload(counters))
+            }
             ExchangeMode::Pull => Message::TableRequest,
             ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
         }
@@ -500,9 +502,11 @@ impl Predictable for Gossip {
             (ExcludedPartners::Dead, _) => {
                 EventTraffic::Other("opinions change how many partners a member contacts")
             }
-            (ExcludedPartners::Nobody, ExchangeMode::PushPullAck | ExchangeMode::Digests) => EventTraffic::Fewer(
-                "an exchange ends early if a reply is lost, or contains no request",
-            ),
+            (ExcludedPartners::Nobody, ExchangeMode::PushPullAck | ExchangeMode::Digests) => {
+                EventTraffic::Fewer(
+                    "an exchange ends early if a reply is lost, or contains no request",
+                )
+            }
             _ => EventTraffic::Nothing,
         };
         TopologyModel {

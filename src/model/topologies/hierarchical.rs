@@ -14,8 +14,8 @@ use std::ops::Range;
 use super::shared::failover::Failover;
 use super::shared::quorum::{Quorum, Vote};
 use super::{
-    MAX_ENTRY_BYTES,    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable,
-    TopologyModel, TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Initiator, MAX_ENTRY_BYTES,
+    Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{TableReader, default, keys_of, optional};
 use crate::base::units::time::{Span, Time};

@@ -22,8 +22,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    MAX_ENTRY_BYTES,    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
-    TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;

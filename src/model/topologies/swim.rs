@@ -30,8 +30,8 @@ use serde::{Deserialize, Serialize};
 
 use super::shared::verdict_by::VerdictBy;
 use super::{
-    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable, TopologyModel,
-    TopologyReadContext, TrafficPattern,
+    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
+    TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;

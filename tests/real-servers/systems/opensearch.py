@@ -15,7 +15,9 @@ from lab.hosts import Host, shell
 from lab.packages import Packages
 from lab.trials import Experiment, Fault, Trial, Verdicts, until, wait_between
 
-PACKAGES = Packages("OpenSearch", "ls $(dirname $(which opensearch))/../conda-meta/opensearch-*", conda_forge="opensearch")
+PACKAGES = Packages(
+    "OpenSearch", "ls $(dirname $(which opensearch))/../conda-meta/opensearch-*", conda_forge="opensearch"
+)
 DATA_NODES = 4
 JAVA = "java -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -Xms400m -Xmx400m -XX:-UsePerfData -Dlog4j2.disable.jmx=true"
 # On any other address, OpenSearch demands more file descriptors than many test machines allow.

@@ -54,9 +54,12 @@ impl BroadcastQueue {
     pub(super) fn prefetch(&self) {
         match &self.backlog {
             Some(backlog) => prefetch::<Backlog>(backlog),
-            None => {
-                self.queue.iter().take(USUAL_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch)
-            }
+            None => self
+                .queue
+                .iter()
+                .take(USUAL_UPDATES)
+                .step_by(BROADCASTS_PER_LINE)
+                .for_each(prefetch),
         }
     }
 
