@@ -106,7 +106,7 @@ def draw_overload(cells: pd.DataFrame) -> None:
         "works": (~cells.is_overloaded & cells.queue_wait_s_mean.notna(), "o", "#0072B2"),
         "overloaded": (cells.is_overloaded, "X", "#D55E00"),
         "too large for UDP": (cells.problem == "too large", "s", "#E69F00"),
-        "no time for a message": (cells.queue_wait_s_mean.isna() & cells.problem.isna(), ".", "0.5"),
+        "no overload simulated": (cells.queue_wait_s_mean.isna() & cells.problem.isna(), ".", "0.5"),
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
@@ -131,7 +131,10 @@ def draw_data_centres() -> None:
         else:
             values, unit = rows.false_positives_per_run, "false positives per run"
         bars = axes.barh(rows.design, values.fillna(0), color=[STYLES[kind]["color"] for kind in rows.topology])
-        axes.bar_label(bars, ["never" if pd.isna(value) else f"{value:.3g}" for value in values], padding=3)
+        axes.bar_label(bars, ["" if pd.isna(value) else f"{value:.3g}" for value in values], padding=3)
+        # An empty row would look like the best one.
+        never = axes.barh(rows.design[values.isna()], 1.3 * values.max(), color="0.8")
+        axes.bar_label(never, ["never"] * len(never), label_type="center")
         axes.set_title(str(case), fontsize="medium")
         axes.set(xlabel=unit, xticks=[], xlim=(0, 1.3 * values.max()))
         axes.grid(False)

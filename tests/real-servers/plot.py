@@ -28,5 +28,6 @@ for axes, formatter in ((times, StrMethodFormatter("{x:g} s")), (shares, Percent
     axes.set(xlabel="real server", ylabel="hbsim")
     axes.xaxis.set_major_formatter(formatter)
     axes.yaxis.set_major_formatter(formatter)
-    axes.legend(loc="lower right")
+    # The corner itself has points.
+    axes.legend(loc="lower right", bbox_to_anchor=(1, 0.08))
 figure.savefig(HERE.parents[1] / "docs/pictures/real-servers.png", dpi=120, metadata={"Software": None})
