@@ -29,7 +29,8 @@ for (const [hash, message] of [
   [`#/learn?figure=${HTML}`, "There is no figure “</script>"],
   [`#/tune?detect=${HTML}`, '"detect" is not a number'],
   ["#/explore?scenario=game&window=9,1", "is not a part of the run"],
-  ["#/explore?scenario=gossip&nodes=1000000", /memory|events/],
+  ["#/explore?scenario=gossip&nodes=1000000", "UDP carries at most"],
+  ["#/explore?scenario=gossip&nodes=1000000&set=network.transport=tcp", /memory|events/],
 ] as const) {
   test(`the link ${hash} gets an error`, async ({ page }) => {
     await open(page, hash);
