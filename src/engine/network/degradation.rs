@@ -57,6 +57,7 @@ impl LinkQuality {
 }
 
 impl Degradation {
+    #[inline]
     fn link_quality(&self) -> LinkQuality {
         LinkQuality {
             delivery_rate: 1.0 - self.loss,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
-use super::packets::{exceeds_datagram, loses_any, packet_count};
+use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
 use super::raised_loss::{Draw, RaisedDraws};
 use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
@@ -24,6 +24,8 @@ pub(crate) struct NetworkState<'a> {
     default_loss: Bernoulli,
     /// That of `network`, which would be a further step away for each message.
     mtu: u64,
+    /// No message of several packets is lost more often on the default link.
+    most_loss_per_byte: f64,
     latency: RandomSource,
     loss: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost
@@ -76,6 +78,7 @@ impl<'a> NetworkState<'a> {
             sampler,
             default_loss,
             mtu,
+            most_loss_per_byte: network.default_link.loss * most_packets_per_byte(network.mtu),
             latency,
             loss,
             is_plain: true,
@@ -100,8 +103,12 @@ impl<'a> NetworkState<'a> {
         let is_lost = if bytes <= self.mtu {
             self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
         } else {
+            // Most draws are above the simple bound, which saves counting the packets.
+            let bound = self.most_loss_per_byte * f64::from(bytes as u32);
             exceeds_datagram(bytes)
-                || self.default_loss.is_possible() && self.loses_fragment(entity, index, bytes)
+                || bound > 0.0
+                    && self.loss.at(entity, index).fraction() < bound
+                    && self.loses_fragment(entity, index, bytes)
         };
         if is_lost {
             return Delivery::Lost;
@@ -119,17 +126,19 @@ impl<'a> NetworkState<'a> {
     /// an extra feature affects the link.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link(attempt.ends, attempt.channel);
-        let transport = link_model.transport;
-        if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
-            return Delivery::Lost;
-        }
-
         let quality = self.extras.degradations.link_quality(attempt.ends);
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
-        let (packets, packet_loss) =
-            (packet_count(attempt.bytes, self.network.mtu), quality.loss(link_model.loss));
-        let loss = transport.message_loss(packet_loss, packets);
-        let bursts = link_model.bursts.map(|bursts| bursts.of_messages(transport, packets));
+        let (mut loss, mut bursts) = (quality.loss(link_model.loss), link_model.bursts);
+        if attempt.bytes > self.mtu {
+            let transport = link_model.transport;
+            if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
+                return Delivery::Lost;
+            }
+            let packets = packet_count(attempt.bytes, self.network.mtu);
+            loss = transport.message_loss(loss, packets);
+            bursts = bursts.map(|bursts| bursts.of_messages(transport, packets));
+        }
+
         let is_lost = if let Some(raised) = &mut self.extras.raised {
             raised.loses(attempt, message_key.time, loss, bursts, self.loss.at(entity, index))
         } else {
@@ -146,10 +155,12 @@ impl<'a> NetworkState<'a> {
 
         let mut random = self.latency.at(entity, index);
         let latency = quality.latency(link_model.latency.sample(&mut random));
-        if packets > 1 && transport != Transport::Udp && loses_any(packet_loss, packets - 1, random)
-        {
-            // The receiver reports the gap, and the sender fills it.
-            return Delivery::Arrives(latency + latency.times(2));
+        if attempt.bytes > self.mtu && link_model.transport != Transport::Udp {
+            let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
+            if loses_any(quality.loss(link_model.loss), before_last, random) {
+                // The receiver reports the gap, and the sender fills it.
+                return Delivery::Arrives(latency + latency.times(2));
+            }
         }
         Delivery::Arrives(latency)
     }
@@ -231,6 +242,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// The transport of a link.
+    #[inline]
     pub(crate) fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
         self.link(ends, channel).transport
     }
@@ -267,6 +279,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// The model of a link.
+    #[inline]
     fn link(&self, [from, to]: [NodeId; 2], channel: u8) -> &'a LinkModel<'a> {
         let network = self.network;
         if let Some(link_model) = network.channels.get(usize::from(channel)) {

@@ -30,6 +30,12 @@ pub(crate) fn packet_count(bytes: u64, mtu: u32) -> u64 {
     (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(in_each.into())
 }
 
+/// An upper limit for a message of several packets. The worst is one byte more than fits into the
+/// first.
+pub(super) fn most_packets_per_byte(mtu: u32) -> f64 {
+    2.0 / f64::from(mtu - IP_HEADER_BYTES - FRAGMENT_UNIT_BYTES)
+}
+
 #[inline]
 pub(crate) fn exceeds_datagram(bytes: u64) -> bool {
     bytes > u64::from(MAX_DATAGRAM_BYTES)
@@ -82,6 +88,7 @@ mod tests {
             (17_973, 9001, 3),
         ] {
             assert_eq!(packet_count(bytes, mtu), packets, "{bytes} bytes, MTU {mtu}");
+            assert!(packets == 1 || packets as f64 <= bytes as f64 * most_packets_per_byte(mtu));
         }
     }
 }

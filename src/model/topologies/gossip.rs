@@ -412,6 +412,7 @@ impl Topology for Gossip {
         self.heartbeat_schedule.on_completed(context, me, RoundTimer);
     }
 
+    #[inline]
     fn on_message(
         &self,
         state: &mut MemberState,

@@ -282,6 +282,7 @@ impl Topology for Lease {
         Node::Member(Member::default())
     }
 
+    #[inline]
     fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
         let (Node::Member(member), me) = (node, context.me()) else { return };
         match timer {

@@ -103,7 +103,7 @@ impl<M> HistoryRow<M> {
     }
 
     /// Records heartbeats from the `marked` subjects; the first mark belongs to subject `first`.
-    #[inline]
+    #[inline(always)]
     pub(super) fn heartbeats_received<D: Detector<History = M>>(
         &mut self,
         detector: &D,

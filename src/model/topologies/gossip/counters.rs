@@ -70,7 +70,7 @@ impl Counters {
     }
 
     /// Raises the counter of a member. Where nodes leave, that is to the next even number.
-    #[inline]
+    #[inline(always)]
     pub(super) fn count_heartbeat(&mut self, member: usize) {
         let skipped = if self.has_leaves { LEFT } else { 0 };
         self.set(member, (self.get(member) | skipped) + 1);

@@ -38,6 +38,7 @@ impl Partners {
     }
 
     /// Chooses `fanout` different members at random, or fewer if too many are excluded.
+    #[inline]
     pub(super) fn select(&mut self, fanout: u32, members: u32, below: impl FnMut(u32) -> u32) {
         let others = members - self.excluded.len() as u32;
         draw_distinct(&mut self.selected, fanout.min(others), others, below);

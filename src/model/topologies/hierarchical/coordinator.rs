@@ -86,7 +86,7 @@ impl Coordinator {
 
     /// Receives the heartbeat of a member. `is_query` is true if the member asks which coordinator
     /// is active.
-    #[inline]
+    #[inline(always)]
     pub(super) fn on_heartbeat(
         &mut self,
         config: &Hierarchical,

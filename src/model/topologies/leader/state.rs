@@ -105,17 +105,20 @@ pub(super) struct SortedNodes(Vec<NodeId>);
 
 impl SortedNodes {
     /// Adds a node. Returns false if the set contained it already.
+    #[inline]
     pub(super) fn add(&mut self, node: NodeId) -> bool {
         let position = self.0.binary_search(&node);
         position.map_err(|position| self.0.insert(position, node)).is_err()
     }
 
     /// Removes a node. Returns false if the set did not contain it.
+    #[inline]
     pub(super) fn remove(&mut self, node: NodeId) -> bool {
         let position = self.0.binary_search(&node);
         position.map(|position| self.0.remove(position)).is_ok()
     }
 
+    #[inline]
     pub(super) fn contains(&self, node: NodeId) -> bool {
         self.0.binary_search(&node).is_ok()
     }

@@ -24,6 +24,7 @@ impl Store {
         Store { record: Record { holder: None, written: now }, waits_until, dead: BTreeSet::new() }
     }
 
+    #[inline]
     pub(super) fn on_message(
         &mut self,
         lease: &Lease,

@@ -142,6 +142,7 @@ impl Records {
     }
 
     /// Changes the suspicion of a member, if it is suspected.
+    #[inline]
     pub(super) fn with_suspicion<R>(
         &mut self,
         member: NodeId,

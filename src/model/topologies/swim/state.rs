@@ -204,6 +204,7 @@ impl Suspicion {
     }
 
     /// Whether it has all the confirmations that can shorten it.
+    #[inline]
     pub(super) fn is_confirmed(&self) -> bool {
         self.confirmed_by.len() as u32 >= self.timeout.confirmations
     }
