@@ -187,7 +187,7 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
         assert_eq!(table.rows().len(), marks.len(), "{command}");
         for (row, is_too_large) in table.rows().zip(marks) {
             assert_eq!(row.text("problem") == "too large", *is_too_large, "{command}");
-            assert_eq!(row.number("detection_s_mean").is_none(), *is_too_large, "{command}");
+            assert_eq!(row.number("messages_per_s").is_none(), *is_too_large, "{command}");
         }
         assert!(hbsim(text, command).stdout.contains("Too large: UDP cannot carry"), "{command}");
     }
