@@ -35,7 +35,7 @@ fn plain_runs_keep_the_promises_of_a_review_of_each_system() {
     let mut by_system = Vec::new();
     for (seed, system) in systems() {
         let generated = Generated::of_preset(system.text, seed);
-        let json = tune(&generated, &[]).1["recommendation"].clone();
+        let json = tune("review", &generated, &[]).1["recommendation"].clone();
         if json.is_object() {
             by_system.push(Recommendation { generated, json }.try_times());
         }
@@ -48,9 +48,9 @@ fn systems() -> impl Iterator<Item = (u64, &'static built_in::BuiltIn)> {
     (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")))
 }
 
-/// The answer as text and as JSON.
-fn tune(generated: &Generated, goal: &[&str]) -> (String, Value) {
-    let out = scratch(&format!("tune-preset-{}", generated.seed())).join("out");
+/// The answer as text and as JSON. Tests run at the same time, so each needs its own `folder`.
+fn tune(folder: &str, generated: &Generated, goal: &[&str]) -> (String, Value) {
+    let out = scratch(&format!("tune-{folder}-{}", generated.seed())).join("out");
     let output =
         hbsim_with_input(&generated.text(), &[&["tune", "-", "--out", utf8(&out)], goal].concat());
     let result = fs::read_to_string(out.join("result.json")).expect(&output.stderr);
@@ -86,11 +86,11 @@ fn check(systems: impl IntoIterator<Item = (u64, &'static built_in::BuiltIn)>) -
     let (mut goals, mut failures) = (0, Vec::new());
     for (seed, system) in systems {
         let generated = Generated::of_preset(system.text, seed);
-        let (_, review) = tune(&generated, &[]);
+        let (_, review) = tune("goals", &generated, &[]);
         for changed in generated.with_each_parameter_changed() {
-            for goal in goals_between(&review, &tune(&changed, &[]).1) {
+            for goal in goals_between(&review, &tune("goals", &changed, &[]).1) {
                 goals += 1;
-                let (text, result) = tune(&generated, &[&goal]);
+                let (text, result) = tune("goals", &generated, &[&goal]);
                 let recommendation = Some(result["recommendation"].clone())
                     .filter(Value::is_object)
                     .map(|json| Recommendation { generated: generated.clone(), json });
