@@ -26,6 +26,5 @@ pub(crate) mod rng;
 mod run_facts;
 pub(crate) mod simulation;
 
-/// Increases with every change that can change results. The changelog describes these changes under
-/// "Numbers changed".
+/// Increases with every change that can change results.
 pub(crate) const ENGINE_REVISION: u32 = 14;

@@ -63,15 +63,12 @@ const NOT_RUN: [(&str, &str); 16] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 10] = [
+const LONG: [&str; 7] = [
     "hbsim compare cluster.toml",
     "hbsim compare which-topology",
     "hbsim compare systems",
-    "hbsim run cassandra",
-    "hbsim run etcd-raft --set",
     "hbsim run kubernetes-node --set node-monitor",
     "hbsim tune etcd-lease",
-    "hbsim tune first",
     "hbsim tune kafka-consumer --nodes",
     "hbsim tune kubernetes-node",
 ];
