@@ -220,7 +220,7 @@ fn failure_detector<D: Detector>(
     let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
     let mut scorer = Scorer::new(cluster, properties, count_from);
     scorer.followed = Rc::clone(&facts.followed);
-    scorer.history = setup.needs_history().then(History::default);
+    scorer.history = setup.needs_history().then(|| History::new(&facts.followed));
     if setup.restart.is_some() {
         scorer.count_restarts();
     }

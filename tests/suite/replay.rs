@@ -40,6 +40,19 @@ fn its_command_gives_the_same_digest() {
 }
 
 #[test]
+fn a_sample_of_followed_nodes_has_as_many_verdicts_as_its_metrics_count() {
+    let scenario = built_in("gossip")
+        .set("topology.follow", "sample")
+        .set("warmup", "0s")
+        .set("duration", "1m")
+        .set("faults", "[{kind='partition',isolate='n0..n39',at='10s',for='45s'}]");
+    let (_, recording) = replay(scenario);
+    let verdicts = list(&recording, "nodes").iter().flat_map(|node| list(node, "verdicts"));
+    assert_eq!(verdicts.count(), 40);
+    assert_eq!(recording["metrics"]["false_positives"], 40.0);
+}
+
+#[test]
 fn each_heartbeat_has_the_deadline_of_its_detector() {
     let timeouts = |scenario| -> Vec<f64> {
         let timeout = |heartbeat: &Value| seconds(heartbeat, "deadline") - seconds(heartbeat, "at");

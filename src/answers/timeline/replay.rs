@@ -201,6 +201,14 @@ impl<'a> Replay<'a> {
             crash: None,
         };
         let mut waits = self.waits(history, window);
+
+        // The metrics count a verdict for all members that a followed one stands for. So does this.
+        let mut stand_ins = BTreeMap::new();
+        for (followed, _) in history.nodes() {
+            let others = history.followed.group_of(followed).skip(1);
+            stand_ins.extend(others.map(|member| (member, followed)));
+        }
+
         let node = |&node: &NodeId| {
             let (states, is_detailed) = (timeline.states(node, seconds), detailed.contains(&node));
             Node {
@@ -208,7 +216,12 @@ impl<'a> Replay<'a> {
                 role: scenario.cluster().role(node),
                 region: scenario.group_of(node).map(str::to_owned),
                 is_detailed,
-                verdicts: verdicts(history, node, &states, seconds),
+                verdicts: verdicts(
+                    history,
+                    *stand_ins.get(&node).unwrap_or(&node),
+                    &states,
+                    seconds,
+                ),
                 states,
                 opinions: if is_detailed {
                     timeline.opinions(node, seconds).collect()

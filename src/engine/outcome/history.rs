@@ -10,6 +10,7 @@ use super::run_outcome::WrongOpinion;
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::fault_effect::PauseScope;
+use crate::engine::protocol::followed::FollowedMembers;
 
 /// Something that is true of a node for a while.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +55,8 @@ pub struct History {
     nodes: BTreeMap<NodeId, NodeHistory>,
     /// The same in the order of time, for those who follow the run while it lasts.
     changes: Vec<StatusChange>,
+    /// Only these members can be marked down.
+    pub(crate) followed: FollowedMembers,
 }
 
 /// All that is true of a node from a time on.
@@ -78,6 +81,10 @@ struct NodeHistory {
 }
 
 impl History {
+    pub(in crate::engine) fn new(followed: &FollowedMembers) -> History {
+        History { followed: followed.clone(), ..History::default() }
+    }
+
     /// The nodes to which something happened, each with its periods.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &[(Status, Range<Time>)])> {
         self.nodes.iter().map(|(node, history)| (*node, &history.periods[..]))

@@ -35,7 +35,7 @@ const USUAL_ENTRIES: usize = 112;
 pub(crate) type Entries = SmallVec<[u16; USUAL_ENTRIES]>;
 
 /// The followed members. Each has an entry in the tables.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct FollowedMembers {
     /// For each entry, the members that it stands for. The followed one comes first. Empty if all
     /// are followed.

@@ -123,7 +123,7 @@ export function SampleNote({ recording: { nodes, members, message_share, metrics
     listed < members && `${formatCount(listed)} of ${formatCount(members)} nodes`,
     message_share < 1 &&
       (listed < members ? "some messages" : `${Number((100 * message_share).toPrecision(1))} % of the messages`),
-    metrics.followed_nodes && `the fate of only ${formatCount(metrics.followed_nodes)} sampled nodes`,
+    metrics.followed_nodes && `verdicts estimated from ${formatCount(metrics.followed_nodes)} nodes`,
   ].filter(Boolean);
   return <p class="sample">{notes.length > 0 && `Shown: ${notes.join(", ")}`}</p>;
 }
