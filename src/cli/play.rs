@@ -14,6 +14,8 @@ use crate::commands::{ConditionsInput, ScenarioInput};
 
 /// The page, or nothing. See `build.rs`.
 const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.html"));
+/// Where `packages/web/build` writes it.
+const BUILT_PAGE: &str = "packages/web/dist/playground.html";
 const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
 /// The page opens the link that follows this text.
 const START_LINK: &str = "<meta name=\"start\" content=\"";
@@ -59,23 +61,22 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
     print(format_args!("{}\n", path.display()))
 }
 
-/// The page that `HBSIM_PLAYGROUND` names, or else the embedded one.
+/// The page that `HBSIM_PLAYGROUND` names, the embedded one, or one that was built here.
 fn read_page() -> Result<Option<String>, Error> {
     let page =
         match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
             Some(path) => {
                 fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?
             }
+            None if EMBEDDED_PAGE.is_empty() => fs::read_to_string(BUILT_PAGE).unwrap_or_default(),
             None => EMBEDDED_PAGE.to_owned(),
         };
     Ok(Some(page).filter(|page| page.contains(SIGNATURE)))
 }
 
 fn no_page() -> Error {
-    Error::system(
-        "this hbsim has no playground: run packages/web/build in its source folder, and set \
-         HBSIM_PLAYGROUND to the page that this writes",
-    )
+    Error::system("this hbsim has no playground")
+        .with_help("in its source folder, this builds and opens it: packages/web/build --open")
 }
 
 /// The address of a link on the published page. Files can come from logs, so they never enter an

@@ -58,11 +58,23 @@ fn without_a_browser_it_prints_where_the_page_is() {
 }
 
 #[test]
+fn a_page_that_was_built_in_this_folder_needs_no_variable() {
+    let folder = scratch("play-built");
+    let built = folder.join("packages/web/dist");
+    fs::create_dir_all(&built).expect("the folder can be created");
+    fs::write(built.join("playground.html"), PAGE).expect("the folder can be written");
+
+    let mut command = command(&["play", "first", "--out", "-"]);
+    let output = run(command.current_dir(folder).env_remove("HBSIM_PLAYGROUND"));
+    assert!(output.stdout.contains("#/explore?scenario=first"), "{}", output.stderr);
+}
+
+#[test]
 fn errors_say_what_to_do() {
     let folder = scratch("play-errors");
     fs::write(folder.join("mine.html"), "my own").expect("the folder can be written");
     for (page, arguments, error) in [
-        ("", "", "this hbsim has no playground: run packages/web/build"),
+        ("", "", "this builds and opens it: packages/web/build --open"),
         (PAGE, "--nodes 5", "name one: hbsim play first"),
         (PAGE, "first --set detector.misses=many", "--set detector.misses=many"),
         (PAGE, "first --seed 1000000000000000", "at most 15 digits"),
