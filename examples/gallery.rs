@@ -161,7 +161,7 @@ fn drawings(
         ("Lanes", Drawing::Lanes { x: x(name()), lanes, from: 0.0, until: 3600.0 }),
         ("Error bars", Drawing::ErrorBars { x: y(name()), bars: error_bars }),
         ("Heatmap", Drawing::Heatmap { x: columns, y: rows, colour: y(name()), cells }),
-        ("Points", Drawing::Points { x: x(name()), y: y(name()), points, goal: None }),
+        ("Points", Drawing::Points { x: x(name()), y: y(name()), points }),
     ]
 }
 

@@ -221,12 +221,8 @@ impl<'a> Layout<'a> {
             })
         };
         let points = self.lines.iter().flatten().filter_map(point).collect();
-        let drawing = Drawing::Points {
-            x: self.of.axis(detection),
-            y: self.of.axis(wrong),
-            points,
-            goal: None,
-        };
+        let drawing =
+            Drawing::Points { x: self.of.axis(detection), y: self.of.axis(wrong), points };
         self.titled("False positives against detection time".to_owned(), wrong, drawing)
     }
 

@@ -81,19 +81,7 @@ pub enum Drawing {
         y: NumberAxis,
         /// The points.
         points: Vec<ScatterPoint>,
-        /// The limits within which a point meets the goals.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        goal: Option<GoalArea>,
     },
-}
-
-/// The area from the origin to these limits.
-#[derive(Clone, Copy, Debug, Serialize)]
-pub struct GoalArea {
-    /// The horizontal limit, if there is one.
-    pub x: Option<f64>,
-    /// The vertical limit, if there is one.
-    pub y: Option<f64>,
 }
 
 /// An axis of numbers.
