@@ -39,7 +39,7 @@ pub(crate) use alternatives::Alternative;
 pub(crate) use compare::comparison_report;
 pub(crate) use conditions::{RateChange, conditions_notes};
 pub(crate) use detail_files::DetailFiles;
-pub(crate) use expectations::check_expectation;
+pub(crate) use expectations::add_goals;
 pub(crate) use explain::Explanation;
 pub(crate) use long_term::RateBasis;
 pub use metric_columns::Summary;

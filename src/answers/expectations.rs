@@ -1,22 +1,47 @@
 //! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
 
 use super::Summary;
+use super::formats::{Block, Remark, Report, Section};
 use crate::base::statistics::{Estimate, Interval, observations_to_bound};
-use crate::base::units::numbers::{format_number, format_seconds};
+use crate::base::units::numbers::{counted, format_number, format_seconds};
 use crate::model::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
-use crate::model::scenario::Expectation;
+use crate::model::scenario::{Expectation, Scenario};
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ExpectationResult {
+struct ExpectationResult {
     /// Whether it was met, at 95 % confidence.
-    pub met: bool,
+    met: bool,
     /// The result in words.
-    pub text: String,
+    text: String,
+}
+
+/// Adds to a report whether the goals of its scenario are met.
+pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summary) {
+    let results =
+        Vec::from_iter(scenario.expectations.iter().map(|goal| check_expectation(goal, summary)));
+    if results.is_empty() {
+        return;
+    }
+
+    let met = results.iter().filter(|result| result.met).count();
+    let goals = counted(results.len() as f64, "goal");
+    report.answer.insert_str(0, &format!("The scenario meets {met} of {goals}.\n"));
+    report.missed_goal = met < results.len();
+    // What its author suggests matters most now. In an exercise, that is the task.
+    if report.missed_goal && !scenario.suggestion.is_empty() {
+        report.overview.insert(0, Block::Paragraph(scenario.suggestion.clone()));
+    }
+
+    let lines = results.iter().map(|result| Block::Paragraph(result.text.clone()));
+    report.details.insert(0, Section::new("Goals", lines));
+    for ExpectationResult { met, text } in results {
+        report.remarks.push(Remark { is_important: !met, ..Remark::new(format!("expect {text}")) });
+    }
 }
 
 /// Checks an expectation against the results.
-pub(crate) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
+fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
     let Some(estimate) = summary.estimate(metric) else {
         let is_rate =
@@ -66,15 +91,11 @@ impl ExpectationCheck<'_> {
             return (false, reason);
         }
         let value = format(estimate.value);
-        let meets = |Interval { low, high }| {
-            below.is_none_or(|bound| high < bound.as_number())
-                && above.is_none_or(|bound| low > bound.as_number())
-        };
         if !metric.formula().is_estimate()
             || estimate.value.is_infinite() && estimate.interval.is_none()
         {
             let exact = Interval { low: estimate.value, high: estimate.value };
-            return (meets(exact), format!("the value is {value}"));
+            return self.judge(exact, format!("the value is {value}"));
         }
         let Some(interval) = estimate.interval else {
             return (false, format!("the value is {value}, but {}", self.why_no_interval()));
@@ -94,7 +115,21 @@ impl ExpectationCheck<'_> {
             (Some(_), None) => format!("{high}, the upper end"),
             (None, _) => format!("{low}, the lower end"),
         };
-        (meets(interval), format!("{value}, judged by {ends} of its 95 % interval"))
+        self.judge(interval, format!("{value}, judged by {ends} of its 95 % interval"))
+    }
+
+    /// Whether the whole interval is within the limits. If not, the reason says by how much.
+    fn judge(&self, Interval { low, high }: Interval, reason: String) -> (bool, String) {
+        let Expectation { below, above, .. } = self.expectation;
+        let too_high = below.map_or(f64::NEG_INFINITY, |limit| high - limit.as_number());
+        let too_low = above.map_or(f64::NEG_INFINITY, |limit| limit.as_number() - low);
+
+        for excess in [too_high, too_low] {
+            if excess > 0.0 {
+                return (false, format!("missed by {}; {reason}", (self.format)(excess)));
+            }
+        }
+        (too_high < 0.0 && too_low < 0.0, reason)
     }
 
     fn count(&self, metric: Metric) -> f64 {

@@ -8,7 +8,7 @@ use crate::analysis::sampling::{Effort, Trials};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
-    ChartData, RateBasis, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation,
+    ChartData, RateBasis, RateChange, RunFiles, RunReport, Summary, Timeline, add_goals,
     few_runs_remark, write_scenario,
 };
 use crate::base::config::Assignment;
@@ -62,14 +62,7 @@ impl RunCommand {
         write_files(&result, summary, workspace)?;
         remarks.extend(few_runs_remark(summary.replications));
         let mut report = Report { data: summary.table(), remarks, ..describe(&run, workspace)? };
-        for expectation in &scenario.expectations {
-            let result = check_expectation(expectation, summary);
-            report.missed_goal |= !result.met;
-            report.remarks.push(Remark {
-                is_important: !result.met,
-                ..Remark::new(format!("expect {}", result.text))
-            });
-        }
+        add_goals(&mut report, scenario, summary);
         Ok(report)
     }
 

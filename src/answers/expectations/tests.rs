@@ -265,6 +265,21 @@ fn totals_are_compared_without_an_interval() {
 }
 
 #[test]
+fn a_missed_goal_says_by_how_much() {
+    let runs = [run_with_detections([1, 2, 3])];
+    for (metric, bound, text) in [
+        ("crashes", "below = 1", "not met: crashes below 1; missed by 2;"),
+        ("crashes", "above = 7", "not met: crashes above 7; missed by 4;"),
+        ("crashes", "below = 4", "met: crashes below 4; the value"),
+        // None was seen, so the distance is that of the upper limit, 2.996.
+        ("flaps", "below = 1", "not met: flaps below 1; missed by 1.996;"),
+    ] {
+        let result = check(metric, bound, &runs);
+        assert!(result.text.starts_with(text), "{}", result.text);
+    }
+}
+
+#[test]
 fn expectations_with_two_bounds_use_both_interval_ends() {
     let runs_with_crashes =
         [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
