@@ -54,5 +54,5 @@ pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;
-pub(crate) use tune::{HarmCurve, TuningReport};
+pub(crate) use tune::{HarmCurve, OtherTimeout, TuningReport};
 pub(crate) use why::{Incident, IncidentKind};

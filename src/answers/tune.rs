@@ -1,21 +1,24 @@
 //! The answer of `hbsim tune`.
 
+mod charts;
 mod data;
 mod table;
 
-use super::charts::{number_axis, round_for_chart, time_axis};
 use super::long_term::{
-    ESTIMATED, at_once_sentence, causes_sentence, rate_clause, reach_sentence, scope_of,
+    ESTIMATED, RateBasis, at_once_sentence, causes_sentence, rate_clause, reach_sentence, scope_of,
 };
 use super::setup::{evidence_text, list_text};
 use crate::analysis::tuning::{Breakdown, CascadeRisk, GoalKind, Review, Setting, Tuning};
-use crate::answers::formats::chart::{Chart, Curve, Drawing};
 use crate::answers::formats::{Block, Report, Section};
-use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
+use crate::base::statistics::Bounds;
+use crate::base::units::numbers::{counted, format_seconds, percent, round_with, short_duration};
 use crate::model::detectors::in_one_unit;
 use crate::model::metrics::{DetectedBy, NodeFault};
 use crate::model::scenario::Scenario;
+pub(crate) use charts::{HarmCurve, OtherTimeout};
 
+/// As many as the tables have.
+const DIGITS_OF_TIMES: i32 = 3;
 const HOW_TO_ADD_GOALS: &str =
     "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
 
@@ -32,12 +35,7 @@ pub(crate) struct TuningReport<'a> {
     /// How many trials stand behind a survived length.
     pub trials: usize,
     pub curves: Vec<HarmCurve>,
-}
-
-/// Lengths of a fault, each with the share of the trials that did harm.
-pub(crate) struct HarmCurve {
-    pub fault: NodeFault,
-    pub points: Vec<[f64; 2]>,
+    pub other_timeouts: Vec<OtherTimeout>,
 }
 
 impl TuningReport<'_> {
@@ -73,7 +71,10 @@ impl TuningReport<'_> {
                 evidence_text(scenario)
             ),
             overview,
-            details: vec![Section::new("Longer faults", self.harm_chart().map(Block::Chart))],
+            details: vec![
+                Section::new("Other timeouts", self.trade_off_chart().map(Block::Chart)),
+                Section::new("Longer faults", self.harm_chart().map(Block::Chart)),
+            ],
             // The playground has fields for the goals, and shows no footer.
             footer: Vec::from_iter((goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
             warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
@@ -333,13 +334,16 @@ impl TuningReport<'_> {
         {
             let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
                 GoalKind::Detection => {
-                    format!("a detection time of {}", short_duration(other.detection.high))
+                    format!(
+                        "a detection time of {}",
+                        short_duration(self.offer(kind, other.detection))
+                    )
                 }
                 GoalKind::FalsePositives => format!(
                     "false positives of up to {}",
                     self.rate_text(
-                        other.false_positives(goals).map_or(0.0, |rate| rate.high),
-                        f64::ceil
+                        other.false_positives(goals).map_or(0.0, |rate| self.offer(kind, rate)),
+                        f64::round
                     )
                 ),
                 GoalKind::Survival => format!("harm by faults above {}", self.cell(kind, other)),
@@ -358,6 +362,15 @@ impl TuningReport<'_> {
             );
         }
         options
+    }
+
+    /// The round goal that a result meets. The playground has a button for it.
+    fn offer(&self, kind: GoalKind, result: Bounds) -> f64 {
+        let digits = match kind {
+            GoalKind::FalsePositives => RateBasis::of(self.scenario).digits(),
+            _ => DIGITS_OF_TIMES,
+        };
+        round_with(result.high, digits, f64::ceil)
     }
 
     fn about_rate(&self) -> Vec<String> {
@@ -431,28 +444,6 @@ impl TuningReport<'_> {
             }
         }
         lines
-    }
-
-    fn harm_chart(&self) -> Option<Chart> {
-        let curve = |HarmCurve { fault, points }: &HarmCurve| Curve {
-            name: table::row_name(*fault).to_owned(),
-            points: points
-                .iter()
-                .map(|[length, share]| [*length, 100.0 * share].map(round_for_chart))
-                .collect(),
-            ..Curve::default()
-        };
-        (!self.curves.is_empty()).then(|| Chart {
-            title: "Harm against the length of a fault".to_owned(),
-            summary: "Each line begins at the survived length, and shows the worst role."
-                .to_owned(),
-            drawing: Drawing::Curves {
-                x: time_axis("length of the fault"),
-                y: number_axis("trials with harm (%)"),
-                curves: self.curves.iter().map(curve).collect(),
-                vertical_lines: Vec::new(),
-            },
-        })
     }
 }
 

@@ -8,11 +8,15 @@ use crate::analysis::runner::RunId;
 use crate::analysis::sampling::{Effort, Trials};
 use crate::analysis::tuning::{CascadeRisk, Goals, Review, Reviewer, Settings, Steps, tune};
 use crate::answers::formats::Report;
-use crate::answers::{HarmCurve, RateBasis, TuningReport};
+use crate::answers::{HarmCurve, OtherTimeout, RateBasis, TuningReport};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
+use crate::model::metrics::NodeFault;
 use crate::model::scenario::{Scenario, full_path};
+
+/// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
+const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 
 pub(super) struct TuneCommand {
     settings: Settings,
@@ -93,6 +97,14 @@ impl TuneCommand {
             CascadeRisk::find(scenario, tuning.chosen.detection.value, control)
         })?;
 
+        // The charts take longer than the review, so only a report that shows them gets them.
+        let (mut curves, mut other_timeouts) = (Ok(Vec::new()), Ok(Vec::new()));
+        if workspace.detail == Detail::Sections && tuning.chosen.breakdown.is_none() {
+            curves = self.harm_curves(&tuning.chosen, &workspace.control);
+            other_timeouts = self.other_timeouts(&tuning.chosen, &workspace.control);
+        }
+        workspace.check_interrupted()?;
+
         let answer = TuningReport {
             tuning,
             scenario,
@@ -100,9 +112,9 @@ impl TuneCommand {
             assumes_worse_stall: self.settings.leaves_stalls_open(),
             has_chosen_values: self.settings.has_chosen_values(),
             trials: Effort::FULL.trials,
-            curves: self.harm_curves(&tuning.chosen, workspace)?,
+            curves: curves?,
+            other_timeouts: other_timeouts?,
         };
-        workspace.check_interrupted()?;
         let report = answer.report();
         if let Some(folder) = &workspace.folder {
             answer.write(folder, &report)?;
@@ -110,22 +122,38 @@ impl TuneCommand {
         Ok(report)
     }
 
-    /// They take as long as the review, so only a report that shows them gets them.
-    fn harm_curves(&self, review: &Review, workspace: &Workspace) -> Result<Vec<HarmCurve>, Error> {
+    fn harm_curves(&self, review: &Review, control: &RunControl) -> Result<Vec<HarmCurve>, Error> {
         let mut curves = Vec::new();
         for (&fault, &survived) in &review.survived {
-            if workspace.detail == Detail::Sections
-                && survived.is_finite()
-                && review.breakdown.is_none()
-            {
+            if survived.is_finite() {
                 let scenario = self.settings.worse_case(&review.setting, fault)?;
-                let points = Trials::new(&scenario, Effort::ROUGH, &workspace.control)
-                    .harm_by_length(fault, survived);
-                curves
-                    .push(HarmCurve { fault, points: workspace.check_interrupted().and(points)? });
+                let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+                curves.push(HarmCurve { fault, points: trials.harm_by_length(fault, survived)? });
             }
         }
         Ok(curves)
+    }
+
+    fn other_timeouts(
+        &self,
+        review: &Review,
+        control: &RunControl,
+    ) -> Result<Vec<OtherTimeout>, Error> {
+        let goal = self.goals.detection_or_default();
+        let mut others = Vec::new();
+        for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
+            let scenario = self.settings.with(&setting.assignments)?;
+            let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+            let detection =
+                trials.detection(NodeFault::DeadMachine, goal.detected_by, goal.statistic, &[])?;
+
+            let mut survived = Vec::new();
+            for fault in OtherTimeout::FAULTS {
+                survived.push(trials.longest_survived(fault, 0.0..f64::INFINITY)?);
+            }
+            others.push(OtherTimeout { setting, detection: detection.time.value, survived });
+        }
+        Ok(others)
     }
 }
 

@@ -180,7 +180,10 @@ fn report_of_a_search() {
     let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
     let goals = ["--detect", "p99 < 9s", "--false-positives", "< 1000/node-day"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
-    assert_in_order(&page, &["Keep your settings", "survived up to", "Harm against the length"]);
+    assert_in_order(
+        &page,
+        &["Keep your settings", "survived up to", "The trade-off", "Harm against the length"],
+    );
     let (out, report) = (folder.join("none"), folder.join("none.html"));
     let impossible =
         ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];

@@ -8,7 +8,7 @@ use crate::analysis::theory::is_overloaded;
 use crate::base::config::formula::{FormulaValue, PathLookup};
 use crate::base::config::{Assignment, Document, InputFiles, parse_path};
 use crate::base::error::{Error, printable};
-use crate::base::units::numbers::precise_number;
+use crate::base::units::numbers::{precise_number, sort_by_number};
 use crate::base::units::time::Span;
 use crate::model::metrics::NodeFault;
 use crate::model::scenario::{ParameterRole, Scenario};
@@ -301,6 +301,20 @@ impl Settings {
         Ok(found
             .into_iter()
             .min_by_key(|one| one.scenario.parameters_unlike(&self.current).count()))
+    }
+
+    /// The round settings whose timeouts are nearest to these multiples of that of `setting`.
+    pub(crate) fn around(&self, setting: &Setting, factors: &[f64]) -> Vec<Setting> {
+        let mut all = self.along(&self.timeout_line(None, &setting.assignments), setting.wait());
+        all.retain(|one| one.is_round && one.wait() != setting.wait());
+
+        let mut nearest = Vec::new();
+        for factor in factors {
+            sort_by_number(&mut all, |one| (one.wait() - factor * setting.wait()).abs());
+            nearest.extend(all.first().cloned());
+        }
+        nearest.dedup_by_key(|one| one.value);
+        nearest
     }
 
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a

@@ -54,6 +54,8 @@ struct Goal {
     value: Number,
     low: Number,
     high: Number,
+    /// The upper end, rounded up as in the text.
+    offer: Number,
 }
 
 #[derive(Serialize)]
@@ -129,6 +131,7 @@ impl TuningReport<'_> {
                 value,
                 low,
                 high,
+                offer: Number(Some(self.offer(kind, bounds))),
             }
         };
         let rate_unit = format!("per {}", goals.rate_or_default().unit());

@@ -1,0 +1,96 @@
+//! What other timeouts and longer faults would do.
+
+use super::{TuningReport, table};
+use crate::analysis::tuning::Setting;
+use crate::answers::charts::{number_axis, round_for_chart, time_axis};
+use crate::answers::formats::chart::{Chart, Curve, Drawing, VerticalLine};
+use crate::base::units::numbers::sort_by_number;
+use crate::model::metrics::NodeFault;
+
+/// Lengths of a fault, each with the share of the trials that did harm.
+pub(crate) struct HarmCurve {
+    pub fault: NodeFault,
+    pub points: Vec<[f64; 2]>,
+}
+
+/// What a setting gains and loses, in seconds.
+pub(crate) struct OtherTimeout {
+    pub setting: Setting,
+    /// That of a dead machine.
+    pub detection: f64,
+    /// For each of [`Self::FAULTS`].
+    pub survived: Vec<f64>,
+}
+
+impl OtherTimeout {
+    /// Stalls and starts often have limits of their own, which no timeout changes.
+    pub(crate) const FAULTS: [NodeFault; 2] = [NodeFault::Pause, NodeFault::Outage];
+}
+
+impl TuningReport<'_> {
+    pub(super) fn trade_off_chart(&self) -> Option<Chart> {
+        if self.other_timeouts.is_empty() {
+            return None;
+        }
+        let chosen = &self.tuning.chosen;
+        let detection = chosen.detections[&NodeFault::DeadMachine].time.value;
+
+        let mut curves = Vec::new();
+        for (position, fault) in OtherTimeout::FAULTS.into_iter().enumerate() {
+            let mut points = vec![[detection, chosen.survived[&fault]]];
+            points.extend(
+                self.other_timeouts.iter().map(|one| [one.detection, one.survived[position]]),
+            );
+            points.retain(|point| point.iter().all(|seconds| seconds.is_finite()));
+            sort_by_number(&mut points, |[detection, _]| *detection);
+            curves.push(Curve {
+                name: table::row_name(fault).to_owned(),
+                points,
+                ..Curve::default()
+            });
+        }
+
+        let mut vertical_lines =
+            vec![VerticalLine { at: detection, label: "the table above".to_owned() }];
+        for OtherTimeout { setting, detection, .. } in &self.other_timeouts {
+            let mut changes = setting.assignments.clone();
+            changes.retain(|change| !chosen.setting.assignments.contains(change));
+            vertical_lines.push(VerticalLine { at: *detection, label: changes.join(" ") });
+        }
+
+        let statistic = self.tuning.goals.detection_or_default().label();
+        Some(Chart {
+            title: "The trade-off; the other timeouts are estimates from few trials".to_owned(),
+            summary: "The longest harmless pause and outage, against the detection time."
+                .to_owned(),
+            drawing: Drawing::Curves {
+                x: time_axis(format!("detection time of a dead machine ({statistic})")),
+                y: time_axis("survived up to"),
+                curves,
+                vertical_lines,
+            },
+        })
+    }
+
+    pub(super) fn harm_chart(&self) -> Option<Chart> {
+        let curve = |HarmCurve { fault, points }: &HarmCurve| Curve {
+            name: table::row_name(*fault).to_owned(),
+            points: points
+                .iter()
+                .map(|[length, share]| [*length, 100.0 * share].map(round_for_chart))
+                .collect(),
+            ..Curve::default()
+        };
+        (!self.curves.is_empty()).then(|| Chart {
+            title: "Harm against the length of a fault".to_owned(),
+            summary: "Each line begins at the survived length, and shows the worst role."
+                .to_owned(),
+            drawing: Drawing::Curves {
+                x: time_axis("length of the fault"),
+                y: number_axis("trials with harm (%)"),
+                curves: self.curves.iter().map(curve).collect(),
+                vertical_lines: Vec::new(),
+            },
+        })
+    }
+}
