@@ -23,7 +23,10 @@ for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
     await open(page, "#/tune?detect=10&false-positives=1");
     await expect(answer(page)).toContainText("No setting");
     await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
-    await page.getByRole("button", { name: nearest }).click();
+    const button = page.getByRole("button", { name: nearest });
+    const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
+    await expect(page.getByText("Option: accept")).toContainText(new RegExp(`(of|up to) ${offer}[ /]`));
+    await button.click();
     await expect(answer(page)).toContainText("meets both goals");
   });
 }

@@ -79,6 +79,7 @@ export interface Report {
   footer: string[];
   command: string;
   warnings: string[];
+  remarks: { text: string; is_important: boolean; is_in_text: boolean }[];
 }
 
 /** A report, and the content of `--format json`. */
@@ -214,6 +215,7 @@ export interface Bounds {
   value: number | null;
   low: number | null;
   high: number | null;
+  offer: number | null;
 }
 
 export interface Setting {

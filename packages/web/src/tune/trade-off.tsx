@@ -1,6 +1,6 @@
 // Detection time against false positives: the settings of an answer, other timeouts, and the goals as a box.
 
-import { slow } from "../engine/engine";
+import { beside } from "../engine/engine";
 import { useAnswers } from "../engine/hooks";
 import type { Description, ScenarioInput, Setting, Tuning } from "../engine/types";
 import type { Link } from "../link";
@@ -8,16 +8,6 @@ import { ChartView } from "../parts/report";
 
 /** The other timeouts, relative to the present one. */
 const FACTORS = [0.5, 0.75, 1.5, 2];
-
-interface Props {
-  tuning: Tuning;
-  /** The scenario is missing while the answer is outdated. */
-  scenario?: ScenarioInput;
-  description: Description;
-  link: Link;
-  /** That of the false positives. */
-  unit: string;
-}
 
 /** How often the period of a rate fits into ten years. Estimated fault frequencies show nothing rarer than that. */
 const IN_TEN_YEARS: Record<string, number> = { day: 3652, week: 522, month: 122, quarter: 41, year: 10 };
@@ -30,14 +20,19 @@ function pointOf({ detection, false_positives: rate }: Setting, isEstimated: boo
   const hasRange = !isEstimated && rate.low !== null && rate.high !== null;
   return {
     x: detection.value,
-    y: isEstimated ? Number(y.toPrecision(1)) : y,
+    y,
     y_range: hasRange ? [rate.low, rate.high] : null,
     is_bound: isBound,
   };
 }
 
-export function TradeOff({ tuning, scenario, description, link, unit }: Props) {
-  const timeout = description.parameters.find((parameter) => parameter.role === "timeout");
+/** The reviews of other timeouts, as they arrive. */
+export function useOtherTimeouts(
+  scenario: ScenarioInput | undefined,
+  description: Description | undefined,
+  link: Link,
+) {
+  const timeout = description?.parameters.find((parameter) => parameter.role === "timeout");
   const values = timeout
     ? FACTORS.map((factor) => Math.ceil((factor * timeout.value) / timeout.step) * timeout.step)
     : [];
@@ -45,13 +40,26 @@ export function TradeOff({ tuning, scenario, description, link, unit }: Props) {
     .filter((value) => value !== timeout?.value)
     .map((value) => ({ key: timeout?.name ?? "", value: String(Number(value.toPrecision(6))) }));
   // A goal that every setting meets only chooses the unit.
-  const false_positives = `< 1000000000/${unit.replace("per ", "")}`;
-  const others = useAnswers<Tuning>(
-    slow,
+  const false_positives = `< 1000000000/${(link["false-positives"] && link.per) || "month"}`;
+  const answers = useAnswers<Tuning>(
+    beside,
     scenario
       ? settings.map((set) => ({ tune: { scenario: { ...scenario, set: [...scenario.set, set] }, false_positives } }))
       : [],
   );
+  return answers.map((answer, index) => answer && { ...settings[index], setting: answer.data.current });
+}
+
+interface Props {
+  tuning: Tuning;
+  others: ReturnType<typeof useOtherTimeouts>;
+  link: Link;
+}
+
+export function TradeOff({ tuning, others, link }: Props) {
+  const unit = tuning.current.false_positives?.unit;
+  if (!unit) return null;
+
   const point = (setting: Setting, group: string, label = group) => ({
     ...pointOf(setting, tuning.estimated_fault_rates),
     group,
@@ -61,9 +69,7 @@ export function TradeOff({ tuning, scenario, description, link, unit }: Props) {
   const points = [
     point(tuning.current, "now"),
     ...Object.entries(named).flatMap(([name, setting]) => (setting?.set.length ? [point(setting, name)] : [])),
-    ...others.flatMap((other, index) =>
-      other ? [point(other.data.current, `other values of ${timeout?.name}`, settings[index]?.value)] : [],
-    ),
+    ...others.flatMap((other) => (other ? [point(other.setting, `other values of ${other.key}`, other.value)] : [])),
   ];
   const isComplete = !others.includes(undefined);
   const [x, y] = [link.detect, link["false-positives"]].map((goal) => Number(goal) || undefined);

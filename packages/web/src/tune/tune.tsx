@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { formatDuration } from "report-charts";
 import { isPrepared, quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
 import type { BuiltIn, Description, Logs, Tuning } from "../engine/types";
@@ -13,7 +14,7 @@ import { Failures, Result, usePermission } from "../parts/status";
 import { LogFields } from "./logs";
 import { markdown } from "./markdown";
 import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
-import { TradeOff } from "./trade-off";
+import { TradeOff, useOtherTimeouts } from "./trade-off";
 
 const NETWORKS = {
   "": "usual",
@@ -52,6 +53,10 @@ export function Tune({ link, change }: LinkProps) {
   const request = builtIn.fresh && conditions !== undefined ? tuneRequest(builtIn.fresh, link, conditions) : undefined;
   const isKnown = request && isPrepared({ answer: request });
   const tuned = useAnswer<Tuning>(slow, isAllowed || isKnown ? request : undefined);
+  // If the answer is sure to have a rate, its chart need not wait for it.
+  const hasRate = link["false-positives"] || conditions || tuned.fresh?.data.current.false_positives;
+  const isWanted = hasRate && isAllowed && !tuned.isCancelled && !tuned.failure;
+  const others = useOtherTimeouts(isWanted ? request?.tune.scenario : undefined, described.fresh?.data, link);
   const timeout = defaults.fresh?.data.parameters.find(({ role }) => role === "timeout")?.name;
   const title = defaults.fresh && [titleOf(defaults.fresh.data), timeout].filter(Boolean).join(": ");
   useTitle(title);
@@ -73,15 +78,7 @@ export function Tune({ link, change }: LinkProps) {
               <Headline report={report} />
               <NearestGoals change={change} tuning={data} />
               <Blocks blocks={report.overview} />
-              {described.latest && data.current.false_positives && (
-                <TradeOff
-                  unit={data.current.false_positives.unit}
-                  tuning={data}
-                  scenario={tuned.fresh && isAllowed ? request?.tune.scenario : undefined}
-                  description={described.latest.data}
-                  link={link}
-                />
-              )}
+              <TradeOff tuning={data} {...{ others, link }} />
               <div class="row">
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
@@ -195,24 +192,17 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
   );
 }
 
-/** A round goal that a result meets. */
-const goalAbove = (value: number) => String(Number((value * 1.12).toPrecision(2)));
-
 /** If no setting meets the goals: buttons for the nearest goals that one does meet. */
 function NearestGoals({ tuning: { best, faster, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
-  const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.high;
+  const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.offer;
   const rate = [faster, best].find((one) => one?.misses.join() === "false_positives")?.false_positives;
   const options: [string, Partial<Link>][] = [];
-  if (detect) options.push([`Accept detection within ${goalAbove(detect)} s`, { detect: goalAbove(detect) }]);
-  if (rate?.high) {
-    options.push([
-      `Accept ${goalAbove(rate.high)} false positives ${rate.unit}`,
-      { "false-positives": goalAbove(rate.high) },
-    ]);
-  }
+  if (detect) options.push([`Accept detection within ${formatDuration(detect, 3)}`, { detect: String(detect) }]);
+  if (rate?.offer)
+    options.push([`Accept ${rate.offer} false positives ${rate.unit}`, { "false-positives": String(rate.offer) }]);
   return (
     <div class="row">
-      {options.length > 0 && <span>The nearest goals, with a margin:</span>}
+      {options.length > 0 && <span>The nearest goals:</span>}
       {options.map(([label, changes]) => (
         <button type="button" onClick={() => change(changes)}>
           {label}
