@@ -131,7 +131,7 @@ const STORED_COLUMNS: [&str; 10] = [
 ];
 
 /// All columns of these scenarios are stored.
-const STORED_IN_FULL: [&str; 3] = ["bad-hour", "leader", "overload"];
+const STORED_IN_FULL: [&str; 3] = ["bad-hour", "leader", "7-overload"];
 
 /// The summary of one scenario as lines `column = value`.
 fn stored_lines(results: &Path) -> String {

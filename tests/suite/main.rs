@@ -12,6 +12,7 @@ mod deployments;
 mod determinism;
 #[cfg(unix)]
 mod documents;
+mod exercises;
 mod fast_path;
 mod fault_sampling;
 mod features;

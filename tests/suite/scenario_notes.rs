@@ -17,8 +17,8 @@ fn measure<const N: usize>(scenario: &str, sets: &[&str], columns: [&str; N]) ->
 #[test]
 fn probation_reduces_flapping_and_increases_false_downtime() {
     let columns = ["flaps", "false_downtime_s", "undetected_downtime_s"];
-    let [flaps, false_downtime, undetected] = measure("flapping", &[], columns);
-    let with_probation = measure("flapping", &["verdict.probation=60s"], columns);
+    let [flaps, false_downtime, undetected] = measure("3-flapping", &["expect=[]"], columns);
+    let with_probation = measure("3-flapping", &["expect=[]", "verdict.probation=60s"], columns);
     assert!(flaps > 1000.0 && with_probation[0] * 8.0 < flaps, "{flaps} {with_probation:?}");
     assert!(with_probation[1] > 20.0 * false_downtime, "{false_downtime} {with_probation:?}");
     assert!(with_probation[2] * 4.0 < undetected, "{undetected} {with_probation:?}");

@@ -46,13 +46,25 @@ const START_HEADING: &str = "Start here";
 const SUBJECTS: &[Subject] = &[
     Subject { heading: START_HEADING, scenarios: built_in!["first",] },
     Subject {
+        heading: "Exercises, which fail until you solve them",
+        scenarios: built_in![
+            "exercises/1-packet-loss",
+            "exercises/2-gc-pauses",
+            "exercises/3-flapping",
+            "exercises/4-monitor-dies",
+            "exercises/5-backlog",
+            "exercises/6-split-brain",
+            "exercises/7-overload",
+            "exercises/8-data-centres",
+        ],
+    },
+    Subject {
         heading: "Intervals and timeouts",
         scenarios: built_in![
             "basics/game",
             "basics/timeout-or-misses",
             "basics/scan",
             "basics/ties",
-            "basics/fall-and-rise",
             "basics/refused",
             "basics/rare-false-positives",
         ],
@@ -86,7 +98,6 @@ const SUBJECTS: &[Subject] = &[
             "faults/split-brain",
             "faults/one-way",
             "faults/restarting-nodes",
-            "faults/flapping",
             "faults/drifting-clocks",
             "faults/bad-hour",
         ],
@@ -94,13 +105,9 @@ const SUBJECTS: &[Subject] = &[
     Subject {
         heading: "When the monitor fails",
         scenarios: built_in![
-            "monitors/monitor-dies",
             "monitors/paused-monitor",
             "monitors/standby",
             "monitors/monitor-quorum",
-            "monitors/coordinator-dies",
-            "monitors/overload",
-            "monitors/backlog",
         ],
     },
     Subject {

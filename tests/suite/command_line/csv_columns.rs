@@ -64,7 +64,7 @@ fn the_timeout_is_that_of_the_detector_or_what_its_keys_amount_to() {
 fn means_of_runs_and_of_detections_equal_the_summary() {
     for (command, keys) in [
         ("run gossip", &[][..]),
-        ("run monitor-dies", &[]),
+        ("run 4-monitor-dies --set expect=[]", &[]),
         ("compare gossip --topologies pull", &["setting"]),
         ("compare first first restarting-nodes", &["scenario"]),
         ("sweep first --sweep topology=pull,gossip --sweep loss=0,0.2", &["topology_kind", "loss"]),
@@ -132,7 +132,7 @@ fn swept_values_have_plain_names_and_durations_are_also_in_seconds() {
 
 #[test]
 fn undetected_crashes_and_stuck_nodes_show_in_the_main_columns() {
-    let undetected = table("run monitor-dies");
+    let undetected = table("run 4-monitor-dies --set expect=[]");
     assert_eq!(undetected.column("detection_s_mean"), ["inf"]);
     assert!(undetected.sum("undetected") > 0.0 && undetected.sum("detected_s_mean") < 15.1);
     assert_eq!(table("run first --set network.loss=1.0").column("problem"), ["stuck down"]);

@@ -16,7 +16,7 @@ fn explanations_are_as_stored_in_tests_explain() {
         ("swim", &["swim"]),
         ("hierarchical", &["hierarchical"]),
         ("leader", &["leader"]),
-        ("overload", &["overload"]),
+        ("overload", &["tests/data/why/overload.toml"]),
         ("bad-hour", &["bad-hour"]),
         ("json", &["ties", "--format", "json"]),
     ] {
@@ -76,7 +76,6 @@ const SHORTER: &[(&str, &[&str])] = &[
         &["--set", "duration=30m", "--set", "faults.0.at.between=[\"2m\",\"28m\"]"],
     ),
     ("monitor-quorum", &["--set", "duration=20m", "--set", "faults.0.at.between=[\"2m\",\"18m\"]"]),
-    ("fall-and-rise", &["--set", "duration=1h", "--set", "faults.0.at.between=[\"5m\",\"50m\"]"]),
 ];
 
 /// The smallest number of claims that agree. It shows that theory still makes claims about these
