@@ -6,7 +6,7 @@ import { CONDITIONS, FALSE_POSITIVE, formatDuration } from "report-charts";
 import type { Node, Period, Recording } from "../engine/types";
 import type { MarkName } from "../parts/marks";
 import { PHONE, useMedia, useSize } from "../parts/screen";
-import { nameOf, type Silence, silencesIn, stepsOfKnowing } from "./moment";
+import { nameOf, opinionsOf, type Silence, silencesIn, stepsOfKnowing } from "./moment";
 
 /** The parts of a lane, in pixels. */
 const RAMP_TOP = 4;
@@ -14,6 +14,9 @@ const VERDICT_MARK = 6;
 const BAND_HEIGHT = 11;
 const BELOW_BASE = 20;
 const LABEL_WIDTH = 70;
+const RAMP_HEIGHT = { phone: 34, usual: 48, tall: 120 };
+/** The mark of the detection time has this much room above the ramps. */
+const ABOVE_TALL_RAMP = 34;
 
 export interface LanesProps {
   recording: Recording;
@@ -27,6 +30,10 @@ export interface LanesProps {
   scale: number;
   showsTruth: boolean;
   showsTimeout: boolean;
+  /** Whether a lane has room to mark the detection time. */
+  isTall?: boolean;
+  /** Whether the backlog of a node replaces its ramps. */
+  showsBacklog?: boolean;
   /** The moment of a silence to highlight. */
   highlight?: { subject: string; at: number };
   /** What is shown to the right of a lane. */
@@ -46,7 +53,8 @@ function Marks(props: LaneProps) {
   return useMemo(
     () => (
       <>
-        {observer ? <Heartbeats {...props} /> : <Knowing {...props} />}
+        {props.showsBacklog ? <Backlog {...props} /> : observer ? <Heartbeats {...props} /> : <Knowing {...props} />}
+        {props.isTall && <DetectionTime {...props} />}
         {showsTruth && <Truth {...props} />}
       </>
     ),
@@ -59,7 +67,8 @@ export function Lanes(props: LanesProps) {
   const { now, shown } = props;
   const { from, until } = shown;
   const x = (time: number) => ((time - from) / (until - from)) * width;
-  const base = useMedia(PHONE) ? 34 : 48;
+  const isPhone = useMedia(PHONE);
+  const base = RAMP_HEIGHT[props.isTall ? "tall" : isPhone ? "phone" : "usual"];
   return (
     <div class="lanes">
       {props.nodes.map((node) => (
@@ -77,6 +86,7 @@ export function Lanes(props: LanesProps) {
         <span />
         <div ref={ref}>
           <span>{now === undefined ? `${formatDuration(until - from, 3)} ago` : `${from} s`}</span>
+          {now !== undefined && <span>{(from + until) / 2} s</span>}
           <span>{now === undefined ? "now" : `${until} s`}</span>
         </div>
       </div>
@@ -103,7 +113,8 @@ function Heartbeats(props: LaneProps) {
     ],
     [recording, observer, node.name],
   );
-  const y = (seconds: number) => base - Math.min(1, seconds / scale) * (base - RAMP_TOP);
+  const y = (seconds: number) =>
+    base - Math.min(1, seconds / scale) * (base - (props.isTall ? ABOVE_TALL_RAMP : RAMP_TOP));
   const ramp = ({ from, until }: Silence) =>
     `M${x(from)} ${base}L${x(Math.min(until, from + scale))} ${y(until - from)}H${x(until)}V${base}Z`;
   const line = ({ from, until, timeout }: Silence) => `${x(Math.max(from, shown.from))} ${y(timeout)}H${x(until)}`;
@@ -117,13 +128,16 @@ function Heartbeats(props: LaneProps) {
     until: Math.min(silence.until, ...crashTimes.filter((time) => time >= silence.from)),
   }));
   const limited = silences.filter(({ timeout }) => timeout <= scale).reverse();
-  const opinions = visible(node.opinions, props).filter((opinion) => opinion.observer === observer);
+  const opinions = visible(opinionsOf(node, observer), props);
+  // A long plateau after the verdict would hide what matters, the time until then.
+  const end = props.isTall ? (opinions.find(({ dead }) => dead)?.from ?? Infinity) : Infinity;
+  const ramps = silences.map((silence) => ramp({ ...silence, until: Math.min(silence.until, end) }));
   const explained = silences.filter(
     ({ from, until }) => highlight?.subject === node.name && from < highlight.at && highlight.at <= until,
   );
   return (
     <>
-      <path class="ramp" d={silences.map(ramp).join("")} />
+      <path class="ramp" d={ramps.join("")} />
       {opinions.map(({ box, dead, wrong }) =>
         dead ? (
           <Verdict {...box} height={base} isWrong={wrong && props.showsTruth} />
@@ -148,15 +162,56 @@ function Heartbeats(props: LaneProps) {
   );
 }
 
-/** A right verdict is a plain block. A false positive has a pattern, and begins with a diamond. */
+/** A right verdict is a pale band that begins with a square. A false positive has a pattern, and begins with a diamond. */
 function Verdict({ isWrong, ...box }: { x: number; width: number; height: number; isWrong: boolean }) {
-  if (!isWrong) return <rect class="dead" {...box} />;
   const size = VERDICT_MARK;
+  if (!isWrong) {
+    return (
+      <g class="dead">
+        <rect {...box} height={2 * size} />
+        <path d={`M${box.x} 0h${2 * size}v${2 * size}H${box.x + 2}V${box.height}h-2Z`} />
+      </g>
+    );
+  }
   return (
     <g class="false-positive">
       <rect {...box} fill={FALSE_POSITIVE.fill()} />
       <path d={`M${box.x} 0l${size} ${size}l${-size} ${size}l${-size} ${-size}Z`} fill={FALSE_POSITIVE.colour} />
     </g>
+  );
+}
+
+/** A bracket from the crash to the verdict. */
+function DetectionTime({ node, x, base }: LaneProps) {
+  const crash = node.states.find(({ condition }) => condition === "crashed");
+  const verdict = node.verdicts.find(({ wrong }) => !wrong);
+  if (!crash || !verdict) return null;
+  const [left, right, y] = [x(crash.from), x(verdict.from), 0.7 * ABOVE_TALL_RAMP];
+  return (
+    <g class="detection">
+      <path d={`M${left} ${base + VERDICT_MARK}V${y}H${right}`} />
+      <text class="label" x={right} y={y} dx="-0.3em" dy="-0.6em" text-anchor="end">
+        detection: {formatDuration(verdict.from - crash.from, 2)}
+      </text>
+    </g>
+  );
+}
+
+/** How long a new request waits at a node, and when the node is out of service. */
+function Backlog(props: LaneProps) {
+  const { recording, node, x, base } = props;
+  const { from, until } = recording;
+  const { waits = [] } = node;
+  const longest = Math.max(recording.interval, ...recording.nodes.flatMap((one) => one.waits ?? []));
+  const corner = (wait: number, index: number) =>
+    `L${x(from + ((until - from) * index) / (waits.length - 1))} ${base - (wait / longest) * (base - RAMP_TOP)}`;
+  return (
+    <>
+      {visible(node.verdicts, props).map(({ box, wrong }) => (
+        <Verdict {...box} height={base} isWrong={wrong} />
+      ))}
+      <path class="backlog" d={`M${x(from)} ${base}${waits.map(corner).join("")}V${base}Z`} />
+    </>
   );
 }
 

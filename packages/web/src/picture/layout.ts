@@ -1,7 +1,7 @@
 // Where the nodes of a cluster are drawn. The shape follows from its structure, and never from its size.
 
 import type { Node, Recording } from "../engine/types";
-import { isMember } from "./moment";
+import { isEverCutOff, isMember } from "./moment";
 
 export interface Point {
   x: number;
@@ -77,7 +77,6 @@ export function layoutOf(recording: Recording, frame: Omit<Frame, "x" | "y">, su
 const centreOf = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 });
 const largestIn = ({ width, height }: Box) => LARGEST * Math.min(width, height);
 const largestMemberIn = (frame: Frame) => (frame.hasNames ? 1 : LARGEST_WITHOUT_NAME) * largestIn(frame);
-const isEverCutOff = (node: Node) => node.states.some((state) => state.condition === "partitioned");
 
 /** Those that a partition cuts off come last, so that one wall can enclose them. */
 function membersOf({ nodes }: Recording): Node[] {

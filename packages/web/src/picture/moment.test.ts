@@ -16,6 +16,16 @@ const node: Node = {
 };
 
 test.each([
+  [10.5, "suspected"],
+  [11, "dead"],
+  [21, "alive"],
+])("at %d s, a coordinator whose report the cluster acts on has its node as %s", (time, belief) => {
+  const opinions = [{ observer: "c0", from: 10, until: 20, dead: false, wrong: false }];
+  const verdicts = [{ from: 11, until: 22, wrong: false }];
+  expect(beliefAt({ ...node, opinions, verdicts }, time, "c0")).toBe(belief);
+});
+
+test.each([
   [9, "alive", 0],
   [10, "suspected", 0],
   [12, "dead", 1],

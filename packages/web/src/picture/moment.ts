@@ -32,9 +32,29 @@ export function nameOf({ condition, by_action }: State): string {
 
 /** What an observer believes of a node. Without an observer, it is the worst that any believes. */
 export function beliefAt(node: Node, time: number, observer?: string): Belief {
-  const held = node.opinions.filter((one) => appliesAt(one, time) && (!observer || one.observer === observer));
+  const held = opinionsOf(node, observer).filter((one) => appliesAt(one, time));
   if (held.some((opinion) => opinion.dead)) return "dead";
   return held.length ? "suspected" : "alive";
+}
+
+/**
+ * The opinions of an observer. A coordinator or a follower leaves the verdict to others, so the recording only has its suspicion.
+ * That counts as "dead" while the cluster acts on it.
+ */
+export function opinionsOf({ opinions, verdicts }: Node, observer?: string): Opinion[] {
+  const own = opinions.filter((one) => !observer || one.observer === observer);
+  if (own.some(({ dead }) => dead)) return own;
+
+  const confirmed = own.flatMap((one) =>
+    verdicts.map(({ from, until, wrong }) => ({
+      ...one,
+      from: Math.max(from, one.from),
+      until: Math.min(until, one.until),
+      dead: true,
+      wrong,
+    })),
+  );
+  return [...own, ...confirmed.filter(({ from, until }) => from < until)];
 }
 
 /** What an observer can say of a node. Without a recent heartbeat, that is never "alive". */
@@ -50,6 +70,7 @@ export function verdictAt(node: Node, time: number): Verdict | undefined {
 }
 
 export const isMember = (node: Node) => node.role === "member";
+export const isEverCutOff = (node: Node) => node.states.some((state) => state.condition === "partitioned");
 
 const crashes = (node: Node) => node.states.some((state) => state.condition === "crashed");
 
@@ -131,6 +152,20 @@ export function silencesIn(heartbeats: Heartbeat[], { from, until }: Period): Si
   return heartbeats.flatMap(({ at, deadline }, index) => {
     const end = Math.min(until, heartbeats[index + 1]?.at ?? until);
     return at <= until && end > from ? [{ from: at, until: end, timeout: deadline - at }] : [];
+  });
+}
+
+export const isTooLong = ({ from, until, timeout }: Silence) => until - from > timeout;
+
+/** The times between two heartbeats of any node, at a single monitor. */
+export function gapsOf(recording: Recording): Silence[] {
+  return recording.nodes.flatMap(({ name }) => {
+    const heartbeats = recording.heartbeats.filter(({ subject }) => subject === name);
+    const silences = silencesIn(heartbeats, recording);
+    const [first] = silences;
+    if (first) silences.push({ ...first, from: recording.from, until: first.from });
+    // The start and the end of the run cut a gap short. It still counts if it has caused a false positive.
+    return silences.filter((one) => (one.from > recording.from && one.until < recording.until) || isTooLong(one));
   });
 }
 
