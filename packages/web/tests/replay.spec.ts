@@ -86,7 +86,12 @@ for (const [settings, picture] of [
   });
 }
 
-for (const scenario of ["hierarchical", "peers", "standby", "coordinator-dies"]) {
+for (const scenario of [
+  "hierarchical",
+  "peers",
+  "standby",
+  "hierarchical&set=faults.1={kind='crash',nodes='c-europe-0',at='15m',for='5m'}",
+]) {
   test(`no lane of ${scenario} calls a node alive without showing its heartbeats`, async ({ page }) => {
     await open(page, `#/explore?scenario=${scenario}`);
     await expect(page.locator(".belief").first()).toBeVisible();
@@ -112,4 +117,20 @@ test("an added fault stays while the text is edited, until that has another faul
   await expect(added).toBeVisible();
   await page.getByLabel("The scenario as TOML").fill(`${text}faults = [{ kind = 'crash', nodes = 'n1', at = '9s' }]`);
   await expect(added).toHaveCount(0);
+});
+
+test("a coordinator's lane calls a node dead when the picture does", async ({ page }) => {
+  await open(page, "#/explore?scenario=hierarchical");
+  await expect(page.getByRole("img", { name: "declared dead" })).toBeVisible();
+  await expect(page.locator(".belief.dead").first()).toBeVisible();
+  await expect(page.locator(".belief.suspected")).toHaveCount(0);
+});
+
+test("an exercise is graded while it is edited, and keeps its task", async ({ page }) => {
+  await open(page, "#/explore?scenario=6-split-brain");
+  await expect(page.locator(".fresh .remarks .important")).toContainText("below 4; missed by 3.5");
+  await page.getByLabel("The scenario as TOML").getByText("quorum").last().click();
+  for (const key of ["End", "Backspace", "4"]) await page.keyboard.press(key);
+  await expect(page.locator(".fresh .answer")).toContainText("meets 2 of 2 goals");
+  await expect(page.locator(".notes")).toContainText("You may change");
 });

@@ -5,7 +5,7 @@ import { useAnswer, useAnswerWithFiles, useBuiltIn } from "../engine/hooks";
 import type { Description, ScenarioInput } from "../engine/types";
 import { changedScenario, type Link, type LinkProps, withoutKeys } from "../link";
 import { Code, DownloadButton } from "../parts/buttons";
-import { Headline } from "../parts/report";
+import { Headline, Remarks } from "../parts/report";
 import { Failures, Result, usePermission } from "../parts/status";
 import { withAttachedUnits } from "../parts/words";
 import { isAddedFault } from "../picture/faults";
@@ -14,7 +14,7 @@ import { startFiles } from "../start";
 import { Editor } from "./editor";
 import { slidersFor } from "./keys";
 import { List } from "./list";
-import { suggestionsIn, withoutNotes } from "./notes";
+import { isExercise, suggestionsIn, withoutNotes } from "./notes";
 import { Sweep } from "./sweep";
 
 const FIRST_SCENARIO = "lossy-network";
@@ -129,11 +129,24 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
   );
   const { isAllowed, question } = usePermission(described);
   const run = useAnswerWithFiles(isAllowed ? { run: { scenario: single } } : null);
+  const sliders = slidersFor(original.latest?.data ?? description);
+  const task = isExercise(written.text) && original.latest?.data.try;
+  const notes = original.latest && <Notes description={original.latest.data} change={change} />;
   return (
     <div hidden={hasFailed}>
       <p class="note">{description.about}</p>
+      {task && notes}
       {question}
-      {tab === "replay" && <Result asked={run}>{({ report }) => <Headline report={report} />}</Result>}
+      {tab === "replay" && (
+        <Result asked={run}>
+          {({ report }) => (
+            <>
+              <Headline report={report} />
+              <Remarks report={report} />
+            </>
+          )}
+        </Result>
+      )}
       <nav class="tabs" aria-label="Views">
         {Object.entries(TABS).map(([name, label]) => (
           <button type="button" aria-current={name === tab && "page"} onClick={() => change({ tab: name })}>
@@ -144,7 +157,7 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
       {tab === "replay" && (
         <Picture
           scenario={single}
-          sliders={slidersFor(original.latest?.data ?? description)}
+          sliders={task ? sliders.filter(({ key }) => task.includes(key)) : sliders}
           link={link}
           change={change}
         />
@@ -164,7 +177,7 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
           )}
         </Result>
       )}
-      {original.fresh && <Notes description={original.fresh.data} change={change} />}
+      {!task && original.fresh && notes}
     </div>
   );
 }

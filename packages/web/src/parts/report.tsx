@@ -71,6 +71,19 @@ export function Blocks({ blocks }: { blocks: Block[] }) {
   return blocks.map((block) => <BlockView block={block} />);
 }
 
+/** What the command line prints below a report, such as the result of each goal. */
+export function Remarks({ report }: { report: Report }) {
+  const remarks = report.remarks.filter((remark) => !remark.is_in_text);
+  if (remarks.length === 0) return null;
+  return (
+    <ul class="remarks">
+      {remarks.map(({ text, is_important }) => (
+        <li class={is_important ? "important" : ""}>{withAttachedUnits(text)}</li>
+      ))}
+    </ul>
+  );
+}
+
 /** The answer of a report, and what is doubtful about it. Its first sentence and its warnings stand out. */
 export function Headline({ report }: { report: Report }) {
   const sentences = withAttachedUnits(report.answer).split(/(?<=\.\s)(?=[A-Z])/);

@@ -11,6 +11,9 @@ export function counted(count: number, noun: string): string {
   return `${Math.round(count) ? formatCount(count) : "no"} ${noun}${Math.round(count) === 1 ? "" : "s"}`;
 }
 
+/** `a, b and c` */
+export const listOf = (names: string[]) => new Intl.ListFormat("en-GB").format(names);
+
 /** Prevents a line break between a number and its unit. */
 export function withAttachedUnits(text: string): string {
   return text.replace(/(\d) (?=(%|m?s|min|h)(?![a-z]))/g, "$1\u00a0");
