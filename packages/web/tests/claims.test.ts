@@ -5,11 +5,23 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { ask } from "../scripts/engine";
 import type { Metrics, Recording } from "../src/engine/types";
-import { type Control, type Figure, type Scene, sceneOf, type Values, valuesOf } from "../src/essay/figure";
+import {
+  type Control,
+  type Figure,
+  type Run,
+  runOf,
+  type Scene,
+  sceneOf,
+  type Values,
+  valuesOf,
+  withSettings,
+} from "../src/essay/figure";
 import { FIGURES } from "../src/essay/figures";
 import { failedIn } from "../src/essay/figures/clients";
-import { meanTimeout } from "../src/essay/figures/timeouts";
+import { meanTimeout } from "../src/essay/figures/gaps";
+import { detectionTime, isOverloaded, isWorst, ROWS } from "../src/essay/figures/race";
 import { spreadOf } from "../src/essay/figures/topologies";
+import { gapsOf, isTooLong } from "../src/picture/moment";
 
 const HTML = readFileSync("src/essay/essay.html", "utf8");
 const textOf = (html: string) => html.replace(/<[^>]+>/g, "").replace(/\s+/g, " ");
@@ -91,6 +103,10 @@ function inRace({ runs }: Case, of: string | ((recording: Recording) => number))
   return Object.fromEntries(runs.map(({ title, recording }) => [title, read(recording)]));
 }
 const highest = (values: Record<string, number>) => Object.entries(values).sort(([, one], [, other]) => other - one);
+
+const lengthsOfGaps = ({ recording }: Case) => gapsOf(recording).map(({ from, until }) => until - from);
+/** The races in which each machine can read all its messages. */
+const withinCapacity = (cases: Case[]) => cases.filter(({ values }) => values.nodes !== "5000");
 
 type Claim = [quote: string, check: (cases: Case[], at: (values: Values) => Promise<Case>) => unknown];
 
@@ -203,6 +219,43 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
   ],
+  gaps: [
+    [
+      "Every gap to its right is a false positive",
+      (cases) => {
+        for (const one of cases) expect(gapsOf(one.recording).filter(isTooLong).length).toBe(falsePositives(one));
+      },
+    ],
+    [
+      "As one bar shrinks, the other grows",
+      (cases) => {
+        for (const line of linesAlong("timeout", cases)) {
+          expectFalling(line.map(falsePositives));
+          expectRising(line.map(({ rows }) => number(rows?.[0], "detected_s_mean")));
+        }
+      },
+    ],
+    [
+      "Latency makes one hill around the interval",
+      async (_, at) => {
+        const distances = lengthsOfGaps(await at({ cause: "latency" })).map((length) => Math.abs(length - 1));
+        expectFalling([0, 1, 2, 3].map((step) => distances.filter((one) => Math.floor(one / 0.3) === step).length));
+      },
+    ],
+    [
+      "Packet loss makes a smaller hill at each multiple of it",
+      async (_, at) => {
+        const lengths = lengthsOfGaps(await at({ cause: "loss" }));
+        const near = (seconds: number) => lengths.filter((length) => Math.abs(length - seconds) < 0.2).length;
+        expectRising([0, near(3), near(2), near(1)]);
+        expect([near(1.5), near(2.5)]).toEqual([0, 0]);
+      },
+    ],
+    [
+      "Pauses make a flat tail that reaches beyond the picture",
+      async (_, at) => expect(Math.max(...lengthsOfGaps(await at({ cause: "pauses" })))).toBeGreaterThan(6),
+    ],
+  ],
   "trade-off": [
     [
       "pay for each second of speed with more false positives",
@@ -303,7 +356,7 @@ const CLAIMS: Record<string, Claim[]> = {
       "Nobody wins",
       (cases) => {
         for (const line of linesAlong("fault", cases)) {
-          const losers = line.flatMap(({ runs }) => runs.filter(({ facts }) => facts?.some((fact) => fact.isWorst)));
+          const losers = line.flatMap(({ runs }) => runs.filter((run) => ROWS.some((row) => isWorst(row, run, runs))));
           expect(new Set(losers.map(({ title }) => title)).size).toBe(4);
         }
       },
@@ -311,7 +364,7 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "The first to know is about equally fast everywhere",
       (cases) => {
-        for (const one of where(cases, { fault: "crash" })) {
+        for (const one of where(withinCapacity(cases), { fault: "crash" })) {
           for (const time of Object.values(inRace(one, "detection_first_s_mean"))) expectNear(time, 7.5, 0.15);
         }
       },
@@ -333,7 +386,7 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "Pull gives it twice the messages",
       (cases) => {
-        for (const one of where(cases, { fault: "crash" })) {
+        for (const one of where(withinCapacity(cases), { fault: "crash" })) {
           const { centralized = 0, pull = 0 } = inRace(one, "busiest_node_messages_per_s");
           expectNear(pull, 2 * centralized, 0.1);
         }
@@ -368,30 +421,66 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
-      "No topology can see through a partition",
+      "With 5,000 nodes, both are overloaded, and declare living nodes dead",
       (cases) => {
-        const firstWrong = ({ nodes }: Recording) =>
-          Math.min(...nodes.flatMap((node) => node.verdicts.filter(({ wrong }) => wrong).map(({ from }) => from)));
-        for (const one of where(cases, { fault: "split" })) {
-          // The sentence of the figure says that gossip only errs later.
-          const { centralized = 0, gossip = 0 } = inRace(one, firstWrong);
-          expectRising([centralized, gossip, Infinity]);
+        for (const { runs, values } of where(cases, { fault: "crash" })) {
+          const expected = values.nodes === "5000" ? ["centralized", "pull"] : [];
+          expect(runs.filter(isOverloaded).map(({ title }) => title)).toEqual(expected);
+          expect(runs.filter((run) => run.recording.metrics.false_positives).map(({ title }) => title)).toEqual(
+            expected,
+          );
         }
       },
     ],
     [
-      "if you split the network, all four declare living nodes dead",
+      "Pull even seems fast then, because it gives up on all of them",
+      async (_, at) => {
+        const largest = await at({ nodes: "5000" });
+        const [centralized = 0, pull = 0] = largest.runs.map(detectionTime);
+        expect(pull).toBeLessThan(centralized);
+        expect(inRace(largest, "false_positives").pull).toBe(4999);
+      },
+    ],
+    [
+      "If you cut off a data centre, only the hierarchy has no false positives",
       (cases) => {
-        for (const one of cases) {
-          for (const count of Object.values(inRace(one, "false_positives")))
-            expect(count > 0).toBe(one.values.fault === "split");
+        for (const one of where(cases, { fault: "cut-off" })) {
+          for (const [title, count] of Object.entries(inRace(one, "false_positives")))
+            expect(count === 0).toBe(title === "hierarchical");
+        }
+      },
+    ],
+    [
+      "It would do the same if that data centre had burnt down",
+      async (_, at) => {
+        const { scenario } = (await at({})).runs.at(-1) as Run;
+        const burnt = await runOf(withSettings(scenario, ["faults.0.nodes=region:e"]), ask);
+        expect(burnt.recording.metrics).toMatchObject({ crashes: 40, detected: 0 });
+      },
+    ],
+    [
+      "The stopwatches start with the crash",
+      (cases) => {
+        for (const run of cases.flatMap(({ runs }) => runs)) {
+          const { crashes, detection_s_mean = Infinity, false_positives } = run.recording.metrics;
+          const [time, drawn] = ROWS.map((row) => row.of(run, Infinity));
+          if (crashes === 1) expect(time).toBeCloseTo(detection_s_mean);
+          expect(drawn).toBe(false_positives);
         }
       },
     ],
   ],
   phi: [
     [
-      "Add jitter, and watch the dashed line rise",
+      "begins with a cautious guess, and moves closer as the gaps come in",
+      async (_, at) => {
+        const { heartbeats } = (await at({})).recording;
+        const timeouts = heartbeats.map(({ at, deadline }) => deadline - at);
+        expectFalling([1, 10, 40, 150].map((count) => timeouts[count] ?? Number.NaN));
+      },
+    ],
+    [
+      "Add jitter, and the dashed line keeps more distance",
       (cases) => {
         expectRising(where(cases, { "packet-loss": "0" }).map(({ recording }) => meanTimeout(recording)));
       },
@@ -399,7 +488,7 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "a single lost heartbeat looks like a crash",
       async (_, at) => {
-        const lossy = await at({ "packet-loss": "2" });
+        const lossy = await at({ "packet-loss": "1" });
         expect(meanTimeout(lossy.recording)).toBeLessThan(2 * lossy.recording.interval);
         expect(lossy.recording.wrong_opinions.length).toBeGreaterThan(0);
       },
@@ -408,7 +497,7 @@ const CLAIMS: Record<string, Claim[]> = {
       "With much more loss, the false positives become rarer again",
       async (_, at) => {
         const line: Case[] = [];
-        for (const loss of ["2", "10", "30"]) line.push(await at({ "packet-loss": loss }));
+        for (const loss of ["1", "10", "30"]) line.push(await at({ "packet-loss": loss }));
         expectFalling(line.map(({ rows }) => number(rows?.[0], "false_positives")));
         expectRising(line.map(({ recording }) => meanTimeout(recording)));
       },

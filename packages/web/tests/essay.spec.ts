@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
-import { FIGURES, figure, open, PROJECT, shell, show, test } from "./support";
+import { FIGURES, figure, open, PROJECT, shell, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
 
@@ -33,7 +33,7 @@ test("a figure rests while it is off the screen", async ({ page }) => {
 
 test("with reduced motion, a figure shows its outcome, and only moves when asked", async ({ page }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
-  await open(page, "#/learn?figure=partition");
+  await open(page, "#/learn?figure=partition&answer=1");
   const partition = await show(page, "partition");
   await frames(partition);
   await expect(timeOf(partition)).toHaveText("15.5 s");
@@ -56,6 +56,7 @@ test("the sentences of the build are those of the page", async ({ page }) => {
   const built: Record<string, string> = JSON.parse(
     readFileSync(`${PROJECT}/packages/web/generated/prepared.json`, "utf8"),
   ).sentences;
+  await page.emulateMedia({ reducedMotion: "reduce" });
   // With the default seed in the link, nothing is taken from the build.
   await open(page, "#/learn?seed=1");
   for (const name of FIGURES) {
@@ -83,7 +84,7 @@ test("the game can be played by keyboard, in steps", async ({ page }) => {
 
 test("a false positive has a mark of its own, and Why? explains it", async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 800 });
-  await open(page, "#/learn?figure=truth");
+  await open(page, "#/learn?figure=truth&answer=1");
   await expect(page.locator(".lanes .false-positive")).toHaveCount(3);
   await expect(page.locator(".lanes .dead")).toHaveCount(2);
   await page.getByRole("button", { name: "Why was n1 declared dead?" }).click();
@@ -123,34 +124,120 @@ test("the address of a figure keeps its values, and leads to its scenario", asyn
   const partition = await show(page, "partition");
   await partition.getByLabel("a quorum of three").check();
   await expect(figure(page, "interval").getByLabel("push")).toBeChecked();
-  await partition.getByRole("slider").press("ArrowRight");
+  await partition.getByRole("slider", { name: "timeout" }).press("ArrowRight");
   await partition.getByRole("link", { name: /^Show alone/ }).click();
   await expect(page).toHaveURL(/figure=partition.*set=timeout=6&set=quorum=3/);
   await page.reload();
+  await page.getByRole("button", { name: "Show the answer" }).click();
   await expect(page.locator(".sentence")).toContainText("causes 2 false positives");
   await page.getByRole("link", { name: /^Edit the scenario/ }).click();
   await expect(page.locator(".score.fresh")).toContainText("2 false positives");
 });
 
-for (const values of ["set=nodes=10", "set=nodes=500&set=fault=busiest&seed=7", "set=nodes=5000&set=fault=split"]) {
+for (const values of ["set=nodes=10", "set=nodes=500&set=fault=busiest&seed=7", "set=nodes=5000&set=fault=cut-off"]) {
   test(`the race with ${values} has the results of its commands`, async ({ page }) => {
-    await open(page, `#/learn?figure=race&${values}`);
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await open(page, `#/learn?figure=race&answer=1&${values}`);
     await show(page, "race");
     const commands = (await page.locator(".tools pre").textContent())?.split("\n") ?? [];
     expect(commands).toHaveLength(4);
     for (const [index, command] of commands.entries()) {
       const [run] = JSON.parse(shell(`${command} --format json`));
       const facts = await page.locator(".racer").nth(index).locator("dd").allTextContents();
-      const [first, all, missed, wrong, busiest] = facts.map(
-        (text) => Number.parseFloat(text.replaceAll(",", "")) || 0,
-      );
-      expect(first, command).toBeCloseTo(run.detection_first_s_mean ?? 0, 1);
-      expect(all, command).toBeCloseTo(run.detection_all_s_mean ?? 0, 1);
-      expect([missed, wrong], command).toEqual([run.undetected, Math.round(run.false_positives)]);
-      expect(busiest, command).toBe(Number(run.busiest_node_messages_per_s.toPrecision(2)));
+      const [detection, wrong, busiest] = facts.map((text) => Number.parseFloat(text.replaceAll(",", "")) || 0);
+      // The busiest node of gossip is a second crash, which the stopwatch does not measure.
+      if (run.crashes === 1) expect(detection, command).toBeCloseTo(run.detection_s_mean ?? 0, 1);
+      expect([Number(facts[0] === "never"), wrong], command).toEqual([run.undetected, run.false_positives]);
+
+      const [usual] = JSON.parse(shell(`${command.replace(/--set 'faults.*?'/, "")} --format json`));
+      expect(busiest, command).toBe(Number(usual.busiest_node_messages_per_s.toPrecision(2)));
     }
   });
 }
+
+test("the results of the race appear when they happen", async ({ page }) => {
+  await open(page, "#/learn?figure=race&answer=1&set=fault=cut-off");
+  const race = await show(page, "race");
+  const [stopwatches, falsePositives] = [1, 2].map((row) => race.locator(`.meter:nth-child(${row}) dd`)) as [
+    Locator,
+    Locator,
+  ];
+
+  for (const [position, time] of [
+    [0, "0.0 s"],
+    [50, "3.5 s"],
+  ] as const) {
+    await slide(page, "Time", position);
+    await expect(stopwatches).toHaveText([time, time, time, time]);
+    await expect(falsePositives).toHaveText(["0", "0", "0", "0"]);
+    await expect(race.locator(".finished, .worst")).toHaveCount(0);
+    await expect(race.locator(".sentence")).not.toContainText("declared dead");
+  }
+
+  await race.getByRole("slider", { name: "Time" }).press("End");
+  await expect(race.locator(".finished")).toHaveCount(4);
+  await expect(falsePositives).toHaveText(["40", "40", "40", "0"]);
+  await expect(race.locator(".sentence")).toContainText("declared dead");
+});
+
+for (const width of [390, 1280]) {
+  test(`the timeout moves through the tail by pointer and by keyboard, at ${width} pixels`, async ({ page }) => {
+    await page.setViewportSize({ width, height: 800 });
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await open(page, "#/learn?figure=gaps&answer=1&set=cause=loss");
+    const gaps = await show(page, "gaps");
+    const prices = async () => (await gaps.locator("dd").allTextContents()).map(Number.parseFloat);
+    const [wrong = 0, detection = 0] = await prices();
+
+    await gaps.locator(".handle").dragTo(gaps.locator("text", { hasText: /^4 s$/ }));
+    await expect(gaps.locator(".sentence")).toContainText("A timeout of 4 s");
+    const [fewer, later] = await prices();
+    expect(fewer).toBeLessThan(wrong);
+    expect(later).toBeGreaterThan(detection);
+
+    await gaps.getByRole("slider", { name: "timeout" }).press("ArrowLeft");
+    await expect(gaps.locator(".handle")).toContainText("3.9 s");
+  });
+}
+
+test("each side of the partition has its own truth, unless it needs a quorum", async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await open(page, "#/learn?figure=partition&answer=1");
+  await expect(page.locator(".side > p")).toHaveText([/without n3 and n4/, /without n0, n1 and n2/]);
+  await page.getByLabel("a quorum of three").check();
+  await expect(page.locator(".side > p")).toHaveText([/without n3 and n4/, /no quorum/]);
+});
+
+/** All marks that show a result. */
+const RESULTS =
+  ".stage :is(dd, .plot, .lane .timeout, .backlog, .dead, .false-positive, .legend, .worst, button):visible";
+
+for (const name of FIGURES.filter((name) => name !== "game")) {
+  test(`the slide ${name} waits with its question until Space is pressed`, async ({ page }) => {
+    await open(page, `#/learn?figure=${name}`);
+    const stage = page.locator(".stage.fresh");
+    await expect(page.getByRole("heading")).toHaveText(/\?$/);
+    await frames(stage);
+    await expect(page.locator(RESULTS)).toHaveCount(0);
+    await expect(stage.getByRole("img", { name: /declared dead|^[1-9].* gaps/ })).toHaveCount(0);
+    const given = await page.locator(".sentence").innerText();
+
+    await page.keyboard.press("Space");
+    await expect(page.locator(RESULTS).first()).toBeVisible();
+    await expect(page.locator(".sentence")).not.toHaveText(given);
+    await page.keyboard.press("Space");
+    await expect(page.locator(".sentence")).toHaveText(given);
+  });
+}
+
+test("a presenter shows the answer first, and then the next question", async ({ page }) => {
+  await open(page, "#/learn?figure=timeout");
+  await show(page, "timeout");
+  await page.keyboard.press("PageDown");
+  await expect(page.locator(".detection")).toBeVisible();
+  await page.keyboard.press("PageDown");
+  await expect(figure(page, "interval").locator(".asking")).toBeVisible();
+});
 
 test("each link of the lecture shows a result", async ({ page }) => {
   const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];

@@ -27,6 +27,9 @@ test("all figures work in Firefox", async () => {
     await page.focus('[data-figure="truth"] [type=range]');
     await page.keyboard.press("End");
     await expect.poll(textOf('[data-figure="truth"] .sentence')).toContain("no false positives");
+
+    await page.click('[data-figure="gaps"] .histogram');
+    await expect.poll(textOf('[data-figure="gaps"] .sentence')).toMatch(/timeout of (2\.9|3)\ss/);
     expect(errors).toEqual([]);
   } finally {
     await browser.close();

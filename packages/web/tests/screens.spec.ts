@@ -7,6 +7,7 @@ import { expectAccessibleAndNarrow, FIGURES, open, screenshot, show, test, VIEWS
 const SCREENS = [
   ["tune", "#/tune?detect=40&false-positives=1&per=quarter", ".answer"],
   ["explore", "#/explore", ".lanes"],
+  ["explore-exercise", "#/explore?scenario=6-split-brain", ".answer"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row"],
   ["explore-sweep", "#/explore?tab=sweep&set=replications=10", ".answer"],
 ] as [string, string, string][];
@@ -40,20 +41,25 @@ test("essay", async ({ page }) => {
   }
 });
 
+const PROJECTORS = [
+  { width: 1280, height: 720 },
+  { width: 1920, height: 1080 },
+];
+
 for (const name of FIGURES) {
   test(`the slide ${name} fits a projector`, async ({ page }) => {
     await page.emulateMedia({ reducedMotion: "reduce" });
-    await open(page, `#/learn?figure=${name}`);
-    for (const size of [
-      { width: 1280, height: 720 },
-      { width: 1920, height: 1080 },
-    ]) {
-      await page.setViewportSize(size);
-      await show(page, name);
-      await page.evaluate(() => scrollTo(0, 0));
-      await expect.soft(page.locator(".sentence")).toBeInViewport({ ratio: 0.99, timeout: 5000 });
+    for (const [state, answer] of Object.entries({ question: "", answer: "1" })) {
+      await open(page, `#/learn?figure=${name}&answer=${answer}`);
+      for (const size of PROJECTORS) {
+        await page.setViewportSize(size);
+        await page.locator(".stage.fresh :is(canvas, svg)").first().waitFor({ state: "attached" });
+        // A screenshot waits for the next frame, in which the pictures have their new size.
+        await screenshot(page, `slide-${name}-${state}-${size.height}`, false);
+        const height = await page.evaluate(() => document.documentElement.scrollHeight);
+        expect.soft(height, state).toBeLessThanOrEqual(size.height);
+      }
+      await expectAccessibleAndNarrow(page);
     }
-    await expectAccessibleAndNarrow(page);
-    await screenshot(page, `slide-${name}`, false);
   });
 }

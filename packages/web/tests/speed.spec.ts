@@ -40,6 +40,7 @@ test("the time until a slider is answered", async ({ page }) => {
     "truth",
     "loss",
     "pauses",
+    "gaps",
     "trade-off",
     "partition",
     "hierarchy",
@@ -58,9 +59,9 @@ test("the time until a slider is answered", async ({ page }) => {
   }
 });
 
-for (const fault of ["crash", "busiest", "split"]) {
+for (const fault of ["crash", "busiest", "cut-off"]) {
   test(`the time until the race of 5000 nodes starts, with ${fault}`, async ({ page }) => {
-    await open(page, `#/learn?figure=race&set=fault=${fault}`);
+    await open(page, `#/learn?figure=race&answer=1&set=fault=${fault}`);
     await show(page, "race");
     const gaps = await page.evaluateHandle(() => {
       const gaps: number[] = [];

@@ -64,7 +64,9 @@ function Essay({ link: { seed, at, figure: unknown } }: LinkProps) {
 
 function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
   const { seed, embed } = link;
-  useTitle(figure.title);
+  useTitle(figure.question);
+  const isAsking = Boolean(figure.given) && !link.answer;
+  const toggleAnswer = () => change({ answer: isAsking ? "1" : "" });
   const position = FIGURES.indexOf(figure);
   const linkTo = (step: number) => {
     const name = FIGURES[position + step]?.name;
@@ -73,6 +75,13 @@ function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
   // A later effect would miss a key that is pressed as soon as the slide appears.
   useLayoutEffect(() => {
     const turn = (event: KeyboardEvent) => {
+      // A button needs Space itself. A presenter has no Space, so its first press shows the answer.
+      const isSpace = event.key === " " && !(event.target as Element).closest("button, summary");
+      if (isSpace || (event.key === "PageDown" && isAsking)) {
+        event.preventDefault();
+        return toggleAnswer();
+      }
+
       // Controls need the arrows themselves, and the browser uses them with Alt.
       const isTaken = event.key.startsWith("Arrow") && event.target instanceof HTMLInputElement;
       const step = KEYS[event.key];
@@ -88,14 +97,19 @@ function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
   const [previous, next] = [linkTo(-1), linkTo(1)];
   return (
     <div class="slide">
-      <h1>{figure.title}</h1>
+      <h1>{figure.question}</h1>
       <figure data-figure={figure.name}>
         <FigureView
-          {...{ figure, values, seed }}
+          {...{ figure, values, seed, isAsking }}
           onChange={(values) => change({ set: settingsOf(figure, values) })}
           isSlide
         />
       </figure>
+      {figure.given && (
+        <button type="button" class={`reveal ${isAsking ? "primary" : ""}`} onClick={toggleAnswer}>
+          {isAsking ? "Show the answer" : "Ask again"} (Space)
+        </button>
+      )}
       {!embed && (
         <nav aria-label="Figures">
           <a href={writeLink({ screen: "learn", at: figure.name, seed })}>To the essay</a>

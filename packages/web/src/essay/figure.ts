@@ -29,23 +29,20 @@ export interface Run {
   recording: Recording;
   /** The command line that repeats it. */
   command: string;
-  /** In a race: its name and its results. */
+  /** In a race: its name. */
   title?: string;
-  facts?: Fact[];
+  /** In a race: its results without a further fault. A dead monitor has a low load, but that is no merit. */
+  usual?: Metrics;
 }
 
-export interface Fact {
-  name: string;
-  text: string;
-  isWorst: boolean;
-}
-
-/** The part of a run that a figure shows, again and again. */
+/** The part of a run that a figure shows. */
 export interface Playback extends Period {
   /** The simulated seconds in one second. */
   speed: number;
   /** The moment that says most. The figure shows it if it may not move. */
   still: number;
+  /** Whether it stays at its end, because that is its result. Otherwise it begins again. */
+  isOnce?: boolean;
 }
 
 /** All that a figure shows with some values. */
@@ -56,16 +53,19 @@ export interface Scene {
   scenario?: ScenarioInput;
   playback?: Playback;
   chart?: Chart;
-  /** The results of a sweep, if the chart shows one. */
+  /** The results of further runs, such as the sweep in its chart. */
   rows?: Metrics[];
 }
 
 export interface Figure {
   /** How the essay and links name it. */
   name: string;
-  title: string;
+  /** What its slide asks. The sentence of its scene answers that. */
+  question: string;
+  /** What a class must know to vote. Without it, the slide hides nothing. */
+  given?: string;
   scenario: ScenarioInput;
-  shows: ("cluster" | "lanes" | "chart" | "race" | "game")[];
+  shows: ("cluster" | "sides" | "lanes" | "gaps" | "chart" | "race" | "game")[];
   controls: Control[];
   /** A button that changes the scenario at the present time. */
   action?: { label: string; set(time: number): string[] };
@@ -130,8 +130,8 @@ export function sceneOf(figure: Figure, values: Values, ask: Ask, seed?: number,
 }
 
 /** The first run of a scenario. */
-export async function runOf(scenario: ScenarioInput, ask: Ask, window?: number[]): Promise<Run> {
-  const { data, report } = await ask<Recording>({ replay: { scenario, window } });
+export async function runOf(scenario: ScenarioInput, ask: Ask): Promise<Run> {
+  const { data, report } = await ask<Recording>({ replay: { scenario } });
   return { scenario, recording: data, command: report.command };
 }
 

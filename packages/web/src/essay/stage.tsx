@@ -1,26 +1,25 @@
 // The pictures of a figure.
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { quick } from "../engine/engine";
 import { useAnswer } from "../engine/hooks";
 import type { Node, Recording, ScenarioInput, WrongOpinion } from "../engine/types";
 import { Legend, type MarkName } from "../parts/marks";
 import { ChartView } from "../parts/report";
-import { Cluster, clusterMarks, SampleNote } from "../picture/cluster";
+import { clusterMarks } from "../picture/cluster";
 import { Lanes } from "../picture/lanes";
 import { isMember, observersOf } from "../picture/moment";
 import type { Figure, Run, Scene } from "./figure";
 import { Game } from "./game";
+import { Histogram } from "./histogram";
+import { MovingCluster } from "./moving-cluster";
+import { Racer } from "./racer";
+import { Sides } from "./sides";
 
-/** A message is seen for this many real seconds, but never for so long that a probe meets the next one. */
-const TRAVEL_S = 0.55;
-const MAX_TRAVEL_INTERVALS = 0.5;
 /** The lanes are this much higher than the timeout, so that a ramp visibly crosses the line. */
 const ABOVE_TIMEOUT = 1.25;
 /** Short timeouts share one scale, so that their line moves with the slider. */
 const MIN_SCALE_S = 4.5;
-/** Four new pictures of 5000 nodes at once would block the page. So they follow each other. */
-const BETWEEN_RACERS_MS = 100;
 
 interface Props {
   figure: Figure;
@@ -28,74 +27,47 @@ interface Props {
   /** A figure that does not move has no time. */
   time?: number;
   isOnScreen: boolean;
+  /** Only a figure with a slider for the timeout has it. */
+  onDragTimeout?(seconds: number): void;
 }
 
-export function Stage({ figure: { shows }, scene, time, isOnScreen }: Props) {
-  const { runs, playback, chart } = scene;
+export function Stage({ figure: { shows }, scene, time, isOnScreen, onDragTimeout }: Props) {
+  const { runs, rows, playback, chart } = scene;
   const [run] = runs;
   const marks = useMemo(() => marksOf(shows, runs), [shows, runs]);
   const chartView = useMemo(() => chart && <ChartView chart={chart} />, [chart]);
-  const moment = { time: time ?? 0, speed: playback?.speed ?? 1 };
-  if (run && shows.includes("game")) {
-    return <Game recording={run.recording} preview={playback?.still ?? 0} isOnScreen={isOnScreen} />;
-  }
+  if (!run) return chartView;
+
+  const { recording } = run;
+  if (shows.includes("game")) return <Game {...{ recording, isOnScreen }} preview={playback?.still ?? 0} />;
+  const motion = { time: time ?? 0, speed: playback?.speed ?? 1 };
   return (
     <>
-      {shows.includes("race") && runs.map((run, position) => <Racer {...{ run, position, ...moment }} />)}
-      {run && shows.includes("cluster") && <MovingCluster recording={run.recording} {...moment} />}
-      {run && shows.includes("lanes") && <WholeRun run={run} time={time} />}
+      {shows.includes("race") && runs.map((run) => <Racer {...{ run, runs, ...motion }} />)}
+      {shows.includes("cluster") && <MovingCluster {...{ recording, ...motion }} />}
+      {shows.includes("sides") && <Sides {...{ recording, ...motion }} />}
+      {shows.includes("gaps") && (
+        <Histogram
+          {...{ recording, ...motion }}
+          detection={rows?.[0]?.detected_s_mean ?? undefined}
+          onDrag={onDragTimeout}
+        />
+      )}
+      {shows.includes("lanes") && <WholeRun run={run} time={time} />}
       {chartView}
       {marks.length > 0 && <Legend marks={marks} />}
     </>
   );
 }
 
-interface Motion {
-  time: number;
-  speed: number;
-}
-
-function MovingCluster({
-  recording,
-  time,
-  speed,
-  allowsNames,
-}: Motion & { recording: Recording; allowsNames?: boolean }) {
-  const travel = Math.min(TRAVEL_S * speed, MAX_TRAVEL_INTERVALS * recording.interval);
-  return (
-    <div>
-      <Cluster {...{ recording, time, travel, allowsNames }} />
-      <SampleNote recording={recording} />
-    </div>
-  );
-}
-
-function Racer({ run, position, ...motion }: Motion & { run: Run; position: number }) {
-  const [recording, setRecording] = useState<Recording>();
-  useEffect(() => {
-    const timer = setTimeout(() => setRecording(run.recording), position * BETWEEN_RACERS_MS);
-    return () => clearTimeout(timer);
-  }, [run, position]);
-  return (
-    <div class="racer">
-      <b>{run.title}</b>
-      {recording ? <MovingCluster {...{ recording, ...motion }} allowsNames={false} /> : <div class="cluster" />}
-      <dl>
-        {run.facts?.map(({ name, text, isWorst }) => (
-          <div>
-            <dt>{name}</dt>
-            <dd>{isWorst ? <strong>{text}</strong> : text}</dd>
-          </div>
-        ))}
-      </dl>
-    </div>
-  );
-}
+const hasBacklog = ({ nodes }: Recording) => nodes.some((node) => node.waits);
 
 function marksOf(shows: Figure["shows"], runs: Run[]): MarkName[] {
   const recordings = runs.map((run) => run.recording);
   const ofCluster = clusterMarks(recordings, !shows.includes("race"));
-  if (!shows.includes("lanes")) return runs.length ? ofCluster : [];
+  if (!shows.includes("lanes")) return shows.includes("gaps") ? [] : ofCluster;
+  if (recordings.some(hasBacklog)) return ofCluster;
+
   const hasLoss = recordings.some(({ messages }) => messages.some((message) => message.is_lost));
   // The lanes name the faults themselves.
   const verdicts = ofCluster.filter((name) => name === "declared dead" || name === "false positive");
@@ -111,6 +83,8 @@ function WholeRun({ run: { recording, scenario }, time }: { run: Run; time?: num
   const view = useMemo(
     () => ({
       nodes: recording.nodes.filter(isMember),
+      isTall: recording.members === 1 && Boolean(recording.metrics.crashes),
+      showsBacklog: hasBacklog(recording),
       observer: observersOf(recording)[0],
       scale: Math.max(MIN_SCALE_S, ABOVE_TIMEOUT * longestTimeout(recording)),
     }),

@@ -6,20 +6,22 @@ import { useSimulation } from "../engine/hooks";
 import { writeLink } from "../link";
 import { Code } from "../parts/buttons";
 import { Mark } from "../parts/marks";
-import { REDUCED_MOTION, useMedia, useOnScreen } from "../parts/screen";
+import { useOnScreen } from "../parts/screen";
 import { Failures } from "../parts/status";
-import { useFrames } from "../picture/clock";
 import { conditionsAt } from "../picture/moment";
 import { type Control, type Figure, type Playback, type Scene, sceneOf, type Values } from "./figure";
+import { type Loop, useLoop } from "./loop";
 import { partsOf } from "./sentence";
 import { Stage } from "./stage";
 
-/** A figure rests at its end for this long, and then begins again. */
-const REST_S = 1.5;
 /** A node that is down cannot crash. So its story goes back to this time, at which it has sent a few heartbeats. */
 const ALIVE_AT_S = 3;
 /** A figure is only simulated once it is this near to the screen. */
 const NEAR = "150% 0px";
+/** Its time only runs while it is well within the screen, so that a race is not over before it is seen. */
+const WELL_WITHIN = "-15% 0px";
+/** The positions of the slider for the time. An arrow key then moves it visibly. */
+const TIME_STEPS = 200;
 
 interface Props {
   figure: Figure;
@@ -28,38 +30,15 @@ interface Props {
   seed: string;
   /** Whether the figure is alone on the page. */
   isSlide: boolean;
+  /** Whether it only shows its question, and nothing that answers it. */
+  isAsking?: boolean;
   /** What the build has computed. It is shown until the figure is simulated. */
   firstSentence?: string;
 }
 
-/** The time of a figure. It only runs while the figure can be seen. */
-function useLoop(playback: Playback | undefined, isOnScreen: boolean) {
-  const prefersRest = useMedia(REDUCED_MOTION);
-  const [wish, setWish] = useState<boolean>();
-  const [elapsed, setElapsed] = useState<number>();
-  const isPlaying = wish ?? !prefersRest;
-  const { from = 0, until = 0, speed = 1, still = 0 } = playback ?? {};
-  const resting = isPlaying ? 0 : still - from;
-  useFrames(Boolean(playback) && isPlaying && isOnScreen, (seconds) =>
-    setElapsed((elapsed = 0) => (elapsed + seconds * speed) % (until - from + REST_S * speed)),
-  );
-  return {
-    time: playback && Math.min(until, from + (elapsed ?? resting)),
-    isPlaying,
-    toggle: () => setWish(!isPlaying),
-    rewind: () => setElapsed(undefined),
-    playFrom: (time: number) => {
-      setWish(true);
-      setElapsed(time - from);
-    },
-  };
-}
-
-type Loop = ReturnType<typeof useLoop>;
-
-export function FigureView({ figure, values, onChange, seed, isSlide, firstSentence = "" }: Props) {
+export function FigureView({ figure, values, onChange, seed, isSlide, isAsking = false, firstSentence = "" }: Props) {
   const ref = useRef<HTMLDivElement>(null);
-  const [isNear, isOnScreen] = [useOnScreen(ref, NEAR), useOnScreen(ref)];
+  const [isNear, isOnScreen] = [useOnScreen(ref, NEAR), useOnScreen(ref, WELL_WITHIN)];
   const wasNear = useRef(false);
   wasNear.current ||= isNear;
   const [settings, setSettings] = useState<string[]>([]);
@@ -69,7 +48,7 @@ export function FigureView({ figure, values, onChange, seed, isSlide, firstSente
     sceneOf(figure, values, ask, seed ? Number(seed) : undefined, settings),
   );
   const scene = asked.latest;
-  const loop = useLoop(scene?.playback, isOnScreen && !(engine === slow && asked.isBusy));
+  const loop = useLoop(scene?.playback, isOnScreen && !(engine === slow && asked.isBusy), isAsking);
 
   const { action } = figure;
   const act = () => {
@@ -84,18 +63,24 @@ export function FigureView({ figure, values, onChange, seed, isSlide, firstSente
     if (control.kind === "choice" || engine === slow) loop.rewind();
     onChange({ ...values, [control.name]: value });
   };
+  const timeouts = figure.controls.find(({ name }) => name === "timeout");
+  const onDragTimeout = timeouts && ((seconds: number) => choose(timeouts, nearestValue(timeouts, seconds)));
+
+  // Nobody wants to know the end of a race while it runs.
+  const isOpen = isAsking || (figure.shows.includes("race") && !loop.isOver);
+  const sentence = (isOpen ? figure.given : scene?.sentence) ?? firstSentence;
   return (
     <>
       <div
         ref={ref}
-        class={`stage shows-${figure.shows.join("-")} ${asked.fresh ? "fresh" : "outdated"}`}
+        class={`stage shows-${figure.shows.join("-")} ${asked.fresh ? "fresh" : "outdated"} ${isAsking ? "asking" : ""}`}
         aria-busy={asked.isBusy}
       >
-        {scene && <Stage {...{ figure, scene, isOnScreen }} time={loop.time} />}
+        {scene && <Stage {...{ figure, scene, isOnScreen, onDragTimeout }} time={loop.time} />}
       </div>
       <div class="controls">
         {action && (
-          <button type="button" class="primary" onClick={act}>
+          <button type="button" class="primary" disabled={isAsking} onClick={act}>
             {action.label}
           </button>
         )}
@@ -106,14 +91,21 @@ export function FigureView({ figure, values, onChange, seed, isSlide, firstSente
       <Failures of={[asked]} />
       <figcaption>
         <p class="sentence" aria-live="polite">
-          {partsOf(scene?.sentence ?? firstSentence).map(({ text, mark, isNumber }) =>
+          {partsOf(sentence).map(({ text, mark, isNumber }) =>
             mark ? <Mark name={mark} text={text} /> : isNumber ? <b>{text}</b> : text,
           )}
         </p>
-        {scene && <Tools {...{ figure, values, seed, isSlide, scene, loop }} />}
+        {scene && <Tools {...{ figure, values, seed, isSlide, isAsking, scene, loop }} />}
       </figcaption>
     </>
   );
+}
+
+function nearestValue({ options }: Control, number: number): string {
+  const distance = (value: string) => Math.abs(Number(value) - number);
+  return options
+    .map(({ value }) => value)
+    .reduce((nearest, value) => (distance(value) < distance(nearest) ? value : nearest));
 }
 
 function ControlView({
@@ -169,8 +161,45 @@ export function settingsOf({ controls }: Figure, values: Values): string[] {
   return controls.filter(({ name, initial }) => values[name] !== initial).map(({ name }) => `${name}=${values[name]}`);
 }
 
-/** What few readers need: to stop the time, the address of the figure, and its scenario. */
-function Tools({ figure, values, seed, isSlide, scene, loop }: Omit<Props, "onChange"> & { scene: Scene; loop: Loop }) {
+function TimeControl({
+  figure,
+  playback: { from, until, speed },
+  loop,
+}: {
+  figure: Figure;
+  playback: Playback;
+  loop: Loop;
+}) {
+  const { time = from } = loop;
+  const [action, text] = [loop.isPlaying ? "Stop" : "Play", `${time.toFixed(speed < 1 ? 2 : 1)} s`];
+  return (
+    <>
+      <button type="button" class="quiet" aria-label={`${action}: ${figure.question}`} onClick={loop.toggle}>
+        {action}
+      </button>
+      <input
+        type="range"
+        aria-label="Time"
+        aria-valuetext={text}
+        max={TIME_STEPS}
+        value={(TIME_STEPS * (time - from)) / (until - from)}
+        onInput={(event) => loop.stopAt(from + ((until - from) * event.currentTarget.valueAsNumber) / TIME_STEPS)}
+      />
+      <span class="time">{text}</span>
+    </>
+  );
+}
+
+/** The time, the address of the figure, and its scenario. */
+function Tools({
+  figure,
+  values,
+  seed,
+  isSlide,
+  isAsking,
+  scene,
+  loop,
+}: Omit<Props, "onChange"> & { scene: Scene; loop: Loop }) {
   const { playback, runs } = scene;
   const links = useMemo(() => {
     const { text, set } = runs[0]?.scenario ?? scene.scenario ?? figure.scenario;
@@ -182,21 +211,9 @@ function Tools({ figure, values, seed, isSlide, scene, loop }: Omit<Props, "onCh
   }, [figure, values, seed, scene]);
   return (
     <div class="tools">
-      {playback && !figure.shows.includes("game") && (
-        <>
-          <button
-            type="button"
-            class="quiet"
-            aria-label={`${loop.isPlaying ? "Stop" : "Play"}: ${figure.title}`}
-            onClick={loop.toggle}
-          >
-            {loop.isPlaying ? "Stop" : "Play"}
-          </button>
-          <span class="time">{loop.time?.toFixed(playback.speed < 1 ? 2 : 1)} s</span>
-        </>
-      )}
+      {playback && !isAsking && !figure.shows.includes("game") && <TimeControl {...{ figure, playback, loop }} />}
       {!isSlide && (
-        <a href={links.alone} aria-label={`Show alone: ${figure.title}`}>
+        <a href={links.alone} aria-label={`Show alone: ${figure.question}`}>
           Show alone
         </a>
       )}
@@ -204,7 +221,7 @@ function Tools({ figure, values, seed, isSlide, scene, loop }: Omit<Props, "onCh
         href={links.scenario}
         target={window.self === window.top ? undefined : "_blank"}
         rel="noreferrer"
-        aria-label={`Edit the scenario: ${figure.title}`}
+        aria-label={`Edit the scenario: ${figure.question}`}
       >
         Edit the scenario
       </a>

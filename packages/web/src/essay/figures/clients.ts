@@ -11,7 +11,9 @@ export const failedIn = (row: Metrics, cause = "") => (row[`failed_requests${cau
 
 export const clients: Figure = {
   name: "clients",
-  title: "Both mistakes cost requests",
+  question: "Which timeout loses the fewest requests?",
+  given:
+    "One node crashes, and all pause now and then. A node that the monitor gives up is restarted, which takes 15 s.",
   scenario: scenarioFile("clients"),
   shows: ["cluster", "chart"],
   controls: [TIMEOUTS],
@@ -47,9 +49,11 @@ export const clients: Figure = {
 
 export const cascade: Figure = {
   name: "cascade",
-  title: "The monitor takes the cluster down",
+  question: "What can a pause of ten seconds do?",
+  given:
+    "Three nodes work at 90 % of what they can do, and one of them pauses. Which share of the requests in 100 s will fail?",
   scenario: scenarioFile("cascade"),
-  shows: ["cluster"],
+  shows: ["cluster", "lanes"],
   controls: [
     choice("cure", "cure", {
       none: ["no cure"],
@@ -66,6 +70,6 @@ export const cascade: Figure = {
     const failed = formatRoughly(100 * (1 - (metrics.availability ?? 1)));
     const end = metrics.unrecovered_runs ? "The cluster does not recover." : "The cluster recovers.";
     const sentence = `One pause takes ${removed ? counted(removed, "node") : "no node"} out of service, and ${failed} % of the requests in ${until} s fail. ${end}`;
-    return { sentence, runs: [run], playback: { from: 0, until, speed: 3, still: 19 } };
+    return { sentence, runs: [run], playback: { from: 0, until, speed: 4, still: until } };
   },
 };

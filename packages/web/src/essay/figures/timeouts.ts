@@ -30,7 +30,8 @@ const crashAt = (time: number) => [
 
 export const heartbeat: Figure = {
   name: "heartbeat",
-  title: "A heartbeat says: I am still here",
+  question: "How does the monitor learn of a crash?",
+  given: "The node sends a heartbeat every second. Soon it will crash.",
   scenario: withSettings(scenarioFile("one-node"), crashAt(6)),
   shows: ["cluster"],
   controls: [],
@@ -44,7 +45,8 @@ export const heartbeat: Figure = {
 
 export const timeout: Figure = {
   name: "timeout",
-  title: "The timeout decides how long detection takes",
+  question: "How long does detection take?",
+  given: "The node crashes. Is it found sooner than the timeout, later, or exactly then?",
   scenario: scenarioFile("one-node"),
   shows: ["cluster", "lanes"],
   controls: [timeouts([1.5, 2, 3, 4, 5, 6, 8], 3)],
@@ -57,7 +59,9 @@ export const timeout: Figure = {
 
 export const interval: Figure = {
   name: "interval",
-  title: "Speed costs messages",
+  question: "What does fast detection cost?",
+  given:
+    "Eight nodes are watched, and three heartbeats may be missing. Guess the detection time, and the messages a second.",
   scenario: scenarioFile("interval"),
   shows: ["cluster"],
   controls: [
@@ -79,7 +83,7 @@ const GAME = { name: "game", text: gameText, files: [], set: [] };
 
 export const game: Figure = {
   name: "game",
-  title: "You are the monitor",
+  question: "Can you tell who is dead?",
   scenario: GAME,
   shows: ["game"],
   controls: [],
@@ -92,7 +96,8 @@ export const game: Figure = {
 
 export const truth: Figure = {
   name: "truth",
-  title: "Silence has many causes",
+  question: "Does a timeout do better than you?",
+  given: "It watches the same minute as you did. How often will it be wrong?",
   scenario: GAME,
   shows: ["lanes"],
   controls: [timeouts([1.5, 2.5, 3.5, 5, 7, 9, 12], 2.5)],
@@ -110,7 +115,8 @@ const lostIn = ({ messages }: Recording) => messages.filter((message) => message
 
 export const loss: Figure = {
   name: "loss",
-  title: "A lost heartbeat looks like a dead node",
+  question: "What do lost heartbeats do?",
+  given: "Three healthy nodes send one every second, for 40 s. How often will the monitor be wrong?",
   scenario: scenarioFile("loss"),
   shows: ["cluster", "lanes"],
   controls: [losses([0, 5, 10, 20, 30], 20), timeouts([1.5, 2.5, 3.5, 4.5, 5.5], 2.5)],
@@ -124,7 +130,8 @@ export const loss: Figure = {
 
 export const pauses: Figure = {
   name: "pauses",
-  title: "A paused node sends nothing",
+  question: "What helps against pauses?",
+  given: "Three healthy nodes pause now and then. Would you send more heartbeats, or wait longer?",
   scenario: scenarioFile("pauses"),
   shows: ["cluster", "lanes"],
   controls: [seconds("interval", "topology.interval", [0.2, 0.5, 1], 1), timeouts([2.5, 3.5, 5, 7, 10], 2.5)],
@@ -141,7 +148,8 @@ const LONG_TIMEOUTS = timeouts([2.5, 3.5, 5, 7, 10, 14, 20], 5);
 
 export const tradeOff: Figure = {
   name: "trade-off",
-  title: "Fast, or rarely wrong",
+  question: "Which timeout would you deploy?",
+  given: "Twenty nodes lose some packets, and pause every ten minutes. How often a day will your timeout be wrong?",
   scenario: scenarioFile("trade-off"),
   shows: ["chart"],
   controls: [LONG_TIMEOUTS],
@@ -171,32 +179,5 @@ export const tradeOff: Figure = {
     };
     const title = `Each point is a timeout, simulated for ${formatCount(chosen.replications ?? 0)} days`;
     return { sentence, scenario, runs: [], rows, chart: { title, summary: sentence, drawing } };
-  },
-};
-
-/** The detector has learned by then. It is the warm-up of phi.toml, which then measures ten runs of five minutes. */
-const LEARNED_AFTER_S = 120;
-
-/** The mean of the timeouts that a detector has chosen. */
-export function meanTimeout({ heartbeats }: Recording): number {
-  return heartbeats.reduce((sum, { at, deadline }) => sum + deadline - at, 0) / heartbeats.length;
-}
-
-export const phi: Figure = {
-  name: "phi",
-  title: "A timeout that learns",
-  scenario: scenarioFile("phi"),
-  shows: ["lanes"],
-  controls: [
-    seconds("jitter", "network.latency.deviation", [0.05, 0.1, 0.15, 0.2, 0.3], 0.05),
-    losses([0, 2, 10, 30], 0),
-  ],
-  async simulate(scenario, ask) {
-    const run = await runOf(scenario, ask, [LEARNED_AFTER_S, LEARNED_AFTER_S + 60]);
-    const rows = (await ask<Metrics[]>({ run: { scenario } })).data;
-    const sentence =
-      `The detector has learned a timeout of ${duration(meanTimeout(run.recording))}. ` +
-      `It causes ${falsePositives(rows[0] ?? {})} in 50 minutes.`;
-    return { sentence, runs: [run], rows };
   },
 };

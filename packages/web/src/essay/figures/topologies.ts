@@ -7,9 +7,10 @@ import { choice, duration, type Figure, oneRun, runOf, scenarioFile, slider, tim
 
 export const partition: Figure = {
   name: "partition",
-  title: "Each side declares the other dead",
+  question: "Who is declared dead in a partition?",
+  given: "Two of five nodes are cut off for 12 s. Is it the two, the three, all five, or nobody?",
   scenario: scenarioFile("partition"),
-  shows: ["cluster"],
+  shows: ["sides"],
   controls: [
     timeouts([3, 6, 9, 12, 15], 3),
     choice("quorum", "who decides", { 1: ["any node"], 3: ["a quorum of three", "topology.quorum=3"] }),
@@ -21,7 +22,8 @@ export const partition: Figure = {
 
 export const monitor: Figure = {
   name: "monitor",
-  title: "Who watches the monitor?",
+  question: "Who watches the monitor?",
+  given: "The monitor crashes, and then a node. When is that detected?",
   scenario: scenarioFile("monitor"),
   shows: ["cluster"],
   controls: [
@@ -38,7 +40,7 @@ export const monitor: Figure = {
 };
 
 /** The setting that divides some nodes into regions of about the same size. */
-export function regionsOf(nodes: number, count: number): string {
+function regionsOf(nodes: number, count: number): string {
   const region = (index: number) =>
     `${String.fromCharCode("a".charCodeAt(0) + index)}=${Math.ceil((nodes - index) / count)}`;
   return `cluster={regions={${Array.from({ length: count }, (_, index) => region(index)).join(",")}}}`;
@@ -48,7 +50,9 @@ const NODES_IN_HIERARCHY = 240;
 
 export const hierarchy: Figure = {
   name: "hierarchy",
-  title: "A hierarchy shares the load",
+  question: "What does a hierarchy gain, and what does it cost?",
+  given:
+    "240 nodes send a heartbeat every second, and the timeout is 3 s. Guess the highest load, and the detection time.",
   scenario: scenarioFile("hierarchy"),
   shows: ["cluster"],
   controls: [slider("regions", [1, 2, 4, 8, 12], 4, (count) => [String(count), regionsOf(NODES_IN_HIERARCHY, count)])],
@@ -73,7 +77,8 @@ const SPREAD_SEEN_FOR_S = 7;
 
 export const gossip: Figure = {
   name: "gossip",
-  title: "News spreads like a rumour",
+  question: "How fast does news spread?",
+  given: "One node has found a crash. Whoever knows of it tells a few others, five times a second. When do all know?",
   scenario: scenarioFile("gossip"),
   shows: ["cluster", "chart"],
   controls: [
