@@ -1,23 +1,25 @@
 // Makes the pictures of the playground and of a report in docs/pictures. It needs the built page, Chromium and ffmpeg.
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { chromium } from "@playwright/test";
 
 const PICTURES = "../../docs/pictures";
-const RACE = `${pathToFileURL("dist/playground.html")}#/learn?figure=race&set=nodes=500&embed=1`;
+const RACE = `${pathToFileURL("dist/playground.html")}#/learn?figure=race&answer=1&set=nodes=500&embed=1`;
 /** The size that previews of links have. */
 const VIEWPORT = { width: 1200, height: 630 };
 /** The answer of the report, and its main chart. */
 const REPORT_VIEWPORT = { width: 1000, height: 700 };
+/** The answer of a sweep, and its first charts. */
+const SWEEP_VIEWPORT = { width: 1000, height: 800 };
 const FRAMES_PER_S = 8;
 /** From a little before the crash until all nodes know of it, in seconds of the animation. */
-const LENGTH_S = 9.5;
+const LENGTH_S = 8.5;
 /** By then, half of the gossiping nodes know. */
-const STILL_S = 7.25;
+const STILL_S = 6;
 const [WIDTH, COLOURS] = [860, 64];
 /** A README should load at once. */
 const MAX_BYTES = 1_500_000;
@@ -38,7 +40,7 @@ await page.goto(RACE);
 await page.locator(".fresh canvas").first().waitFor();
 await page.addStyleTag({
   content:
-    ".sample, .tools, .racer dl > :nth-child(3), .racer dl > :nth-child(4) { display: none } .slide .shows-race { --cluster-height: 15.5rem; padding: 0.6rem 1rem }",
+    ".sample, .tools, .reveal, .meter:nth-child(2) { display: none } .slide .shows-race { --cluster-height: 15rem; padding: 0.6rem 1rem }",
 });
 // From here on, time only passes between two frames. So each run makes the same pictures.
 await page.clock.pauseAt(Date.now() + 60_000);
@@ -49,15 +51,24 @@ for (let frame = 0; frame < LENGTH_S * FRAMES_PER_S; frame++) {
   if (frame === STILL_S * FRAMES_PER_S) await page.screenshot({ path: join(PICTURES, "playground.png") });
 }
 
-const report = join(frames, "report.html");
-execFileSync("cargo", ["run", "--quiet", "--release", "--", "run", "split-brain", "--report", report], {
-  cwd: "../..",
-});
+function hbsim(command: string) {
+  const options = ["--quiet", "--release", "--manifest-path", resolve("../../Cargo.toml")];
+  execFileSync("cargo", ["run", ...options, "--", ...command.split(/\s+/)], { cwd: frames });
+}
+
+hbsim("run split-brain --report report.html");
 for (const colorScheme of ["light", "dark"] as const) {
   const sheet = await browser.newPage({ viewport: REPORT_VIEWPORT, colorScheme });
-  await sheet.goto(pathToFileURL(report).href);
+  await sheet.goto(pathToFileURL(join(frames, "report.html")).href);
   await sheet.screenshot({ path: join(PICTURES, `report-${colorScheme}.png`) });
 }
+
+const readme = readFileSync("../../README.md", "utf8").replaceAll("\\\n", "");
+writeFileSync(join(frames, "cluster.toml"), /```toml\n(.*?)```/s.exec(readme)?.[1] ?? "");
+hbsim(/^\$ hbsim (sweep .*)/m.exec(readme)?.[1] ?? "");
+const sweep = await browser.newPage({ viewport: SWEEP_VIEWPORT });
+await sweep.goto(pathToFileURL(join(frames, "sweep.html")).href);
+await sweep.screenshot({ path: join(PICTURES, "sweep.png") });
 await browser.close();
 
 const animation = join(PICTURES, "race.gif");
