@@ -58,9 +58,13 @@ impl Scenario {
         let mut warnings = Vec::new();
         let interval = self.heartbeat_timing().interval;
         if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
+            let when = match self.topology_properties().relays_heartbeats {
+                true => "before their heartbeats have spread",
+                false => "between two heartbeats",
+            };
             warnings.push(format!(
                 "a timeout of {} is too short for heartbeats every {interval}: living nodes will \
-                 be declared dead between two heartbeats",
+                 be declared dead {when}",
                 self.as_written(silence.max)
             ));
         }
