@@ -312,3 +312,19 @@ fn a_report_with_many_crashes_and_wrong_opinions_is_smaller_than_1_mb() {
     let size = fs::metadata(&report).expect("the report").len();
     assert!(size < 1_000_000, "{size} bytes");
 }
+
+#[test]
+fn the_trade_off_of_a_review_has_shorter_and_longer_timeouts() {
+    let (folder, file) = folder_with_scenario("reports-trade-off");
+    let page = report_of(&folder, &["tune", utf8(&file), "--set=timeout=8s", "--set=loss=0"]);
+    let (_, pauses) = page.split_once("\"points\":").expect("the first curve");
+    let mut values = serde_json::Deserializer::from_str(pauses).into_iter::<Vec<[f64; 2]>>();
+    let points = values.next().expect("its points").expect("they are JSON");
+
+    assert_eq!(points.len(), 5, "{points:?}");
+    for ([detection, survived], timeout) in points.into_iter().zip([4.0, 6.0, 8.0, 12.0, 16.0]) {
+        assert!((detection / timeout - 1.0).abs() < 0.1, "{detection} s with {timeout} s");
+        // A pause can begin just before a heartbeat is due, which costs one interval.
+        assert!((survived / (timeout - 1.0) - 1.0).abs() < 0.1, "{survived} s with {timeout} s");
+    }
+}
