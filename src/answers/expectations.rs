@@ -24,12 +24,20 @@ pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summ
         return;
     }
 
-    let met = results.iter().filter(|result| result.met).count();
-    let goals = counted(results.len() as f64, "goal");
-    report.answer.insert_str(0, &format!("The scenario meets {met} of {goals}.\n"));
-    report.missed_goal = met < results.len();
-    // What its author suggests matters most now. In an exercise, that is the task.
-    if report.missed_goal && !scenario.suggestion.is_empty() {
+    let missed = results.iter().filter(|result| !result.met).count();
+    let grade = match missed {
+        0 => "All goals are met.\n".to_owned(),
+        _ => {
+            format!("The scenario misses {missed} of {}.\n", counted(results.len() as f64, "goal"))
+        }
+    };
+    report.answer.insert_str(0, &grade);
+    report.missed_goal = missed > 0;
+
+    // An exercise has its task in `try`. Beside a `notice`, that text quotes results instead, which
+    // a change would make false.
+    let is_exercise = scenario.notice.is_empty() && !scenario.suggestion.is_empty();
+    if report.missed_goal && is_exercise {
         report.overview.insert(0, Block::Paragraph(scenario.suggestion.clone()));
     }
 
@@ -126,7 +134,8 @@ impl ExpectationCheck<'_> {
 
         for excess in [too_high, too_low] {
             if excess > 0.0 {
-                return (false, format!("missed by {}; {reason}", (self.format)(excess)));
+                let by = if low < high { "by up to" } else { "by" };
+                return (false, format!("missed {by} {}; {reason}", (self.format)(excess)));
             }
         }
         (too_high < 0.0 && too_low < 0.0, reason)

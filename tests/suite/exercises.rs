@@ -70,10 +70,13 @@ fn answers_only_change_the_keys_that_the_task_names() {
 
 #[test]
 fn a_run_begins_with_its_grade_and_shows_the_task_until_it_is_solved() {
-    for (quorum, grade, has_task) in [("quorum=1", "1 of 2", true), ("quorum=4", "2 of 2", false)] {
+    for (quorum, grade, has_task) in [
+        ("quorum=1", "The scenario misses 1 of 2 goals.\n", true),
+        ("quorum=4", "All goals are met.\n", false),
+    ] {
         let text = hbsim(&["run", "6-split-brain", "--set", quorum]).stdout;
-        assert!(text.starts_with(&format!("The scenario meets {grade} goals.\n")), "{text}");
-        assert_eq!(text.contains("topology.quorum."), has_task, "{text}");
+        assert!(text.starts_with(grade), "{text}");
+        assert_eq!(text.contains("topology.quorum,"), has_task, "{text}");
     }
 }
 

@@ -128,9 +128,9 @@ test("a coordinator's lane calls a node dead when the picture does", async ({ pa
 
 test("an exercise is graded while it is edited, and keeps its task", async ({ page }) => {
   await open(page, "#/explore?scenario=6-split-brain");
-  await expect(page.locator(".fresh .remarks .important")).toContainText("below 4; missed by 3.5");
+  await expect(page.locator(".fresh .remarks .important")).toContainText("below 4; missed by up to 3.5");
   await page.getByLabel("The scenario as TOML").getByText("quorum").last().click();
   for (const key of ["End", "Backspace", "4"]) await page.keyboard.press(key);
-  await expect(page.locator(".fresh .answer")).toContainText("meets 2 of 2 goals");
+  await expect(page.locator(".fresh .answer")).toContainText("All goals are met");
   await expect(page.locator(".notes")).toContainText("You may change");
 });

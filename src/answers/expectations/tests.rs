@@ -272,7 +272,7 @@ fn a_missed_goal_says_by_how_much() {
         ("crashes", "above = 7", "not met: crashes above 7; missed by 4;"),
         ("crashes", "below = 4", "met: crashes below 4; the value"),
         // None was seen, so the distance is that of the upper limit, 2.996.
-        ("flaps", "below = 1", "not met: flaps below 1; missed by 1.996;"),
+        ("flaps", "below = 1", "not met: flaps below 1; missed by up to 1.996;"),
     ] {
         let result = check(metric, bound, &runs);
         assert!(result.text.starts_with(text), "{}", result.text);
