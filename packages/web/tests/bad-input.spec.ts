@@ -43,9 +43,9 @@ for (const [hash, message] of [
 test("a link can only give a figure the values of its controls", async ({ page }) => {
   await open(
     page,
-    `#/learn?figure=race&nodes=1000000&set=nodes=1000000&set=cluster.nodes=1000000&set=fault=${HTML}&at=${HTML}`,
+    `#/learn?figure=race&answer=1&nodes=1000000&set=nodes=1000000&set=cluster.nodes=1000000&set=fault=${HTML}&at=${HTML}`,
   );
-  await expect(page.locator(".sentence")).toContainText("handles 200 messages a second");
+  await expect(page.locator(".sentence")).toContainText("a load of 200/s");
 });
 
 test("a long simulation waits for permission", async ({ page }) => {

@@ -18,7 +18,6 @@ import {
 } from "../src/essay/figure";
 import { FIGURES } from "../src/essay/figures";
 import { failedIn } from "../src/essay/figures/clients";
-import { meanTimeout } from "../src/essay/figures/gaps";
 import { detectionTime, isOverloaded, isWorst, ROWS } from "../src/essay/figures/race";
 import { spreadOf } from "../src/essay/figures/topologies";
 import { gapsOf, isTooLong } from "../src/picture/moment";
@@ -103,6 +102,15 @@ function inRace({ runs }: Case, of: string | ((recording: Recording) => number))
   return Object.fromEntries(runs.map(({ title, recording }) => [title, read(recording)]));
 }
 const highest = (values: Record<string, number>) => Object.entries(values).sort(([, one], [, other]) => other - one);
+
+/** The warm-up of phi.toml. */
+const LEARNED_AFTER_S = 120;
+
+/** The mean of the timeouts that a detector chooses once it has learned. */
+function meanTimeout({ heartbeats }: Recording): number {
+  const learned = heartbeats.filter(({ at }) => at >= LEARNED_AFTER_S);
+  return learned.reduce((sum, { at, deadline }) => sum + deadline - at, 0) / learned.length;
+}
 
 const lengthsOfGaps = ({ recording }: Case) => gapsOf(recording).map(({ from, until }) => until - from);
 /** The races in which each machine can read all its messages. */
@@ -362,7 +370,7 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
-      "The first to know is about equally fast everywhere",
+      "The first observer turns green at about the same time everywhere",
       (cases) => {
         for (const one of where(withinCapacity(cases), { fault: "crash" })) {
           for (const time of Object.values(inRace(one, "detection_first_s_mean"))) expectNear(time, 7.5, 0.15);
@@ -412,11 +420,13 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
-      "has the most traffic, and takes longest until all know",
+      "has the most traffic, and is slower, because most nodes must agree",
       (cases) => {
         for (const one of where(cases, { fault: "crash" })) {
           for (const name of ["bytes_per_s", "detection_all_s_mean"])
             expect(highest(inRace(one, name))[0]?.[0]).toBe("gossip");
+          const { gossip = 0, hierarchical = 0 } = inRace(one, "detection_s_mean");
+          expect(gossip).toBeGreaterThan(hierarchical);
         }
       },
     ],

@@ -171,13 +171,17 @@ test("the results of the race appear when they happen", async ({ page }) => {
     await expect(stopwatches).toHaveText([time, time, time, time]);
     await expect(falsePositives).toHaveText(["0", "0", "0", "0"]);
     await expect(race.locator(".finished, .worst")).toHaveCount(0);
-    await expect(race.locator(".sentence")).not.toContainText("declared dead");
+    await expect(race.locator(".sentence")).not.toContainText("false positives");
   }
 
   await race.getByRole("slider", { name: "Time" }).press("End");
   await expect(race.locator(".finished")).toHaveCount(4);
   await expect(falsePositives).toHaveText(["40", "40", "40", "0"]);
-  await expect(race.locator(".sentence")).toContainText("declared dead");
+  await expect(race.locator(".sentence")).toContainText("false positives");
+
+  // Another race begins at its start, although this one was stopped at its end.
+  await race.getByLabel("Crash the busiest first").check();
+  await expect(race.getByRole("button", { name: /^Stop/ })).toBeVisible();
 });
 
 for (const width of [390, 1280]) {

@@ -77,7 +77,7 @@ function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
     const turn = (event: KeyboardEvent) => {
       // A button needs Space itself. A presenter has no Space, so its first press shows the answer.
       const isSpace = event.key === " " && !(event.target as Element).closest("button, summary");
-      if (isSpace || (event.key === "PageDown" && isAsking)) {
+      if ((isSpace && figure.given) || (event.key === "PageDown" && isAsking)) {
         event.preventDefault();
         return toggleAnswer();
       }
@@ -90,8 +90,14 @@ function Slide({ figure, link, change }: LinkProps & { figure: Figure }) {
       event.preventDefault();
       location.hash = address;
     };
+    // After a click with the mouse, Space must not press that button again.
+    const release = ({ detail, target }: MouseEvent) => detail > 0 && (target as Element).closest("button")?.blur();
     addEventListener("keydown", turn);
-    return () => removeEventListener("keydown", turn);
+    addEventListener("click", release);
+    return () => {
+      removeEventListener("keydown", turn);
+      removeEventListener("click", release);
+    };
   });
   const values = useMemo(() => valuesOf(figure, link.set), [figure, link.set]);
   const [previous, next] = [linkTo(-1), linkTo(1)];

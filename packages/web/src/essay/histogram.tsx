@@ -80,7 +80,10 @@ export function Histogram({ recording, time, speed, detection, onDrag }: Props) 
         class={`histogram ${onDrag ? "draggable" : ""}`}
         role="img"
         aria-label={label}
-        onPointerDown={drag}
+        onPointerDown={(event) => {
+          event.currentTarget.setPointerCapture(event.pointerId);
+          drag(event);
+        }}
         onPointerMove={drag}
       >
         {width > 0 && (
@@ -110,7 +113,7 @@ export function Histogram({ recording, time, speed, detection, onDrag }: Props) 
             {formatCount(tooLong.length)}
           </Meter>
           <Meter name="detection time" share={detection / LONGEST_S} colour="--dead">
-            {duration(detection)}
+            {detection.toFixed(1)} s
           </Meter>
         </dl>
       )}

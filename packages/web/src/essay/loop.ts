@@ -15,11 +15,12 @@ export function useLoop(playback: Playback | undefined, isOnScreen: boolean, isA
   const prefersRest = useMedia(REDUCED_MOTION);
   const [wish, setWish] = useState<boolean>();
   const [elapsed, setElapsed] = useState<number>();
-  // Each answer begins anew.
-  if (isAsking && (wish ?? elapsed) !== undefined) {
+  const rewind = () => {
     setWish(undefined);
     setElapsed(undefined);
-  }
+  };
+  // Each answer begins anew.
+  if (isAsking && (wish ?? elapsed) !== undefined) rewind();
 
   const { from = 0, until = 0, speed = 1, still = 0, isOnce = false } = playback ?? {};
   const isWanted = wish ?? !prefersRest;
@@ -39,7 +40,7 @@ export function useLoop(playback: Playback | undefined, isOnScreen: boolean, isA
     isPlaying,
     isOver,
     toggle: () => (isOver ? goTo(from, true) : setWish(!isPlaying)),
-    rewind: () => setElapsed(undefined),
+    rewind,
     playFrom: (time: number) => goTo(time, true),
     stopAt: (time: number) => goTo(time, false),
   };

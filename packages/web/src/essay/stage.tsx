@@ -65,6 +65,7 @@ const hasBacklog = ({ nodes }: Recording) => nodes.some((node) => node.waits);
 function marksOf(shows: Figure["shows"], runs: Run[]): MarkName[] {
   const recordings = runs.map((run) => run.recording);
   const ofCluster = clusterMarks(recordings, !shows.includes("race"));
+  if (shows.includes("race")) return [...ofCluster, "bad result"];
   if (!shows.includes("lanes")) return shows.includes("gaps") ? [] : ofCluster;
   if (recordings.some(hasBacklog)) return ofCluster;
 

@@ -67,8 +67,8 @@ export function FigureView({ figure, values, onChange, seed, isSlide, isAsking =
   const onDragTimeout = timeouts && ((seconds: number) => choose(timeouts, nearestValue(timeouts, seconds)));
 
   // Nobody wants to know the end of a race while it runs.
-  const isOpen = isAsking || (figure.shows.includes("race") && !loop.isOver);
-  const sentence = (isOpen ? figure.given : scene?.sentence) ?? firstSentence;
+  const hidesResult = isAsking || (figure.shows.includes("race") && !loop.isOver);
+  const sentence = (hidesResult ? figure.given : scene?.sentence) ?? firstSentence;
   return (
     <>
       <div

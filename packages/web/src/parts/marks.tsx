@@ -12,6 +12,7 @@ export type MarkName =
       | "silence"
       | "timeout line"
       | "lost"
+      | "bad result"
     )
   | ("crashed" | "paused" | "cut off" | "knows of the crash" | "suspected" | "declared dead" | "false positive");
 

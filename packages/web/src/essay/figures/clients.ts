@@ -21,7 +21,8 @@ export const clients: Figure = {
     const [run, rows] = [await runOf(scenario, ask), await sweepOf(scenario, TIMEOUTS, ask)];
     const chosen = rows.find((row) => row.timeout_s === Number(timeout)) ?? {};
     const [all, wrong] = ["", "_false_positive"].map((cause) => formatRoughly(Math.round(failedIn(chosen, cause))));
-    const sentence = `With ${timeout} s, about ${all} requests fail in two minutes. Restarts after false positives cause ${wrong} of them.`;
+    const [best] = rows.toSorted((one, other) => failedIn(one) - failedIn(other));
+    const sentence = `With ${timeout} s, about ${all} requests fail in two minutes. Restarts after false positives cause ${wrong} of them. The fewest fail with ${best?.timeout_s} s.`;
     const curve = (name: string, cause: string, colour: string) => {
       const points = rows.map((row) => [row.timeout_s, failedIn(row, cause)]);
       return { name, colour, points, band: [], upper_limits: [] };

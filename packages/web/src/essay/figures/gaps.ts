@@ -1,6 +1,6 @@
 // The figures in which a timeout cuts through the distribution of the gaps between heartbeats.
 
-import type { Metrics, Recording } from "../../engine/types";
+import type { Metrics } from "../../engine/types";
 import { counted, formatCount } from "../../parts/words";
 import { gapsOf, isTooLong } from "../../picture/moment";
 import { choice, duration, type Figure, losses, runOf, scenarioFile, seconds, timeouts, withSettings } from "../figure";
@@ -15,7 +15,8 @@ const CRASH = '{kind="crash",nodes="each",at={between=["20s","30s"]}}';
 export const gaps: Figure = {
   name: "gaps",
   question: "How short can the timeout be?",
-  given: "Five healthy nodes send a heartbeat every second. How long will the gaps between them be when they arrive?",
+  given:
+    "Five healthy nodes send a heartbeat every second. Guess the longest gap that the monitor sees in five minutes.",
   scenario: scenarioFile("gaps"),
   shows: ["gaps"],
   controls: [
@@ -35,24 +36,18 @@ export const gaps: Figure = {
     const rows = (await ask<Metrics[]>({ run: { scenario: crashing } })).data;
 
     const all = gapsOf(run.recording);
+    const longest = Math.max(...all.map(({ from, until }) => until - from));
     const sentence =
-      `A timeout of ${timeout} s causes ${counted(all.filter(isTooLong).length, "false positive")} in ${formatCount(all.length)} gaps. ` +
-      `It detects a crash after ${duration(rows[0]?.detected_s_mean)} on average.`;
+      `The longest of ${formatCount(all.length)} gaps is ${duration(longest)}. ` +
+      `A timeout of ${timeout} s causes ${counted(all.filter(isTooLong).length, "false positive")}, ` +
+      `and detects a crash after ${rows[0]?.detected_s_mean?.toFixed(1)} s on average.`;
     const { until } = run.recording;
     return { sentence, runs: [run], rows, playback: { from: 0, until, speed: 35, still: until, isOnce: true } };
   },
 };
 
-/** The detector has learned by then. It is the warm-up of phi.toml, which then measures three hours in all. */
-const LEARNED_AFTER_S = 120;
 /** In a shorter run, a few chance losses would decide what it learns. */
 const SHOWN_S = 300;
-
-/** The mean of the timeouts that a detector chooses once it has learned. */
-export function meanTimeout({ heartbeats }: Recording): number {
-  const learned = heartbeats.filter(({ at }) => at >= LEARNED_AFTER_S);
-  return learned.reduce((sum, { at, deadline }) => sum + deadline - at, 0) / learned.length;
-}
 
 export const phi: Figure = {
   name: "phi",
@@ -66,10 +61,12 @@ export const phi: Figure = {
   ],
   async simulate(scenario, ask) {
     const run = await runOf(withSettings(scenario, ["warmup=0s", `duration=${SHOWN_S}s`]), ask);
+    // The runs of phi.toml measure three hours in all.
     const rows = (await ask<Metrics[]>({ run: { scenario } })).data;
+    const { at = 0, deadline = 0 } = run.recording.heartbeats.at(-1) ?? {};
     const sentence =
-      `The detector learns a timeout of about ${duration(meanTimeout(run.recording))}. ` +
-      `It then causes ${counted(rows[0]?.false_positives ?? 0, "false positive")} in three hours.`;
+      `In the end, its timeout is ${duration(deadline - at)}. ` +
+      `Such a detector causes ${counted(rows[0]?.false_positives ?? 0, "false positive")} in three hours.`;
     return { sentence, runs: [run], rows, playback: { from: 0, until: SHOWN_S, speed: 10, still: SHOWN_S } };
   },
 };

@@ -2,7 +2,7 @@
 
 import { formatByteRate } from "report-charts";
 import type { Ask, ScenarioInput } from "../../engine/types";
-import { counted, formatCount, formatRoughly, listOf } from "../../parts/words";
+import { formatCount, formatRoughly, listOf } from "../../parts/words";
 import { choice, duration, type Figure, type Run, runOf, scenarioFile, slider, withSettings } from "../figure";
 
 const TOPOLOGIES = ["centralized", "pull", "gossip", "hierarchical"];
@@ -83,6 +83,8 @@ const CLEARLY_WORSE = 1.2;
 export function isWorst(row: Row, run: Run, all: Run[]): boolean {
   const [value, values] = [row.of(run, Infinity), all.map((other) => row.of(other, Infinity))];
   if (row === FALSE_POSITIVES) return value > 0;
+  // A monitor that gives up on living nodes has not won by giving up on the dead one, too.
+  if (row === STOPWATCH && isOverloaded(run)) return true;
   return value * CLEARLY_WORSE >= Math.max(...values) && value > CLEARLY_WORSE * Math.min(...values);
 }
 
@@ -104,24 +106,23 @@ function sentenceOf(runs: Run[]): string {
   const overloaded = titles(isOverloaded);
   const failures = [
     blind && `With ${blind}, nobody notices the crash.`,
-    overloaded && `With ${overloaded}, the monitor is overloaded.`,
+    overloaded && `With ${overloaded}, the monitor cannot read all messages.`,
     wrong && `There are false positives with ${wrong}.`,
   ].filter(Boolean);
   if (failures.length > 0) return failures.join(" ");
 
   const result = (title: string) => {
     const run = runs[TOPOLOGIES.indexOf(title)] as Run;
-    const load = Number(run.usual?.busiest_node_messages_per_s?.toPrecision(2));
-    return `needs ${duration(detectionTime(run))}, with ${counted(load, "message")} a second`;
+    const load = formatRoughly(run.usual?.busiest_node_messages_per_s ?? 0);
+    return `needs ${duration(detectionTime(run))}, with a load of ${load}/s`;
   };
-  return `One monitor ${result("centralized")}. Gossip ${result("gossip")} at its busiest node.`;
+  return `None wins every row. One monitor ${result("centralized")}. Gossip ${result("gossip")}.`;
 }
 
 export const race: Figure = {
   name: "race",
   question: "Which topology wins the race?",
-  given:
-    "One node crashes. All four have five data centres and a timeout of 8 s. A machine reads 2,500 messages a second.",
+  given: "One node crashes. All four have five data centres and a timeout of 8 s.",
   scenario: scenarioFile("race"),
   shows: ["race"],
   controls: [

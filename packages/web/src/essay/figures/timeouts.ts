@@ -61,7 +61,7 @@ export const interval: Figure = {
   name: "interval",
   question: "What does fast detection cost?",
   given:
-    "Eight nodes are watched, and three heartbeats may be missing. Guess the detection time, and the messages a second.",
+    "One of eight nodes crashes early, and three missed heartbeats count as death. Guess the detection time, and the messages a second.",
   scenario: scenarioFile("interval"),
   shows: ["cluster"],
   controls: [
@@ -72,10 +72,10 @@ export const interval: Figure = {
     }),
   ],
   simulate: oneRun(
-    { speed: 1.5, still: 5 },
+    { speed: 1.5, still: 19 },
     ({ metrics }) =>
       `The crash is detected after ${duration(metrics.detected_s_mean)}. ` +
-      `On average, the monitor handles ${formatRoughly(metrics.busiest_node_messages_per_s ?? 0)} messages a second.`,
+      `Over the whole run, the monitor handles ${formatRoughly(metrics.busiest_node_messages_per_s ?? 0)} messages a second.`,
   ),
 };
 
@@ -138,8 +138,8 @@ export const pauses: Figure = {
   simulate: oneRun({ speed: 2, still: 40 }, ({ nodes, metrics }) => {
     const lengths = nodes.flatMap((node) => node.states.map(({ from, until }) => until - from));
     return (
-      `There are ${counted(lengths.length, "pause")}, of up to ${duration(Math.max(0, ...lengths))}. ` +
-      `They cause ${falsePositives(metrics)}.`
+      `${counted(lengths.length, "pause")} cause ${falsePositives(metrics)}. ` +
+      `To avoid all, the timeout must outlast the longest, of ${duration(Math.max(0, ...lengths))}.`
     );
   }),
 };

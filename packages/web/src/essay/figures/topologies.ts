@@ -50,7 +50,7 @@ const NODES_IN_HIERARCHY = 240;
 
 export const hierarchy: Figure = {
   name: "hierarchy",
-  question: "What does a hierarchy gain, and what does it cost?",
+  question: "How busy is a hierarchy, and how fast?",
   given:
     "240 nodes send a heartbeat every second, and the timeout is 3 s. Guess the highest load, and the detection time.",
   scenario: scenarioFile("hierarchy"),
