@@ -62,11 +62,14 @@ impl<'a> Trials<'a> {
             0 => self.scenario.watched_nodes().into(),
             stuck => stuck,
         };
+        // Without faults, each restart follows a false positive.
+        let down =
+            outcome.false_downtime_nanos + outcome.restarts.unwrap_or_default().downtime_nanos;
         Ok(Baseline {
             messages_per_s: traffic.sent.iter().sum::<u64>() as f64 / length,
             bytes_per_s: traffic.bytes as f64 / length,
             leaderless: share(outcome.leadership.unwrap_or_default().leaderless_nanos),
-            marked_down: (share(outcome.false_downtime_nanos) / nodes as f64).min(1.0),
+            marked_down: (share(down) / nodes as f64).min(1.0),
         })
     }
 

@@ -63,7 +63,7 @@ const TIME_TOLERANCE: f64 = 0.1;
 const FAR_TOO_LOW: f64 = 3.0;
 
 /// Scenarios whose answers were far off. They have tests of their own.
-const ONCE_FAILED: [u64; 9] = [56, 81, 96, 102, 178, 183, 189, 220, 256];
+const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
 
 #[test]
 #[ignore = "long: run by .ci/all"]
@@ -111,6 +111,13 @@ fn a_lease_keeps_the_promised_rate_with_a_limit_on_verdicts() {
 #[ignore = "long: run by .ci/all"]
 fn leaves_keep_the_promised_detection_with_a_limit_on_verdicts() {
     assert!(!check_promises([220])[0].is_empty());
+}
+
+/// A node that is nearly always being fenced seems to be detected at once.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_loop_of_fencing_does_not_pass_for_fast_detection() {
+    assert!(!check_promises([33])[0].is_empty());
 }
 
 /// In the first, fencing removes nodes for good. In the second, the check cannot see a hang.
