@@ -13,13 +13,13 @@ const RACE = `${pathToFileURL("dist/playground.html")}#/learn?figure=race&answer
 const VIEWPORT = { width: 1200, height: 630 };
 /** The answer of the report, and its main chart. */
 const REPORT_VIEWPORT = { width: 1000, height: 700 };
-/** The answer of a sweep, and its first charts. */
-const SWEEP_VIEWPORT = { width: 1000, height: 800 };
+/** The answer of a sweep, and its first chart. */
+const SWEEP_VIEWPORT = { width: 1000, height: 600 };
 const FRAMES_PER_S = 8;
 /** From a little before the crash until all nodes know of it, in seconds of the animation. */
 const LENGTH_S = 8.5;
 /** By then, half of the gossiping nodes know. */
-const STILL_S = 6;
+const STILL_S = 5.25;
 const [WIDTH, COLOURS] = [860, 64];
 /** A README should load at once. */
 const MAX_BYTES = 1_500_000;
@@ -40,7 +40,7 @@ await page.goto(RACE);
 await page.locator(".fresh canvas").first().waitFor();
 await page.addStyleTag({
   content:
-    ".sample, .tools, .reveal, .meter:nth-child(2) { display: none } .slide .shows-race { --cluster-height: 15rem; padding: 0.6rem 1rem }",
+    ".sample, .tools, .reveal, .legend > :last-child, .meter:nth-child(2) { display: none } .slide .shows-race { --cluster-height: 15rem; padding: 0.6rem 1rem }",
 });
 // From here on, time only passes between two frames. So each run makes the same pictures.
 await page.clock.pauseAt(Date.now() + 60_000);
