@@ -20,6 +20,9 @@ const TOLERANCE: f64 = 0.02;
 /// How far detection times may be beyond the known bounds, in seconds. Messages take 0.1 ms, and
 /// some systems need several.
 const LATENCY: f64 = 0.0011;
+/// A measured mean may differ by this many standard errors, and then by these seconds.
+const STANDARD_ERRORS: f64 = 3.0;
+const SLACK: f64 = 0.05;
 
 /// Who must have detected the crash.
 #[derive(Clone, Copy, Debug)]
@@ -41,9 +44,12 @@ enum Known {
     Mean(f64),
     /// Minimum, mean and maximum in a few runs of an independent model. The maximum is no bound.
     Model(f64, f64, f64),
+    /// The mean of the real software, and its standard error. It is judged like all samples in
+    /// `docs/reference/validation.md`.
+    Measured(f64, f64),
 }
 use Detection::{All, Cluster, First};
-use Known::{Bounds, Mean, Model};
+use Known::{Bounds, Mean, Measured, Model};
 
 /// preset, changed settings, runs, who must have detected the crash, detection time
 type Row = (&'static str, &'static [&'static str], u32, Detection, Known);
@@ -88,7 +94,8 @@ const PLATFORMS: &[Row] = &[
 const GOSSIP: &[Row] = &[
     ("cassandra", &["cluster.nodes=3"], 150, First, Mean(18.5)),
     ("cassandra", &["cluster.nodes=3"], 150, All, Mean(19.0)),
-    ("chitchat", &[], 20, First, Model(4.0, 5.1, 7.0)),
+    // From "chitchat 20 crash" in tests/real-libraries/samples.csv.
+    ("chitchat", &[], 200, First, Measured(5.12, 0.075)),
     ("akka-remote", &[], 40, First, Bounds(10.6, 11.6, 12.6)),
     ("memberlist-lan", &["cluster.nodes=10"], 300, First, Model(5.0, 5.9, 8.3)),
     ("memberlist-wan", &[], 100, First, Model(65.0, 70.0, 90.0)),
@@ -284,6 +291,11 @@ impl Found {
             Mean(mean) => (0.0, mean, f64::INFINITY),
             // The fastest cases may not have been seen.
             Model(min, mean, _) => (0.98 * min, mean, f64::INFINITY),
+            Measured(mean, error) => {
+                let own_error = self.half_width / 1.96;
+                let both = (error * error + own_error * own_error).sqrt();
+                return (self.mean - mean).abs() <= STANDARD_ERRORS * both + SLACK;
+            }
         };
         self.is_within(low, high) && (self.mean - expected).abs() <= TOLERANCE * expected
     }
@@ -325,7 +337,7 @@ fn compare(table: &str, rows: &[Row]) {
         let found = Found::of(&runs, detection);
         let known_cells = match known {
             Bounds(min, mean, max) | Model(min, mean, max) => format!("{min},{mean},{max}"),
-            Mean(mean) => format!(",{mean},"),
+            Mean(mean) | Measured(mean, _) => format!(",{mean},"),
         };
         let Found { min, mean, half_width, max, crashes } = found;
         let line = format!(
