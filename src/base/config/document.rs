@@ -212,7 +212,7 @@ pub(crate) fn parse_path(path: &str) -> Result<Vec<String>, String> {
     Ok(steps)
 }
 
-/// Inserts `value` at the path `steps` and creates missing tables.
+/// Inserts `value` at the path `steps` and creates missing tables. An item 0 creates its list.
 fn insert_at(
     at: &mut Value,
     steps: &[String],
@@ -225,10 +225,14 @@ fn insert_at(
     };
     match &mut at.kind {
         ValueKind::Table(entries) => {
+            let kind = match rest == ["0"] {
+                true => ValueKind::List(Vec::new()),
+                false => ValueKind::Table(BTreeMap::new()),
+            };
             let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
                 key: origin.clone(),
                 position: usize::MAX,
-                value: Value { kind: ValueKind::Table(BTreeMap::new()), origin: origin.clone() },
+                value: Value { kind, origin: origin.clone() },
             });
             insert_at(&mut entry.value, rest, value, origin)
         }

@@ -215,3 +215,9 @@ fn an_error_on_standard_input_has_a_place() {
     assert_eq!(output.code, Some(2));
     assert!(output.stderr.contains("--> standard input:1:17\n"), "{}", output.stderr);
 }
+
+#[test]
+fn set_adds_the_first_item_of_a_list_that_the_scenario_does_not_have() {
+    let output = hbsim_ok(&["run", "first", "--set", "expect.0={metric='crashes',above=0}"]);
+    assert!(output.stdout.starts_with("All goals are met."), "{}", output.stdout);
+}
