@@ -77,8 +77,8 @@ impl SweepCommand {
         let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
         Some(format!(
             "the timeout is too short for the interval in {} of {} (first in cell \
-             {first}{settings}): living nodes will be declared dead between two heartbeats; \
-             --where can leave such cells out",
+             {first}{settings}): living nodes will be declared dead; --where can leave such \
+             cells out",
             cells.len(),
             counted(plan.cells().into(), "cell")
         ))
