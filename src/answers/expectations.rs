@@ -34,10 +34,7 @@ pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summ
     report.answer.insert_str(0, &grade);
     report.missed_goal = missed > 0;
 
-    // An exercise has its task in `try`. Beside a `notice`, that text quotes results instead, which
-    // a change would make false.
-    let is_exercise = scenario.notice.is_empty() && !scenario.suggestion.is_empty();
-    if report.missed_goal && is_exercise {
+    if report.missed_goal && scenario.is_exercise() {
         report.overview.insert(0, Block::Paragraph(scenario.suggestion.clone()));
     }
 

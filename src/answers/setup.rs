@@ -231,8 +231,11 @@ pub(super) fn range_text([low, high]: [String; 2]) -> String {
 
 /// What the author of the scenario says about it. After a change it may be wrong, and is left out.
 pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
-    let notes =
-        [("", &scenario.about), ("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)];
+    let mut notes = vec![("", &scenario.about)];
+    // A task stands beside the grade.
+    if !scenario.is_exercise() {
+        notes.extend([("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)]);
+    }
     let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !is_changed);
     Section::new(
         "About this scenario",

@@ -162,6 +162,12 @@ crate::table! {
 }
 
 impl Scenario {
+    /// Whether `try` is a task, which the goals grade. Beside a `notice`, that text quotes results
+    /// instead, which a change would make false.
+    pub(crate) fn is_exercise(&self) -> bool {
+        !self.expectations.is_empty() && self.notice.is_empty() && !self.suggestion.is_empty()
+    }
+
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
     pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
         let diagnostics = Diagnostics::default();

@@ -81,6 +81,12 @@ fn a_run_begins_with_its_grade_and_shows_the_task_until_it_is_solved() {
 }
 
 #[test]
+fn the_full_report_has_the_task_once() {
+    let text = hbsim(&["run", "6-split-brain", "--all"]).stdout;
+    assert_eq!(text.matches("topology.quorum,").count(), 1, "{text}");
+}
+
+#[test]
 #[ignore = "long: run by .ci/all"]
 fn with_ten_seeds_only_the_solution_passes_and_each_answer_takes_at_most_five_seconds() {
     for Exercise { name, solution, tempting, .. } in exercises() {
