@@ -139,14 +139,18 @@ impl TuneCommand {
         review: &Review,
         control: &RunControl,
     ) -> Result<Vec<OtherTimeout>, Error> {
-        let goal = self.goals.detection_or_default();
+        let mut steps = UnstoredSteps(control);
+        let mut reviewer = Reviewer::new(&self.settings, self.goals, &mut steps);
         let mut others = Vec::new();
         for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
+            // A cluster that does not work can seem fast, and safe from further harm.
+            if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
+                continue;
+            }
+            let detection = reviewer.detection(&setting, Effort::ROUGH, NodeFault::DeadMachine)?;
+
             let scenario = self.settings.with(&setting.assignments)?;
             let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
-            let detection =
-                trials.detection(NodeFault::DeadMachine, goal.detected_by, goal.statistic, &[])?;
-
             let mut survived = Vec::new();
             for fault in OtherTimeout::FAULTS {
                 survived.push(trials.longest_survived(fault, 0.0..f64::INFINITY)?);
@@ -171,6 +175,19 @@ impl Steps for NumberedSteps<'_> {
     ) -> Result<T, Error> {
         self.count += 1;
         self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, simulate)
+    }
+}
+
+/// For charts. A report can add them to finished results, which are only read.
+struct UnstoredSteps<'a>(&'a RunControl);
+
+impl Steps for UnstoredSteps<'_> {
+    fn step<T: Serialize + DeserializeOwned>(
+        &mut self,
+        _: &Scenario,
+        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        simulate(self.0)
     }
 }
 

@@ -175,7 +175,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         })
     }
 
-    pub(super) fn breakdown(
+    pub(crate) fn breakdown(
         &mut self,
         setting: &Setting,
         effort: Effort,
@@ -240,7 +240,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         self.cell(setting, Effort::FULL, Cell::Baseline, |trials| trials.baseline())
     }
 
-    fn detection(
+    pub(crate) fn detection(
         &mut self,
         setting: &Setting,
         effort: Effort,

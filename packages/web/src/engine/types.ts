@@ -224,6 +224,8 @@ export interface Setting {
   /** It is missing unless conditions, logs or a goal ask for it. */
   false_positives: Bounds | null;
   misses: string[];
+  /** Why the cluster does not work with it, such as a restart loop. */
+  problem: string | null;
 }
 
 export interface Tuning {

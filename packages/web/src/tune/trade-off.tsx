@@ -69,7 +69,10 @@ export function TradeOff({ tuning, others, link }: Props) {
   const points = [
     point(tuning.current, "now"),
     ...Object.entries(named).flatMap(([name, setting]) => (setting?.set.length ? [point(setting, name)] : [])),
-    ...others.flatMap((other) => (other ? [point(other.setting, `other values of ${other.key}`, other.value)] : [])),
+    // A cluster that does not work can seem fast.
+    ...others.flatMap((other) =>
+      other && !other.setting.problem ? [point(other.setting, `other values of ${other.key}`, other.value)] : [],
+    ),
   ];
   const isComplete = !others.includes(undefined);
   const [x, y] = [link.detect, link["false-positives"]].map((goal) => Number(goal) || undefined);
