@@ -145,8 +145,9 @@ for (const values of ["set=nodes=10", "set=nodes=500&set=fault=busiest&seed=7", 
       const [run] = JSON.parse(shell(`${command} --format json`));
       const facts = await page.locator(".racer").nth(index).locator("dd").allTextContents();
       const [detection, wrong, busiest] = facts.map((text) => Number.parseFloat(text.replaceAll(",", "")) || 0);
-      // The busiest node of gossip is a second crash, which the stopwatch does not measure.
-      if (run.crashes === 1) expect(detection, command).toBeCloseTo(run.detection_s_mean ?? 0, 1);
+      // The busiest node of gossip is a second crash. The stopwatch only measures one of the two.
+      const [mean, longer] = [run.detection_s_mean ?? 0, run.detection_s_max ?? 0];
+      expect([longer, 2 * mean - longer], command).toContainEqual(expect.closeTo(detection ?? Number.NaN, 1));
       expect([Number(facts[0] === "never"), wrong], command).toEqual([run.undetected, run.false_positives]);
 
       const [usual] = JSON.parse(shell(`${command.replace(/--set 'faults.*?'/, "")} --format json`));
