@@ -134,3 +134,10 @@ test("an exercise is graded while it is edited, and keeps its task", async ({ pa
   await expect(page.locator(".fresh .answer")).toContainText("All goals are met");
   await expect(page.locator(".notes")).toContainText("You may change");
 });
+
+test("an exercise only has sliders for the keys of its task", async ({ page }) => {
+  await open(page, "#/explore?scenario=6-split-brain");
+  await expect(page.locator(".notes")).toContainText("You may change detector.timeout");
+  await expect(page.getByRole("slider", { name: "timeout" })).toBeVisible();
+  await expect(page.getByRole("slider", { name: /interval|packet loss/ })).toHaveCount(0);
+});
