@@ -58,7 +58,7 @@ impl Scenario {
         let mut warnings = Vec::new();
         let interval = self.heartbeat_timing().interval;
         if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
-            let when = match self.topology_properties().relays_heartbeats {
+            let when = match self.topology_model().cost.tables > 0.0 {
                 true => "before their heartbeats have spread",
                 false => "between two heartbeats",
             };

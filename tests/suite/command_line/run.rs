@@ -224,9 +224,11 @@ fn set_adds_the_first_item_of_a_list_that_the_scenario_does_not_have() {
 
 #[test]
 fn the_warning_about_a_short_timeout_has_the_reason_of_its_topology() {
-    for (scenario, reason) in
-        [("first", "between two heartbeats"), ("gossip", "before their heartbeats have spread")]
-    {
+    for (scenario, reason) in [
+        ("first", "between two heartbeats"),
+        ("gossip", "before their heartbeats have spread"),
+        ("kubernetes-leader-election", "between two heartbeats"),
+    ] {
         let detector = "detector={kind='timeout',timeout='900ms'}";
         let output = hbsim_ok(&["check", scenario, "--set", detector]);
         assert!(output.stderr.contains(reason), "{}", output.stderr);
