@@ -31,22 +31,27 @@ fn theory_agrees_in_regions() {
     for_each_scenario(0..90, generate, |one| agreeing_claims([one.text()]));
 }
 
+/// Many of these scenarios lose packets, so they need only half as many claims as in [`check`].
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn theory_agrees_with_messages_of_other_sizes() {
     let generate = |seed| add_crashes(&Generated::new(seed).with_sizes(), seed);
-    for_each_scenario(0..90, generate, |one| agreeing_claims([one.text()]));
+    let decided = claims_per_scenario(0..90, generate);
+    assert!(decided >= 0.3, "only {decided} claims per scenario were decided");
 }
 
 /// Refusing is no way to agree. So the formulas must decide more than one claim for each plain
 /// scenario, and some for the others.
 fn check(seeds: Range<u64>) {
-    let [plain, any] = [plain, with_crashes].map(|generate| {
-        let agreeing =
-            for_each_scenario(seeds.clone(), generate, |one| agreeing_claims([one.text()]));
-        agreeing.iter().sum::<usize>() as f64 / agreeing.len() as f64
-    });
+    let plain = claims_per_scenario(seeds.clone(), plain);
+    let any = claims_per_scenario(seeds, with_crashes);
     assert!(plain > 1.0 && any >= 0.6, "only {plain} and {any} claims per scenario were decided");
+}
+
+/// Fails if a claim disagrees.
+fn claims_per_scenario(seeds: Range<u64>, generate: fn(u64) -> Generated) -> f64 {
+    let agreeing = for_each_scenario(seeds, generate, |one| agreeing_claims([one.text()]));
+    agreeing.iter().sum::<usize>() as f64 / agreeing.len() as f64
 }
 
 fn plain(seed: u64) -> Generated {
