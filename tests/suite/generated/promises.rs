@@ -73,6 +73,13 @@ fn plain_runs_keep_the_promises_of_tune() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
+fn plain_runs_keep_the_promises_with_messages_of_other_sizes() {
+    let generate = |seed| Generated::for_tuning(seed).with_sizes();
+    assert_most_are_kept(&for_each_scenario(0..12, generate, try_promises));
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
 fn swim_keeps_the_promises_with_a_long_outage() {
     assert!(!check_promises([56])[0].is_empty());
 }
