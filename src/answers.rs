@@ -49,7 +49,7 @@ pub(crate) use problem::TOO_LARGE;
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use run::files::RunFiles;
-pub(crate) use setup::few_runs_remark;
+pub(crate) use setup::{few_runs_remark, message_size_text};
 pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;

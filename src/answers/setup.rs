@@ -2,7 +2,9 @@
 //! true after `--set`.
 
 use crate::answers::formats::{Block, Remark, Section};
-use crate::base::units::numbers::{counted, format_number, format_seconds, short_duration};
+use crate::base::units::numbers::{
+    counted, format_bytes, format_number, format_seconds, percent, short_duration,
+};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::CheckSchedule;
@@ -213,6 +215,16 @@ pub(super) fn conditions_text(scenario: &Scenario) -> String {
         }
         (None, false) => format!("with {}, without packet loss", list_text(&parts)),
     }
+}
+
+/// `None` if a message is one packet. Otherwise far more messages can be lost than `loss` suggests.
+pub(crate) fn message_size_text(scenario: &Scenario) -> Option<String> {
+    let (bytes, packets @ 2..) = scenario.message_size() else { return None };
+    let size = format!("{}, in {packets} packets", format_bytes(bytes as f64));
+    Some(match scenario.message_delivery().mean_loss() {
+        0.0 => size,
+        share => format!("{size}, so UDP loses {} of these messages", percent(share)),
+    })
 }
 
 /// `a`, `a and b`, `a, b and c`.

@@ -4,7 +4,7 @@ use super::{ScenarioInput, Session};
 use crate::analysis::repeatability::check_repeatable;
 use crate::analysis::runner::Plan;
 use crate::answers::formats::{Block, DataTable, Report, ReportTable};
-use crate::answers::{TOO_LARGE, predicted_detection};
+use crate::answers::{TOO_LARGE, message_size_text, predicted_detection};
 use crate::base::error::Error;
 use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
 use crate::engine::protocol::cluster::Cluster;
@@ -68,9 +68,8 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     } else {
         lines.extend(costs);
     }
-    if let (bytes, packets @ 2..) = scenario.message_size() {
-        let size = format_bytes(bytes as f64);
-        lines.push(("size of a message", format!("{size}, in {packets} packets")));
+    if let Some(text) = message_size_text(&scenario) {
+        lines.push(("message size", text));
     }
     if scenario.topology_properties().follows_sample {
         lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));

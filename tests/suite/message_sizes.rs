@@ -134,6 +134,26 @@ fn a_counter_that_grows_with_each_message_is_higher_after_a_restart() {
 }
 
 #[test]
+fn the_answer_says_how_many_large_messages_are_lost() {
+    for (options, expected) in [
+        ("entry_bytes=100", Some("7.1 KB, in 5 packets")),
+        ("entry_bytes=100 --set loss=0.01 --set transport=tcp", Some("7.1 KB, in 5 packets")),
+        (
+            "entry_bytes=100 --set loss=0.01",
+            Some("7.1 KB, in 5 packets, so UDP loses 4.9 % of these messages"),
+        ),
+        ("entry_bytes=8 --set loss=0.01", None),
+    ] {
+        for command in ["run", "check"] {
+            let text = hbsim(GOSSIP, &format!("{command} - --set {options}")).stdout;
+
+            let size = text.lines().find_map(|line| line.strip_prefix("message size"));
+            assert_eq!(size.map(str::trim), expected, "{text}");
+        }
+    }
+}
+
+#[test]
 fn another_topology_does_not_inherit_the_size_of_an_entry() {
     let shown = hbsim(GOSSIP, "show - --resolved --set topology=swim").stdout;
     assert!(shown.contains("entry_bytes = 12\n"), "{shown}");

@@ -4,7 +4,7 @@ use super::RunReport;
 use crate::analysis::theory::{PredictedValue, Prediction};
 use crate::answers::charts::{format_estimate, upper_bound, with_margin};
 use crate::answers::long_term::rate_fact;
-use crate::answers::setup::conditions_text;
+use crate::answers::setup::{conditions_text, message_size_text};
 use crate::base::units::numbers::{
     byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
     short_number,
@@ -94,6 +94,7 @@ impl RunReport<'_> {
                 }),
             ),
             ("cost", self.cost_fact()),
+            ("message size", message_size_text(scenario)),
             ("between regions", self.regions_fact()),
             (
                 "simulated",
