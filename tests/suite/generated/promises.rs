@@ -300,20 +300,14 @@ impl Recommendation {
     fn try_survival(&self, (name, fault): (&str, &str)) -> Option<Promise> {
         let promised =
             Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
-        let harmful_share = |length| self.worst_share(fault, length, TRIALS, any_harm);
-        let share = harmful_share(promised);
+        let share = self.worst_share(fault, promised, TRIALS, any_harm);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
-        assert!(
-            share <= HARMLESS_SHARE
-                || harmful_share((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE,
-            "{what}"
-        );
-        assert!(
-            share <= HARMLESS_SHARE
-                || self.worst_share(fault, promised, TRIALS_FOR_RARE_HARM, any_harm)
-                    <= HARMLESS_BY_CHANCE,
-            "beyond chance: {what}"
-        );
+        if share > HARMLESS_SHARE {
+            // So few trials exceed a harmless share by chance. More must show how bad it is.
+            let share_of = |length| self.worst_share(fault, length, TRIALS_FOR_RARE_HARM, any_harm);
+            assert!(share_of((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE, "{what}");
+            assert!(share_of(promised) <= HARMLESS_BY_CHANCE, "beyond chance: {what}");
+        }
 
         // Mostly a few trials show the harm. A stall may only have been assumed to matter.
         let is_tight = (self.json[name].is_number() && name != STALL.0).then(|| {
