@@ -281,6 +281,21 @@ fn gossip_that_misses_a_node_by_chance_counts_over_tcp_too() {
     }
 }
 
+/// Each false positive begins a restart loop. So a very long run has three, whatever their rate is.
+#[test]
+fn a_cluster_that_loses_its_nodes_for_good_does_not_seem_safer() {
+    const THREE_LOSSES: f64 = 0.95 * 0.05 * 0.05 * 0.05;
+    for seed in 1..=4 {
+        let rate = sample(&format!(
+            "seed = {seed}\ncluster.nodes = 3\ntopology.kind = 'centralized'\n{TIMEOUT}\n\
+             network.loss = 0.05\n\
+             actions.restart = {{ after = '0s', takes = '10s', again_after = '8s' }}"
+        ))
+        .times(1.0 / (3.0 * THREE_LOSSES));
+        assert!((0.85..1.15).contains(&rate.value), "seed {seed}: {rate:?} times the true rate");
+    }
+}
+
 /// Every 10 minutes, 8 nodes pause for longer than the timeout. The time between faults has false
 /// positives, too.
 #[test]

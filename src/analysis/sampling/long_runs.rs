@@ -16,6 +16,9 @@ use crate::model::faults::{FaultConfig, position_of_fault};
 
 /// No run is longer than this many reaction times, so that its faults fit into memory.
 const LONGEST_RUN: f64 = 2000.0;
+/// About this share of the runs should have a false positive. A cluster that loses its nodes for
+/// good would seem the safer the longer it runs. With three nodes, this keeps the error below 5 %.
+const HARMED_SHARE: f64 = 0.25;
 /// Without a coincidence in 30 days, the runs end.
 const LONGEST_SEARCH: f64 = 30.0 * 86_400.0;
 
@@ -56,12 +59,13 @@ impl Trials<'_> {
             let outcome = self.simulate(&run)?.outcome;
             runs.push((outcome.false_positives, whole_periods));
 
-            // A cluster that loses its nodes for good would seem the safer the longer it runs.
-            if outcome.false_positives == 0 {
-                length = (2.0 * length).min(LONGEST_RUN * self.reaction);
-            }
-
             let rate = statistics::rate(&runs).expect("runs take time");
+            length = match runs.iter().filter(|(count, _)| *count > 0).count() {
+                0 => 2.0 * length,
+                harmed => HARMED_SHARE * rate.exposure / harmed as f64,
+            };
+            length = length.clamp(self.longest_fault(), LONGEST_RUN * self.reaction);
+
             let per_s =
                 Bounds { low: rate.interval.low, value: rate.value, high: rate.interval.high };
             let effort = (self.heartbeats - before) / self.effort.heartbeats;
