@@ -120,6 +120,15 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "20 s: met 50 s",
     ),
+    // After the first push-pull, plain runs need 34 s. Before it, they need 28 s.
+    (
+        "",
+        "tune memberlist-wan --nodes 5 --set gossip_wan.probe_interval=3s --set \
+         gossip_wan.suspicion_mult=5 --set gossip_wan.retransmit_mult=3 --set \
+         conditions={name='calm'} --detect 31s",
+        0,
+        "Use gossip_wan.",
+    ),
     ("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated"),
     ("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk"),
     ("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check"),

@@ -18,8 +18,8 @@ const WARMUP_HEARTBEATS: f64 = 10.0;
 /// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
 /// after this many times the time that refills it.
 const REFILLS_IN_WARMUP: f64 = 4.0;
-/// Experiments do not wait longer for that, because a burst can take hours to refill.
-const MOST_HEARTBEATS_FOR_REFILLS: f64 = 200.0;
+/// Experiments do not wait longer for that, nor for a slow timer. Either can take hours.
+const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
 /// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
 /// by a tenth or more, the pattern repeats within this many cycles.
 const CYCLES_WITH_DRIFT: f64 = 10.0;
@@ -81,7 +81,9 @@ impl Scenario {
         };
         let limit = policy.and_then(|policy| policy.limit?.steady_rate);
         let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
-        let settling = (REFILLS_IN_WARMUP * refill).min(MOST_HEARTBEATS_FOR_REFILLS * gap);
+        let settling = (REFILLS_IN_WARMUP * refill)
+            .max(topology.warmup.seconds())
+            .min(MOST_HEARTBEATS_TO_SETTLE * gap);
         let warmup = learning.max(settling).max(WARMUP_HEARTBEATS * gap);
 
         let restart =

@@ -40,6 +40,8 @@ pub(crate) struct TopologyModel {
     pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
     pub next_heartbeat_waits_for: WaitsFor,
+    /// How long it takes until the slowest timer that affects verdicts has begun.
+    pub warmup: Span,
     /// How the messages arise.
     pub traffic: Option<TrafficPattern>,
     /// How a crash is detected.
@@ -65,6 +67,7 @@ impl TopologyModel {
             retry_interval: None,
             announced_interval: None,
             next_heartbeat_waits_for: WaitsFor::Unknown,
+            warmup: Span::ZERO,
             traffic: None,
             detection: DetectionModel::Unknown(UNKNOWN),
             no_false_positive_formula: UNKNOWN,

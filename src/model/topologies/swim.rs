@@ -383,7 +383,11 @@ impl Predictable for Swim {
         let cost = self.cost(cluster);
         let timing::SuspicionTimeoutRange { min, max, .. } =
             self.suspicion_timeout(cluster.members);
+        // A push-pull changes who confirms a suspicion. That delays some verdicts, unless there
+        // are members to spare.
+        let is_small = cluster.members <= timing::SMALL;
         TopologyModel {
+            warmup: if is_small { self.push_pull_interval } else { Span::ZERO },
             // An ack counts until the probe ends after one interval.
             probe_timeout: Some(self.heartbeat_schedule.interval),
             traffic: Some(TrafficPattern {

@@ -61,10 +61,12 @@ pub(super) fn retransmit_limit(mult: u32, members: u32) -> u32 {
     mult.saturating_mul(members.max(1).ilog10() + 1)
 }
 
-/// The push-pull interval of a cluster of this size. Above 32 members, it grows by `interval` with
+/// Up to this many members, memberlist does not lengthen the push-pull interval.
+pub(super) const SMALL: u32 = 32;
+
+/// The push-pull interval of a cluster of this size. Above [`SMALL`], it grows by `interval` with
 /// each doubling.
 pub(super) fn push_pull_scaled(interval: Span, members: u32) -> Span {
-    const SMALL: u32 = 32;
     let doublings = if members <= SMALL { 0 } else { ((members - 1) / SMALL).ilog2() + 1 };
     interval.times(u64::from(doublings) + 1)
 }
