@@ -223,7 +223,9 @@ pub(crate) fn message_size_text(scenario: &Scenario) -> Option<String> {
     let size = format!("{}, in {packets} packets", format_bytes(bytes as f64));
     Some(match scenario.message_delivery().mean_loss() {
         0.0 => size,
-        share => format!("{size}, so UDP loses {} of these messages", percent(share)),
+        share => {
+            format!("{size}, so UDP loses {} of these messages on an ordinary link", percent(share))
+        }
     })
 }
 

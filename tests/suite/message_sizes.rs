@@ -140,13 +140,14 @@ fn the_answer_says_how_many_large_messages_are_lost() {
         ("entry_bytes=100 --set loss=0.01 --set transport=tcp", Some("7.1 KB, in 5 packets")),
         (
             "entry_bytes=100 --set loss=0.01",
-            Some("7.1 KB, in 5 packets, so UDP loses 4.9 % of these messages"),
+            Some("7.1 KB, in 5 packets, so UDP loses 4.9 % of these messages on an ordinary link"),
         ),
         ("entry_bytes=8 --set loss=0.01", None),
     ] {
         for command in ["run", "check"] {
             let text = hbsim(GOSSIP, &format!("{command} - --set {options}")).stdout;
 
+            let text = text.replace(&format!("\n{:18}", ""), " ");
             let size = text.lines().find_map(|line| line.strip_prefix("message size"));
             assert_eq!(size.map(str::trim), expected, "{text}");
         }
