@@ -17,7 +17,8 @@ use crate::model::faults::{FaultConfig, position_of_fault};
 /// No run is longer than this many reaction times, so that its faults fit into memory.
 const LONGEST_RUN: f64 = 2000.0;
 /// About this share of the runs should have a false positive. A cluster that loses its nodes for
-/// good would seem the safer the longer it runs. With three nodes, this keeps the error below 5 %.
+/// good would seem the safer the longer it runs. Runs of this length cost three nodes about 4 % of
+/// their time.
 const HARMED_SHARE: f64 = 0.25;
 /// Without a coincidence in 30 days, the runs end.
 const LONGEST_SEARCH: f64 = 30.0 * 86_400.0;

@@ -40,7 +40,7 @@ pub(crate) struct TopologyModel {
     pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
     pub next_heartbeat_waits_for: WaitsFor,
-    /// How long it takes until the slowest timer that affects verdicts has begun.
+    /// How long it takes until all timers that affect verdicts are due as in the long term.
     pub warmup: Span,
     /// How the messages arise.
     pub traffic: Option<TrafficPattern>,
