@@ -203,6 +203,22 @@ fn sampled_rates_have_the_values_that_are_derived_by_hand() {
     }
 }
 
+/// Such an outage comes once in 3500 years, but then all nodes are declared dead.
+#[test]
+fn a_very_rare_fault_counts_with_all_the_nodes_that_it_harms() {
+    const NODES: f64 = 200.0;
+    // An outage of 9 + x seconds contains ten heartbeats with a probability of x.
+    let share = libm::exp(-9.0) - libm::exp(-10.0);
+    let found = sample(&format!(
+        "cluster.nodes = {NODES}\ntopology.kind = 'centralized'\n\
+         detector = {{ kind = 'timeout', timeout = '10500ms' }}\n\
+         [[faults]]\nkind = 'partition'\nisolate = 'switch'\nmtbf = '100d'\n\
+         for = {{ kind = 'exponential', mean = '1s' }}"
+    ))
+    .times(100.0 * 86_400.0 / (NODES * share));
+    assert!((found.value - 1.0).abs() < 0.15, "{found:?} times the true rate");
+}
+
 /// No plain run could count these.
 #[test]
 #[ignore = "long: run by .ci/all"]

@@ -128,6 +128,9 @@ impl Trials<'_> {
         let mut larger_than = if infrequent < 1.0 { fault.size_at(infrequent) } else { 0.0 };
         let mut tail = fault.tail_of(larger_than);
 
+        // A single occurrence can cause a false positive for every member.
+        let too_rare = NEGLIGIBLE / f64::from(self.scenario.cluster().members);
+
         let mut ladder = Ladder { fault, rungs: Vec::new() };
         while tail > 0.0 {
             let fault = &ladder.fault;
@@ -139,7 +142,7 @@ impl Trials<'_> {
                 >= self.longest_simulated().min((1.0 - MINOR_SHARE) * fault.size_at(0.0))
                 || next_tail >= tail;
             let so_far: f64 = ladder.parts(0).map(|part| part.value()).sum();
-            let is_last = are_alike || fault.rate() * tail < NEGLIGIBLE.max(MINOR_SHARE * so_far);
+            let is_last = are_alike || fault.rate() * tail < too_rare.max(MINOR_SHARE * so_far);
 
             let mut rung = Rung {
                 larger_than,
