@@ -16,10 +16,9 @@ use crate::model::faults::{FaultConfig, position_of_fault};
 
 /// No run is longer than this many reaction times, so that its faults fit into memory.
 const LONGEST_RUN: f64 = 2000.0;
-/// About this share of the runs should have a false positive. A cluster that loses its nodes for
-/// good would seem the safer the longer it runs. Runs of this length cost three nodes about 4 % of
-/// their time.
-const HARMED_SHARE: f64 = 0.25;
+/// Runs get shorter if restarts take more than this share of the members' time. It is well within
+/// the interval of a rate.
+const MOST_IN_RESTARTS: f64 = 0.05;
 /// Without a coincidence in 30 days, the runs end.
 const LONGEST_SEARCH: f64 = 30.0 * 86_400.0;
 
@@ -49,6 +48,7 @@ impl Trials<'_> {
             if has_frequent { MOST_EFFORT * FREQUENT * self.reaction } else { 0.0 };
 
         let (before, mut length, mut runs) = (self.heartbeats, self.longest_fault(), Vec::new());
+        let (members, mut restarting) = (f64::from(self.scenario.cluster().members), 0.0);
         loop {
             let whole_periods = (length / period).ceil() * period;
             let mut run = self.next_run(whole_periods, &faults);
@@ -59,13 +59,16 @@ impl Trials<'_> {
             }
             let outcome = self.simulate(&run)?.outcome;
             runs.push((outcome.false_positives, whole_periods));
-
             let rate = statistics::rate(&runs).expect("runs take time");
-            length = match runs.iter().filter(|(count, _)| *count > 0).count() {
-                0 => 2.0 * length,
-                harmed => HARMED_SHARE * rate.exposure / harmed as f64,
-            };
-            length = length.clamp(self.longest_fault(), LONGEST_RUN * self.reaction);
+
+            // Long runs show trouble that builds up. But a cluster that loses its nodes for good
+            // would seem the safer the longer it runs.
+            restarting += outcome.restarts.map_or(0.0, |all| all.downtime_nanos as f64 / 1e9);
+            if restarting > MOST_IN_RESTARTS * members * rate.exposure {
+                length = (length / 2.0).max(self.longest_fault());
+            } else if outcome.false_positives == 0 {
+                length = (2.0 * length).min(LONGEST_RUN * self.reaction);
+            }
 
             let per_s =
                 Bounds { low: rate.interval.low, value: rate.value, high: rate.interval.high };

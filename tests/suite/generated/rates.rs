@@ -33,6 +33,13 @@ fn sampled_rates_agree_with_longer_runs_in_many_more_scenarios() {
     }
 }
 
+/// The first cluster ends in restart loops. In the second, false positives build up over minutes.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn runs_for_coincidences_are_neither_too_long_nor_too_short() {
+    compare_rates([225, 275], 2e6);
+}
+
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn sampled_rates_agree_with_messages_of_other_sizes() {
