@@ -383,9 +383,9 @@ impl Predictable for Swim {
         let cost = self.cost(cluster);
         let timing::SuspicionTimeoutRange { min, max, .. } =
             self.suspicion_timeout(cluster.members);
-        // Push-pulls delay some verdicts where few members can confirm a suspicion. After one
-        // interval, the next ones are due as in the long term. A cluster that lengthens the
-        // interval has members to spare, and its experiments would take many times as long.
+        // Push-pulls delay some verdicts where nearly all members must confirm a suspicion. After
+        // one interval, the next ones are due as in the long term. A large cluster rarely needs so
+        // many confirmations, and its experiments would take many times as long.
         let is_small = cluster.members <= timing::SMALL;
         TopologyModel {
             warmup: if is_small { self.push_pull_interval } else { Span::ZERO },
