@@ -31,7 +31,7 @@ const LONGEST_RESTART: f64 = 600.0;
 pub(crate) struct TimeScale {
     /// The mean time from a heartbeat that arrives to the next one.
     pub gap: f64,
-    /// The time after which the phases of heartbeats and of periodic checks have all occurred.
+    /// The time after which the phases of heartbeats, checks and slow timers have all occurred.
     pub cycle: f64,
     /// The timeout as people state it. A detector that learns has its shortest one.
     pub timeout: f64,
@@ -81,19 +81,19 @@ impl Scenario {
         };
         let limit = policy.and_then(|policy| policy.limit?.steady_rate);
         let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
-        let settling = (REFILLS_IN_WARMUP * refill)
-            .max(topology.warmup.seconds())
-            .min(MOST_HEARTBEATS_TO_SETTLE * gap);
-        let warmup = learning.max(settling).max(WARMUP_HEARTBEATS * gap);
+        let [refills, slow_timer] = [REFILLS_IN_WARMUP * refill, topology.slow_timer.seconds()]
+            .map(|wait| wait.min(MOST_HEARTBEATS_TO_SETTLE * gap));
+        let warmup = learning.max(refills).max(slow_timer).max(WARMUP_HEARTBEATS * gap);
 
         let restart =
             self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
         let restart =
             (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
         let has_drift = self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
+        let cycles = if has_drift { CYCLES_WITH_DRIFT } else { 1.0 };
         TimeScale {
             gap,
-            cycle: gap.max(check) * if has_drift { CYCLES_WITH_DRIFT } else { 1.0 },
+            cycle: (cycles * gap.max(check)).max(slow_timer),
             timeout,
             longest_timeout,
             recovery,

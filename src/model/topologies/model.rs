@@ -40,8 +40,8 @@ pub(crate) struct TopologyModel {
     pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
     pub next_heartbeat_waits_for: WaitsFor,
-    /// How long it takes until all timers that affect verdicts are due as in the long term.
-    pub warmup: Span,
+    /// The period of a timer that affects verdicts, besides those of heartbeats and checks.
+    pub slow_timer: Span,
     /// How the messages arise.
     pub traffic: Option<TrafficPattern>,
     /// How a crash is detected.
@@ -67,7 +67,7 @@ impl TopologyModel {
             retry_interval: None,
             announced_interval: None,
             next_heartbeat_waits_for: WaitsFor::Unknown,
-            warmup: Span::ZERO,
+            slow_timer: Span::ZERO,
             traffic: None,
             detection: DetectionModel::Unknown(UNKNOWN),
             no_false_positive_formula: UNKNOWN,

@@ -62,7 +62,7 @@ pub(super) fn retransmit_limit(mult: u32, members: u32) -> u32 {
 }
 
 /// Up to this many members, memberlist does not lengthen the push-pull interval.
-pub(super) const SMALL: u32 = 32;
+const SMALL: u32 = 32;
 
 /// The push-pull interval of a cluster of this size. Above [`SMALL`], it grows by `interval` with
 /// each doubling.
