@@ -129,6 +129,16 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "Use gossip_wan.",
     ),
+    // Plain runs need 243 s. Trials took 227 s before the first push-pull, and 260 s with four
+    // crashes at once. The answer must be between 240 s and 249 s.
+    (
+        "",
+        "tune memberlist-wan --nodes 40 --set gossip_wan.probe_interval=3s --set \
+         gossip_wan.suspicion_mult=38 --set gossip_wan.retransmit_mult=3 --set \
+         conditions={name='calm'}",
+        0,
+        "killed 24",
+    ),
     ("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated"),
     ("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk"),
     ("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check"),

@@ -32,7 +32,7 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
                 Decision::by_report(&observer, max_wait).claims(&observer)
             })
         }
-        DetectionModel::Probes { others, round_robin, suspicion_timeout } => {
+        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
             swim::detection_claims(
                 scenario,
                 ProbedMembers { count: others, round_robin },

@@ -15,6 +15,7 @@ impl Scenario {
             DetectionModel::Observers { observers, quorum, .. } => {
                 cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
             }
+            DetectionModel::Probes { others, confirmations, .. } => confirmations > others / 2,
             _ => false,
         };
         if needs_each_peer || self.limits_verdicts() || self.load().is_some() {

@@ -193,6 +193,8 @@ pub(crate) enum DetectionModel {
         round_robin: bool,
         /// The minimum and the maximum duration of a suspicion.
         suspicion_timeout: MinMax<Span>,
+        /// How many members must confirm a suspicion to shorten it to the minimum.
+        confirmations: u32,
     },
     /// Each follower waits for the leader for a random time, then starts an election.
     ElectionTimeout {

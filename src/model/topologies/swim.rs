@@ -381,7 +381,7 @@ impl Topology for Swim {
 impl Predictable for Swim {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let cost = self.cost(cluster);
-        let timing::SuspicionTimeoutRange { min, max, .. } =
+        let timing::SuspicionTimeoutRange { min, max, confirmations } =
             self.suspicion_timeout(cluster.members);
         TopologyModel {
             slow_timer: self.slow_timer(cluster.members),
@@ -398,6 +398,7 @@ impl Predictable for Swim {
                 others: cluster.members.saturating_sub(1),
                 round_robin: self.order == ProbeOrder::Shuffled,
                 suspicion_timeout: MinMax { min, max },
+                confirmations,
             },
             no_false_positive_formula: "SWIM has its own failure detection",
             ..TopologyModel::new(self.heartbeat_schedule, cost)
