@@ -31,7 +31,8 @@ const LONGEST_RESTART: f64 = 600.0;
 pub(crate) struct TimeScale {
     /// The mean time from a heartbeat that arrives to the next one.
     pub gap: f64,
-    /// The time after which the phases of heartbeats, checks and slow timers have all occurred.
+    /// The time after which the phases of heartbeats, checks and slow timers have all occurred. A
+    /// slow timer only counts up to `MOST_HEARTBEATS_TO_SETTLE`.
     pub cycle: f64,
     /// The timeout as people state it. A detector that learns has its shortest one.
     pub timeout: f64,

@@ -409,8 +409,8 @@ impl Predictable for Swim {
 impl Swim {
     /// Push-pulls delay some verdicts where nearly all members must confirm a suspicion.
     fn slow_timer(&self, members: u32) -> Span {
-        /// If fewer must confirm, waiting for push-pulls would only make experiments many times as
-        /// long. With 3 of 8 members, and with 10 of 40, they moved the p99 by less than 1 %.
+        /// Below this share, waiting for push-pulls would only make experiments longer. Even with 3
+        /// of 8 members, and with 10 of 40, they moved the p99 by less than 1 %.
         const LARGE_SHARE: f64 = 0.25;
 
         let confirmations = self.suspicion_timeout(members).confirmations;
