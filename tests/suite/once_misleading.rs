@@ -139,6 +139,22 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "killed 24",
     ),
+    // A push-pull also spreads a refutation. With such a pause, 3000 plain runs have 18 false
+    // positives before the first push-pull, and one after it.
+    (
+        "",
+        "tune memberlist-lan --nodes 8 --set gossip_lan.suspicion_mult=40 --survive 3s",
+        0,
+        "Keep your settings.",
+    ),
+    // With a pause of 9 s, 1000 plain runs have two false positives. Trials only survived 5.2 s
+    // when the pauses of one run were spread over a push-pull interval.
+    (
+        "",
+        "tune memberlist-lan --nodes 20 --set gossip_lan.suspicion_mult=7",
+        0,
+        "survives a pause of 9.4 s",
+    ),
     ("", "tune haproxy --nodes 2 --set retries=2", 0, "retries is not simulated"),
     ("", "tune haproxy --set timeout_check=2s", 2, "needs option=httpchk"),
     ("", "tune haproxy --set option=http", 2, "must be check or httpchk or tcp-check"),

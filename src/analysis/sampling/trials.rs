@@ -102,7 +102,7 @@ impl<'a> Trials<'a> {
     }
 
     /// A run with a new seed, whose measured time has this length. It begins in a random phase of
-    /// the heartbeats, of the checks, and of these recurring faults.
+    /// the heartbeats, of the checks, of the push-pulls, and of these recurring faults.
     pub(super) fn next_run(&mut self, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         self.runs += 1;
         let streams =
@@ -112,7 +112,7 @@ impl<'a> Trials<'a> {
         let period = longest_fixed_period(recurring);
         let start = self.warmup
             + period
-            + random.fraction() * period
+            + random.fraction() * period.max(self.scale.push_pull)
             + random.fraction() * self.scale.cycle;
         let mut run = Run {
             streams,

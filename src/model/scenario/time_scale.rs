@@ -18,7 +18,7 @@ const WARMUP_HEARTBEATS: f64 = 10.0;
 /// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
 /// after this many times the time that refills it.
 const REFILLS_IN_WARMUP: f64 = 4.0;
-/// Experiments do not wait longer for that, nor for a slow timer. Either can take hours.
+/// Experiments do not wait longer for that, nor for a push-pull. Either can take hours.
 const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
 /// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
 /// by a tenth or more, the pattern repeats within this many cycles.
@@ -31,9 +31,10 @@ const LONGEST_RESTART: f64 = 600.0;
 pub(crate) struct TimeScale {
     /// The mean time from a heartbeat that arrives to the next one.
     pub gap: f64,
-    /// The time after which the phases of heartbeats, checks and slow timers have all occurred. A
-    /// slow timer only counts up to `MOST_HEARTBEATS_TO_SETTLE`.
+    /// The time after which the phases of heartbeats and of periodic checks have all occurred.
     pub cycle: f64,
+    /// The time between two push-pulls of a member, up to `MOST_HEARTBEATS_TO_SETTLE`.
+    pub push_pull: f64,
     /// The timeout as people state it. A detector that learns has its shortest one.
     pub timeout: f64,
     /// The longest timeout, with the wait for a periodic check.
@@ -82,19 +83,20 @@ impl Scenario {
         };
         let limit = policy.and_then(|policy| policy.limit?.steady_rate);
         let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
-        let [refills, slow_timer] = [REFILLS_IN_WARMUP * refill, topology.slow_timer.seconds()]
-            .map(|wait| wait.min(MOST_HEARTBEATS_TO_SETTLE * gap));
-        let warmup = learning.max(refills).max(slow_timer).max(WARMUP_HEARTBEATS * gap);
+        let [refills, push_pull] =
+            [REFILLS_IN_WARMUP * refill, topology.push_pull_interval.seconds()]
+                .map(|wait| wait.min(MOST_HEARTBEATS_TO_SETTLE * gap));
+        let warmup = learning.max(refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
 
         let restart =
             self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
         let restart =
             (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
         let has_drift = self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
-        let cycles = if has_drift { CYCLES_WITH_DRIFT } else { 1.0 };
         TimeScale {
             gap,
-            cycle: (cycles * gap.max(check)).max(slow_timer),
+            cycle: gap.max(check) * if has_drift { CYCLES_WITH_DRIFT } else { 1.0 },
+            push_pull,
             timeout,
             longest_timeout,
             recovery,

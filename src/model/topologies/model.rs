@@ -40,8 +40,9 @@ pub(crate) struct TopologyModel {
     pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
     pub next_heartbeat_waits_for: WaitsFor,
-    /// The period of a timer that affects verdicts, besides those of heartbeats and checks.
-    pub slow_timer: Span,
+    /// How often a member exchanges its whole state with another one, besides its heartbeats. That
+    /// spreads suspicions and refutations which gossip has missed. Zero if it never does.
+    pub push_pull_interval: Span,
     /// How the messages arise.
     pub traffic: Option<TrafficPattern>,
     /// How a crash is detected.
@@ -67,7 +68,7 @@ impl TopologyModel {
             retry_interval: None,
             announced_interval: None,
             next_heartbeat_waits_for: WaitsFor::Unknown,
-            slow_timer: Span::ZERO,
+            push_pull_interval: Span::ZERO,
             traffic: None,
             detection: DetectionModel::Unknown(UNKNOWN),
             no_false_positive_formula: UNKNOWN,

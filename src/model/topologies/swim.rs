@@ -384,7 +384,7 @@ impl Predictable for Swim {
         let timing::SuspicionTimeoutRange { min, max, confirmations } =
             self.suspicion_timeout(cluster.members);
         TopologyModel {
-            slow_timer: self.slow_timer(cluster.members),
+            push_pull_interval: timing::push_pull_scaled(self.push_pull_interval, cluster.members),
             // An ack counts until the probe ends after one interval.
             probe_timeout: Some(self.heartbeat_schedule.interval),
             traffic: Some(TrafficPattern {
@@ -407,19 +407,6 @@ impl Predictable for Swim {
 }
 
 impl Swim {
-    /// Push-pulls delay some verdicts where nearly all members must confirm a suspicion.
-    fn slow_timer(&self, members: u32) -> Span {
-        /// Below this share, waiting for push-pulls would only make experiments longer. Even with 3
-        /// of 8 members, and with 10 of 40, they moved the p99 by less than 1 %.
-        const LARGE_SHARE: f64 = 0.25;
-
-        let confirmations = self.suspicion_timeout(members).confirmations;
-        if f64::from(confirmations) < LARGE_SHARE * f64::from(members) {
-            return Span::ZERO;
-        }
-        timing::push_pull_scaled(self.push_pull_interval, members)
-    }
-
     fn cost(&self, cluster: Cluster) -> Cost {
         if cluster.members < 2 {
             return Cost { events: 1.0, ..Cost::default() };
