@@ -130,14 +130,14 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         "Use gossip_wan.",
     ),
     // Plain runs need 243 s. Trials took 227 s before the first push-pull, and 260 s with four
-    // crashes at once. The answer must be between 240 s and 249 s.
+    // crashes at once.
     (
         "",
         "tune memberlist-wan --nodes 40 --set gossip_wan.probe_interval=3s --set \
          gossip_wan.suspicion_mult=38 --set gossip_wan.retransmit_mult=3 --set \
          conditions={name='calm'}",
         0,
-        "killed 24",
+        "killed 242 s",
     ),
     // A push-pull also spreads a refutation. With such a pause, 3000 plain runs have 18 false
     // positives before the first push-pull, and one after it.
