@@ -6,6 +6,9 @@ use crate::model::topologies::DetectionModel;
 
 /// If one of this many members is silent, the others hardly lack the news that it would pass on.
 const MEMBERS_PER_SILENT_ONE: u32 = 10;
+/// If no more than this share of the other members must confirm a suspicion, enough of them are
+/// left while some are silent.
+const CONFIRMATIONS_EASILY_REACHED: f64 = 0.5;
 
 impl Scenario {
     /// How many members can have a fault at once, and hardly change the verdicts on each other.
@@ -15,7 +18,9 @@ impl Scenario {
             DetectionModel::Observers { observers, quorum, .. } => {
                 cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
             }
-            DetectionModel::Probes { others, confirmations, .. } => confirmations > others / 2,
+            DetectionModel::Probes { others, confirmations, .. } => {
+                f64::from(confirmations) > CONFIRMATIONS_EASILY_REACHED * f64::from(others)
+            }
             _ => false,
         };
         if needs_each_peer || self.limits_verdicts() || self.load().is_some() {
