@@ -139,8 +139,8 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
         0,
         "killed 242 s",
     ),
-    // A push-pull also spreads a refutation. With such a pause, 3000 plain runs have 18 false
-    // positives before the first push-pull, and one after it.
+    // A push-pull also spreads a refutation. With a pause of 3 s, 3000 plain runs have 18 false
+    // positives before the first push-pull, and one after it. Early trials missed the goal.
     (
         "",
         "tune memberlist-lan --nodes 8 --set gossip_lan.suspicion_mult=40 --survive 3s",

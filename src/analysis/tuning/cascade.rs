@@ -92,7 +92,8 @@ fn with_single_pause(scenario: &Scenario, pause_s: f64) -> Scenario {
     let scale = scenario.time_scale();
     let delay = scenario.clients.map_or(0.0, |clients| clients.delay_after_verdict().seconds());
     let away = pause_s + scale.recovery + scale.restart.unwrap_or(0.0) + delay;
-    let [min, max] = [scale.warmup, scale.warmup + scale.cycle].map(Span::from_seconds);
+    let phases = scale.cycle.max(scale.push_pull);
+    let [min, max] = [scale.warmup, scale.warmup + phases].map(Span::from_seconds);
     Scenario {
         faults: vec![FaultConfig::single_pause(
             PAUSED,

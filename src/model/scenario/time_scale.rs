@@ -18,7 +18,7 @@ const WARMUP_HEARTBEATS: f64 = 10.0;
 /// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
 /// after this many times the time that refills it.
 const REFILLS_IN_WARMUP: f64 = 4.0;
-/// Experiments do not wait longer for that, nor for a push-pull. Either can take hours.
+/// A warm-up does not wait longer for that, nor for a push-pull. Either can take hours.
 const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
 /// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
 /// by a tenth or more, the pattern repeats within this many cycles.
@@ -33,7 +33,8 @@ pub(crate) struct TimeScale {
     pub gap: f64,
     /// The time after which the phases of heartbeats and of periodic checks have all occurred.
     pub cycle: f64,
-    /// The time between two push-pulls of a member, up to `MOST_HEARTBEATS_TO_SETTLE`.
+    /// The time between two push-pulls of a member, but at most `MOST_HEARTBEATS_TO_SETTLE`
+    /// heartbeats. Zero if there are none.
     pub push_pull: f64,
     /// The timeout as people state it. A detector that learns has its shortest one.
     pub timeout: f64,
