@@ -74,7 +74,8 @@ for (const fault of ["crash", "busiest", "cut-off"]) {
       return gaps;
     });
     const start = await slideAndWait(page, "race", 8);
-    await page.locator(".time", { hasText: /^18/ }).waitFor();
+    // The race stays at its end. Any earlier moment can pass between two looks at the page.
+    await page.locator(".time", { hasText: "24.0 s" }).waitFor();
     const sorted = (await gaps.jsonValue()).sort((one, other) => one - other);
     console.log(
       `${fault}: it starts after ${start} ms; a frame takes ${sorted[sorted.length >> 1]} ms, the longest ${sorted.at(-1)} ms`,
