@@ -13,13 +13,22 @@ const frames = (figure: Locator) =>
   });
 
 test("the first figure moves without a click, and its node can be crashed", async ({ page }) => {
+  // Only the test moves the time. Otherwise, a moment could pass between two looks at the page.
+  await page.clock.install({ time: "2000-01-01" });
+  await page.clock.pauseAt("2000-01-02");
   await open(page);
   const first = figure(page, "heartbeat");
+  await expect(async () => {
+    await page.clock.runFor(100);
+    expect(await timeOf(first).allTextContents()).toEqual([expect.stringMatching(/^2\./)]);
+  }).toPass({ intervals: [0] });
   await expect(first.getByRole("img")).toBeInViewport({ ratio: 1 });
-  await expect(timeOf(first)).toHaveText(/^[1-4]\./);
+
   await first.getByRole("button", { name: "Crash the node now" }).click();
+  await expect(first.getByRole("link", { name: /^Edit/ })).toHaveAttribute("href", /faults.0.at=[12]\.\d\ds/);
+  // The timeout is 3 s, and the node is down for 7 s.
+  await page.clock.runFor(5000);
   await expect(first.getByRole("img", { name: "n0: crashed, declared dead" })).toBeVisible();
-  await expect(first.getByRole("link", { name: /^Edit/ })).not.toHaveAttribute("href", /faults.0.at=6.00s/);
 });
 
 test("a figure rests while it is off the screen", async ({ page }) => {
