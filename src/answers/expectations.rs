@@ -124,18 +124,33 @@ impl ExpectationCheck<'_> {
     }
 
     /// Whether the whole interval is within the limits. If not, the reason says by how much.
-    fn judge(&self, Interval { low, high }: Interval, reason: String) -> (bool, String) {
+    fn judge(&self, interval: Interval, reason: String) -> (bool, String) {
+        let excess = self.excess(interval);
+        if excess <= 0.0 {
+            return (excess < 0.0, reason);
+        }
+
+        let by = if interval.low < interval.high { "by up to" } else { "by" };
+        let advice =
+            if self.lacks_only_runs() { ", but more replications may meet it" } else { "" };
+        (false, format!("missed {by} {}{advice}; {reason}", (self.format)(excess)))
+    }
+
+    /// How far an interval reaches beyond the limits. It is negative if it lies within them.
+    fn excess(&self, Interval { low, high }: Interval) -> f64 {
         let Expectation { below, above, .. } = self.expectation;
         let too_high = below.map_or(f64::NEG_INFINITY, |limit| high - limit.as_number());
         let too_low = above.map_or(f64::NEG_INFINITY, |limit| limit.as_number() - low);
+        too_high.max(too_low)
+    }
 
-        for excess in [too_high, too_low] {
-            if excess > 0.0 {
-                let by = if low < high { "by up to" } else { "by" };
-                return (false, format!("missed {by} {}; {reason}", (self.format)(excess)));
-            }
-        }
-        (too_high < 0.0 && too_low < 0.0, reason)
+    /// Whether the value is within the limits, and more runs would narrow its interval.
+    fn lacks_only_runs(&self) -> bool {
+        let value = self.estimate.value;
+        // More runs would change a total itself.
+        let is_total =
+            matches!(self.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
+        !is_total && self.excess(Interval { low: value, high: value }) < 0.0
     }
 
     fn count(&self, metric: Metric) -> f64 {

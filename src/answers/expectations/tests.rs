@@ -280,6 +280,28 @@ fn a_missed_goal_says_by_how_much() {
 }
 
 #[test]
+fn more_runs_are_only_advised_where_they_can_meet_the_goal() {
+    let few = [run_with_wrong_opinions(4), run_with_wrong_opinions(6), run_with_wrong_opinions(5)];
+    let many = Vec::from_iter(few.iter().cycle().take(300).cloned());
+
+    for (metric, bound, do_more_runs_help) in [
+        // The value is 12.
+        ("wrong_opinions_per_pair_day", "below = 13", true),
+        ("wrong_opinions_per_pair_day", "above = 11", true),
+        ("wrong_opinions_per_pair_day", "below = 11", false),
+        ("query_accuracy", "above = 0.9985", true),
+        // These totals are within their limits, but they grow with each run.
+        ("wrong_opinions", "below = 16", false),
+        ("false_downtime_s", "below = 151", false),
+    ] {
+        let ExpectationResult { met, text } = check(metric, bound, &few);
+        assert!(!met, "{text}");
+        assert_eq!(text.contains("more replications"), do_more_runs_help, "{text}");
+        assert_eq!(check(metric, bound, &many).met, do_more_runs_help, "{text}");
+    }
+}
+
+#[test]
 fn expectations_with_two_bounds_use_both_interval_ends() {
     let runs_with_crashes =
         [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
