@@ -1,4 +1,4 @@
-//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --false-positives '< 1/month'`.
+//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --survive 'pause 30s'`.
 
 use hbsim::{Error, Request, ScenarioInput, Session};
 
@@ -7,8 +7,7 @@ fn main() -> Result<(), Error> {
     let request = Request::Tune {
         scenario: ScenarioInput::built_in("kafka-consumer")?,
         detect: Some("< 90s".parse()?),
-        false_positives: Some("< 1/month".parse()?),
-        survive: None,
+        survive: Some("pause 30s".parse()?),
         messages: None,
         keep: Vec::new(),
         over: Vec::new(),

@@ -3,7 +3,7 @@
 //! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that
 //!   will take.
 //! - [`runner`] simulates the runs of an experiment on all cores.
-//! - [`sampling`] estimates rates that are too low to count.
+//! - [`sampling`] tries single faults in short runs.
 //! - [`tuning`] searches for settings that meet goals.
 //! - [`topologies`] compares topologies at the same detection time, which [`search`] finds.
 //! - [`theory`] has formulas, which explain results and check the engine.

@@ -1,7 +1,6 @@
 //! What the tests of hbsim need beyond the public API. It can change in any version.
 
 pub use crate::analysis::runner::{Journal, encode_block, is_plausible};
-pub use crate::analysis::sampling::sample_rate;
 pub use crate::analysis::single_run::{run_alone, run_in_detail, run_together, simulate_scenarios};
 pub use crate::analysis::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
 pub use crate::answers::formats::chart::{
@@ -33,7 +32,7 @@ pub use crate::model::clients::{ClientOutcome, Collapse, FailureCause};
 pub use crate::model::detectors::DetectorKind;
 pub use crate::model::faults::FaultConfig;
 pub use crate::model::latencies::DistributionKind;
-pub use crate::model::metrics::{Estimates, LongTermRate, RunRecord};
+pub use crate::model::metrics::{Estimates, RunRecord};
 pub use crate::model::scenario::{Scenario, built_in};
 pub use crate::model::sweep::Sweep;
 pub use crate::model::topologies::TopologyConfig;

@@ -87,7 +87,7 @@ mod model;
 
 use base::config::{family, kinds, table};
 
-pub use analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
+pub use analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub use answers::Summary;
 pub use answers::formats::{Remark, Report};
 pub use base::config::{Assignment, InputFile};

@@ -42,16 +42,11 @@ const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 
 /// Simulates the runs of scenarios.
 pub(crate) trait Simulator {
-    /// With `samples_faults`, the runs include the rate of rare faults.
-    fn runs_of_all(
-        &mut self,
-        scenarios: Vec<Scenario>,
-        samples_faults: bool,
-    ) -> Result<Vec<CellResult>, Error>;
+    fn runs_of_all(&mut self, scenarios: Vec<Scenario>) -> Result<Vec<CellResult>, Error>;
 
     /// The same for one scenario.
-    fn runs(&mut self, scenario: Scenario, samples_faults: bool) -> Result<CellResult, Error> {
-        Ok(self.runs_of_all(vec![scenario], samples_faults)?.remove(0))
+    fn runs(&mut self, scenario: Scenario) -> Result<CellResult, Error> {
+        Ok(self.runs_of_all(vec![scenario])?.remove(0))
     }
 }
 
@@ -127,7 +122,7 @@ pub(crate) fn compare_topologies(
             --sweep topology=centralized,gossip";
         return Err(Error::invalid(reason).with_help(help));
     }
-    let short = median(&simulator.runs(short_runs(&own.scenario, 1.0), false)?);
+    let short = median(&simulator.runs(short_runs(&own.scenario, 1.0))?);
     let goal = Goal { plain, short: if short.is_finite() { short } else { plain } };
 
     let mut rows = vec![ComparedSetting {
@@ -178,7 +173,7 @@ impl Goal {
         }
 
         // As in a sweep, the timeouts of a topology then share their traffic.
-        let mut results = simulator.runs_of_all(scenarios, true)?.into_iter();
+        let mut results = simulator.runs_of_all(scenarios)?.into_iter();
         let mut rows = Vec::new();
         for (variant, factor, timeout) in proposals {
             rows.push(match timeout {
@@ -206,7 +201,7 @@ impl Goal {
         };
         let found = search.run(variant.own_timeout() + search.goal - self.short, |timeout| {
             let (scenario, _) = variant.with_timeout(timeout)?;
-            Ok((median(&simulator.runs(short_runs(&scenario, 1.0), false)?), ()))
+            Ok((median(&simulator.runs(short_runs(&scenario, 1.0))?), ()))
         })?;
         Ok(found.timeout)
     }
@@ -224,7 +219,7 @@ impl Goal {
         let mut of_first_step = Some(result);
         let found = search.run(timeout, |timeout| {
             let (scenario, changes) = variant.with_timeout(timeout)?;
-            let result = of_first_step.take().map_or_else(|| simulator.runs(scenario, true), Ok)?;
+            let result = of_first_step.take().map_or_else(|| simulator.runs(scenario), Ok)?;
             Ok((median(&result), (result, changes)))
         })?;
 
@@ -266,7 +261,7 @@ fn worst_dead_node(
             without.duration,
         ));
 
-        let results = Estimates::of(&simulator.runs(without, false)?.records);
+        let results = Estimates::of(&simulator.runs(without)?.records);
         let crashes = results.total(Metric::Crashes);
         if crashes > 0.0 {
             dead_nodes.push(DeadNode {

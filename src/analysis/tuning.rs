@@ -6,13 +6,15 @@
 
 mod axis;
 mod cascade;
+mod count;
 mod goals;
 mod recommendation;
 mod review;
 mod settings;
 
 pub(crate) use cascade::CascadeRisk;
-pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
+pub(crate) use count::{Count, LongerCount};
+pub use goals::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use goals::{GoalKind, Goals};
 pub(crate) use recommendation::{Tuning, tune};
 pub(crate) use review::{Breakdown, Review, Reviewer, Steps};

@@ -12,9 +12,9 @@ pub(super) use keys::Key;
 pub(super) use tables::Style;
 
 use super::Summary;
-use super::formats::{Block, Report};
-use super::long_term::{ESTIMATED, RateBasis, shown_estimate};
+use super::formats::{Block, Remark, Report};
 use super::problem::{PROBLEMS, Problem};
+use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, sort_by_number};
@@ -30,10 +30,8 @@ pub(crate) struct Alternative {
     /// Its network and faults in words.
     conditions: String,
     runs: u32,
-    rate_basis: RateBasis,
+    rare_faults: Box<[RareFault]>,
     problem: Option<&'static Problem>,
-    /// A rate that is only shown as an upper limit can still have some.
-    pub(super) has_false_positives: bool,
     estimates: Box<[(Metric, Estimate)]>,
 }
 
@@ -48,8 +46,7 @@ impl Alternative {
                 1
             };
             estimates.extend(
-                shown_estimate(summary, metric)
-                    .map(|all| (metric, all.scaled(1.0 / f64::from(runs)))),
+                summary.estimate(metric).map(|all| (metric, all.scaled(1.0 / f64::from(runs)))),
             );
         }
         Alternative {
@@ -57,11 +54,8 @@ impl Alternative {
             topology: scenario.topology.kind(),
             conditions: conditions_text(scenario),
             runs: summary.replications,
-            rate_basis: summary.rate_basis,
+            rare_faults: summary.rare_faults.clone().into(),
             problem: summary.problem,
-            has_false_positives: FALSE_POSITIVES
-                .iter()
-                .any(|column| summary.estimate(column.metric).is_some_and(|all| all.value > 0.0)),
             estimates: estimates.into(),
         }
     }
@@ -94,10 +88,11 @@ impl Alternatives {
         overview.extend(self.charts().into_iter().chain(self.grid()).map(Block::Chart));
         Report {
             question: "How fast, how often wrong, at what cost?".to_owned(),
-            answer: self.answer(),
+            answer: Vec::from_iter([self.answer()].into_iter().chain(self.too_short_sentence()))
+                .join(" "),
             overview,
             details: self.details(),
-            remarks: Vec::from_iter(self.simulated().find_map(|one| few_runs_remark(one.runs))),
+            remarks: self.remarks(),
             ..Report::default()
         }
     }
@@ -110,15 +105,8 @@ impl Alternatives {
         let false_positives = self.false_positives();
         let wrong = match self.range(false_positives).as_deref() {
             None => return self.problems_sentence().unwrap_or_default(),
-            Some("0") if self.working().any(|one| one.has_false_positives) => {
-                "false positives are too rare for more than an upper limit".to_owned()
-            }
             Some("0") => "no false positives were seen".to_owned(),
-            Some(range) => format!(
-                "there are {range} {}{}",
-                false_positives.label(),
-                if self.is_estimated() { ", from estimated fault frequencies" } else { "" }
-            ),
+            Some(range) => format!("there are {range} {}", false_positives.label()),
         };
         let results = Vec::from_iter(detection.into_iter().chain([wrong]));
 
@@ -163,15 +151,10 @@ impl Alternatives {
 
     /// The lowest and the highest value of the alternatives that work.
     fn range(&self, column: Column) -> Option<String> {
-        let mut values = Vec::from_iter(
-            self.working().filter_map(|one| Some((one, one.estimate(column.metric)?))),
-        );
-        sort_by_number(&mut values, |(_, estimate)| estimate.value);
-        Some(range_text([values.first()?, values.last()?].map(|(one, estimate)| {
-            one.rate_basis
-                .rough_cell(column.metric, *estimate)
-                .unwrap_or((column.format)(estimate.value))
-        })))
+        let estimates = self.working().filter_map(|one| one.estimate(column.metric));
+        let mut values = Vec::from_iter(estimates.map(|estimate| estimate.value));
+        sort_by_number(&mut values, |value| *value);
+        Some(range_text([*values.first()?, *values.last()?].map(column.format)))
     }
 
     /// What was simulated, and how to read the table.
@@ -192,19 +175,26 @@ impl Alternatives {
         );
         if self.has_any(Metric::FollowedNodes) {
             notes.push(
-                "In large clusters, false positives are estimated from a sample of the nodes."
+                "In large clusters, false positives are counted in a sample of the nodes, and \
+                 scaled up."
                     .to_owned(),
             );
         }
-        notes.extend(self.is_estimated().then(|| ESTIMATED.to_owned()));
         [Block::Note(notes.join(" "))]
             .into_iter()
             .chain(runs().min().and_then(few_runs_note))
             .collect()
     }
 
-    fn is_estimated(&self) -> bool {
-        self.all.iter().any(|one| one.rate_basis == RateBasis::Estimated)
+    /// Names the faults for which the runs of any alternative are too short.
+    pub(super) fn too_short_sentence(&self) -> Option<String> {
+        too_short_sentence(self.all.iter().flat_map(|one| &one.rare_faults))
+    }
+
+    /// What readers of CSV and JSON should know about the numbers.
+    pub(super) fn remarks(&self) -> Vec<Remark> {
+        let few_runs = self.simulated().find_map(|one| few_runs_remark(one.runs));
+        few_runs.into_iter().chain(self.too_short_sentence().map(Remark::for_data)).collect()
     }
 
     pub(super) fn has_any(&self, metric: Metric) -> bool {

@@ -56,10 +56,8 @@ impl DetailFiles {
         runs.columns
             .extend(RUN_METRICS.map(|metric| DataColumn::new(metric.name(), Presence::Always)));
         for column in &summary.columns {
-            // Fault sampling gives one rate for all runs.
             if let Some(metric) = Metric::from_name(&column.name)
                 && !RUN_METRICS.contains(&metric)
-                && metric != Metric::FalsePositivesPerMonth
             {
                 metrics.push(metric);
                 runs.columns.push(column.clone());
@@ -93,7 +91,7 @@ impl DetailFiles {
                 }
             }
 
-            let estimates = Estimates::of(&[RunRecord { long_term: None, ..record.clone() }]);
+            let estimates = Estimates::of(std::slice::from_ref(record));
             row.extend(self.metrics.iter().map(|metric| value_cell(estimates.get(*metric))));
             row.push(record.digest.to_string());
             self.runs.add(&row)?;

@@ -150,14 +150,7 @@ impl ExpectationCheck<'_> {
         // More runs would change a total itself.
         let is_total =
             matches!(self.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
-        // Fault sampling does not depend on the number of runs. Only it gives a rate per month.
-        let is_sampled = self.summary.estimate(Metric::FalsePositivesPerMonth).is_some()
-            && matches!(
-                self.metric,
-                Metric::FalsePositivesPerMonth | Metric::FalsePositivesPerNodeDay
-            );
-
-        !is_total && !is_sampled && self.excess(Interval { low: value, high: value }) < 0.0
+        !is_total && self.excess(Interval { low: value, high: value }) < 0.0
     }
 
     fn count(&self, metric: Metric) -> f64 {

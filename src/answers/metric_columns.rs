@@ -3,10 +3,11 @@
 use std::sync::LazyLock;
 
 use self::ResultColumn::{Calculated, High, Low, Mark, Replications, RunsDigest, Value};
-use super::long_term::RateBasis;
 use super::problem::Problem;
+use super::rare_faults::{RareFault, too_short_sentence};
+use super::setup::few_runs_remark;
 use crate::analysis::theory::wrong_opinions_per_pair_day;
-use crate::answers::formats::{DataColumn, DataTable, Presence};
+use crate::answers::formats::{DataColumn, DataTable, Presence, Remark};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{exact_seconds, precise_number};
 use crate::engine::outcome::digest::Digest;
@@ -25,8 +26,8 @@ pub struct Summary {
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not
     /// depend on the simulation.
     pub(crate) calculated: Option<f64>,
-    /// Whether the rates of its faults are estimates.
-    pub(crate) rate_basis: RateBasis,
+    /// The faults for which the runs are too short.
+    pub(crate) rare_faults: Vec<RareFault>,
     /// Why the setting does not work.
     pub(crate) problem: Option<&'static Problem>,
     /// The digest of all runs.
@@ -55,9 +56,15 @@ impl Summary {
             replications: records.len() as u32,
             estimates,
             calculated: wrong_opinions_per_pair_day(scenario),
-            rate_basis: RateBasis::of(scenario),
+            rare_faults: RareFault::all_in(scenario, records.len() as u32),
             digest,
         }
+    }
+
+    /// What readers of CSV and JSON should know about its numbers.
+    pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark> {
+        let too_short = too_short_sentence(&self.rare_faults).map(Remark::for_data);
+        few_runs_remark(self.replications).into_iter().chain(too_short)
     }
 
     /// A table with its row.
@@ -165,11 +172,8 @@ const CORE_COLUMNS: &[ResultColumn] = &[
     Mark,
 ];
 
-/// These follow in scenarios that have such things as rare faults, regions, a leader or clients.
+/// These follow in scenarios that have such things as regions, a leader or clients.
 const FURTHER_COLUMNS: &[ResultColumn] = &[
-    Value(Metric::FalsePositivesPerMonth),
-    Low(Metric::FalsePositivesPerMonth),
-    High(Metric::FalsePositivesPerMonth),
     Value(Metric::MessagesBetweenRegionsPerSecond),
     Value(Metric::BytesBetweenRegionsPerSecond),
     Value(Metric::FollowedNodes),

@@ -13,8 +13,8 @@ mod regions;
 #[cfg(test)]
 mod tests;
 
-use super::conditions::{RateChange, before_and_after, conditions_notes};
-use super::long_term::at_once_sentence;
+use super::conditions::{before_and_after, conditions_notes};
+use super::rare_faults::too_short_sentence;
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
 use super::{ChartData, Explanation, Summary, Timeline};
 use crate::answers::formats::chart::Chart;
@@ -22,7 +22,7 @@ use crate::answers::formats::{Block, Report, Section};
 use crate::base::config::Assignment;
 use crate::base::statistics::Estimate;
 use crate::engine::outcome::run_outcome::Cause;
-use crate::model::metrics::{LongTermRate, Metric, RunRecord};
+use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
 use headline::Question;
 
@@ -52,8 +52,6 @@ pub(crate) struct RunReport<'a> {
     pub records: &'a [RunRecord],
     /// Wrong opinions and messages over time.
     pub chart_data: &'a ChartData,
-    /// What changed parameters do to the false positives.
-    pub rate_changes: &'a [RateChange],
 }
 
 impl RunReport<'_> {
@@ -68,15 +66,9 @@ impl RunReport<'_> {
         let details =
             if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
-        overview.extend(
-            self.long_term()
-                .as_ref()
-                .and_then(|rate| at_once_sentence(self.scenario, rate))
-                .map(Block::Paragraph),
-        );
         overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
-            overview.extend(before_and_after(self.scenario, self.rate_changes));
+            overview.extend(before_and_after(self.scenario));
             overview.push(Block::Code(self.scenario.lines_to_paste().join("\n")));
         }
         overview.extend(chart.map(Block::Chart));
@@ -160,9 +152,9 @@ impl RunReport<'_> {
         self.scenario.topology_properties().follows_sample
     }
 
-    /// The false positives according to fault sampling.
-    fn long_term(&self) -> Option<LongTermRate> {
-        LongTermRate::of_runs(self.records)
+    /// Names the faults that recur, but that the runs may not contain at all.
+    fn too_short_sentence(&self) -> Option<String> {
+        too_short_sentence(&self.summary.rare_faults)
     }
 
     /// The sum over all runs.

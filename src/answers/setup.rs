@@ -261,7 +261,7 @@ pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
 const ENOUGH_RUNS: u32 = 10;
 
 /// A warning for readers of CSV and JSON if there are too few runs.
-pub(crate) fn few_runs_remark(runs: u32) -> Option<Remark> {
+pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
     (runs < ENOUGH_RUNS)
         .then(|| Remark::for_data("warning: 95 % intervals are unreliable with fewer than 10 runs"))
 }

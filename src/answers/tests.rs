@@ -43,16 +43,8 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
     records.iter().for_each(|record| chart_data.add(record).expect("it cannot fail"));
     let timeline = crate::commands::timeline(scenario, records, &RunControl::default());
     let summary = &Summary::of(scenario, records);
-    RunReport {
-        assignments: &[],
-        is_changed: false,
-        scenario,
-        summary,
-        records,
-        chart_data,
-        rate_changes: &[],
-    }
-    .report(timeline.as_ref(), true)
+    RunReport { assignments: &[], is_changed: false, scenario, summary, records, chart_data }
+        .report(timeline.as_ref(), true)
 }
 
 fn sweep(axes: &[&str]) -> Report {

@@ -3,7 +3,7 @@
 use super::alternatives::columns::{COSTS, MEDIAN};
 use super::alternatives::{Alternative, Alternatives, Key, Style};
 use super::formats::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
-use super::setup::{few_runs_remark, list_text, places_text};
+use super::setup::{list_text, places_text};
 use super::{Summary, conditions_notes};
 use crate::analysis::cell::CellResult;
 use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
@@ -38,6 +38,7 @@ impl TopologiesReport<'_> {
 
         let mut answer = self.sentences(&shown);
         let mut notes = answer.split_off(answer.len().min(2));
+        answer.extend(shown.too_short_sentence());
         for row in self.first_rows() {
             notes.extend(
                 places_text(&row.result.scenario)
@@ -75,7 +76,7 @@ impl TopologiesReport<'_> {
             details,
             footer: vec![format!("digest {digest}")],
             data: self.data_table(rows),
-            remarks: Vec::from_iter(few_runs_remark(own.replications)),
+            remarks: shown.remarks(),
             ..Report::default()
         }
     }
@@ -88,7 +89,7 @@ impl TopologiesReport<'_> {
             "{start} topology aims at your median detection time of {time}, and at twice that."
         )];
 
-        if !shown.all.iter().any(|one| one.has_false_positives) {
+        if !shown.has_any(shown.false_positives().metric) {
             let needs_faults = "No row has a false positive: the scenario needs more faults to tell \
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());

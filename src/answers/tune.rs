@@ -4,13 +4,10 @@ mod charts;
 mod data;
 mod table;
 
-use super::long_term::{
-    ESTIMATED, RateBasis, at_once_sentence, causes_sentence, rate_clause, reach_sentence, scope_of,
-};
+use super::rare_faults::RareFault;
 use super::setup::{evidence_text, list_text};
-use crate::analysis::tuning::{Breakdown, CascadeRisk, GoalKind, Review, Setting, Tuning};
+use crate::analysis::tuning::{Breakdown, CascadeRisk, Count, GoalKind, Review, Setting, Tuning};
 use crate::answers::formats::{Block, Report, Section};
-use crate::base::statistics::Bounds;
 use crate::base::units::numbers::{counted, format_seconds, percent, round_with, short_duration};
 use crate::model::detectors::in_one_unit;
 use crate::model::metrics::{DetectedBy, NodeFault};
@@ -19,14 +16,16 @@ pub(crate) use charts::{HarmCurve, OtherTimeout};
 
 /// As many as the tables have.
 const DIGITS_OF_TIMES: i32 = 3;
-const HOW_TO_ADD_GOALS: &str =
-    "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
+const HOW_TO_ADD_GOALS: &str = "For advice, add a goal such as --detect 30s or --survive 10s.";
 
 /// The result of a search, and what else was tried with the chosen setting.
 pub(crate) struct TuningReport<'a> {
     pub tuning: &'a Tuning,
     /// The complete scenario with that setting.
     pub scenario: &'a Scenario,
+    /// Its false positives, and the command that counts them over a longer time.
+    pub count: Count,
+    pub sweep: String,
     pub cascade: Option<CascadeRisk>,
     /// Whether stalls stop the heartbeats only because the scenario does not say otherwise.
     pub assumes_worse_stall: bool,
@@ -46,9 +45,8 @@ impl TuningReport<'_> {
             overview.push(Block::Code(self.lines_to_paste(chosen).join("\n")));
         }
         overview.extend([self.goals_table(), self.faults_table()].map(Block::Table));
-        for sentences in [self.options(), self.about_rate()] {
-            overview.extend((!sentences.is_empty()).then(|| Block::Paragraph(sentences.join(" "))));
-        }
+        let options = self.options();
+        overview.extend((!options.is_empty()).then(|| Block::Paragraph(options.join(" "))));
         overview.push(Block::Note(self.limits().join(" ")));
         overview.extend(
             scenario
@@ -58,6 +56,11 @@ impl TuningReport<'_> {
                 .cloned()
                 .map(Block::Note),
         );
+
+        // The playground has fields for the goals, and shows no footer.
+        let mut footer = vec!["To count false positives over a longer time:".to_owned()];
+        footer.push(self.sweep.clone());
+        footer.extend((goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned()));
 
         let nodes = counted(scenario.cluster().members.into(), "node");
         Report {
@@ -75,8 +78,7 @@ impl TuningReport<'_> {
                 Section::new("Other timeouts", self.trade_off_chart().map(Block::Chart)),
                 Section::new("Longer faults", self.harm_chart().map(Block::Chart)),
             ],
-            // The playground has fields for the goals, and shows no footer.
-            footer: Vec::from_iter((goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
+            footer,
             warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
                 .filter(|notes| notes.len() > 1)
                 .unwrap_or_default(),
@@ -91,16 +93,6 @@ impl TuningReport<'_> {
         !self.tuning.chosen.setting.assignments.is_empty()
     }
 
-    /// Whether the headline states a rate, or judges one.
-    fn is_about_rate(&self) -> bool {
-        let goals = self.tuning.goals;
-        goals.false_positives.is_some() || goals.shows_rate && goals.count() == 0
-    }
-
-    fn estimated(&self) -> Option<String> {
-        self.scenario.has_estimated_faults().then(|| ESTIMATED.to_owned())
-    }
-
     /// Two sentences, and then the warnings that can change them.
     fn answer(&self) -> String {
         let Tuning { goals, meets_goals, chosen, current, excluded, .. } = self.tuning;
@@ -112,8 +104,6 @@ impl TuningReport<'_> {
                 self.breakdown_text(breakdown)
             )
         });
-
-        let estimated = self.estimated().filter(|_| self.is_about_rate());
 
         let verdict = if goals.count() == 0 {
             breakdown.is_none().then(|| self.review_sentences())
@@ -138,8 +128,7 @@ impl TuningReport<'_> {
         } else {
             Some(format!("Your settings meet {}.", self.met_goals_text()))
         };
-        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings).chain(estimated))
-            .join(" ")
+        Vec::from_iter(verdict.into_iter().chain(breakdown).chain(warnings)).join(" ")
     }
 
     fn review_sentences(&self) -> String {
@@ -162,11 +151,8 @@ impl TuningReport<'_> {
             }
             time => format!("A failed node is detected within {} (p99)", short_duration(time)),
         };
-        let rate = review.rate.as_ref().map_or(String::new(), |rate| {
-            format!(", and the cluster has {}", rate_clause(self.scenario, rate))
-        });
         format!(
-            "{detection}{rate}. A node survives {}.",
+            "{detection}. A node survives {}.",
             list_text(&Vec::from_iter(survived.iter().map(String::as_str)))
         )
     }
@@ -201,18 +187,15 @@ impl TuningReport<'_> {
         }
     }
 
-    /// `both goals`, and how far that was shown.
+    /// `both goals`, and their margin.
     fn met_goals_text(&self) -> String {
         let Tuning { goals, chosen, .. } = self.tuning;
-        let mut text = match goals.count() {
+        let text = match goals.count() {
             1 => "the goal",
             2 => "both goals",
             _ => "all goals",
         }
         .to_owned();
-        if let Some(rate) = goals.false_positives.and(chosen.rate.as_ref()) {
-            text += &format!(" {}{}", self.scenario.conditions_text(), scope_of(rate));
-        }
 
         let [detection, survival] =
             [GoalKind::Detection, GoalKind::Survival].map(|kind| chosen.shortfall(kind, goals));
@@ -250,14 +233,6 @@ impl TuningReport<'_> {
             goals
                 .messages
                 .map(|goal| format!("send less than {} a second", counted(goal.per_s, "message"))),
-            goals.false_positives.map(|goal| {
-                format!(
-                    "have less than {} per {} {}",
-                    counted(goal.limit, "false positive"),
-                    goal.unit(),
-                    self.scenario.conditions_text()
-                )
-            }),
         ];
         list_text(&Vec::from_iter(texts.iter().flatten().map(String::as_str)))
     }
@@ -265,7 +240,8 @@ impl TuningReport<'_> {
     /// What speaks against the chosen setting, or limits what it promises.
     fn warnings(&self) -> Vec<String> {
         let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (self.tuning, self.scenario);
-        let mut warnings = Vec::from_iter(self.cascade.map(cascade_warning));
+        let mut warnings = Vec::from_iter(self.false_positives_sentence());
+        warnings.extend(self.cascade.map(cascade_warning));
         warnings
             .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
 
@@ -296,11 +272,24 @@ impl TuningReport<'_> {
         }
         warnings.extend(scenario.one_off_faults().map(|position| {
             format!(
-                "This answer leaves out {}, which occurs only once.",
+                "The table leaves out {}, which occurs only once.",
                 scenario.fault_name(position)
             )
         }));
         warnings
+    }
+
+    fn false_positives_sentence(&self) -> Option<String> {
+        let Count { false_positives, runs, simulated_s } = self.count;
+        (false_positives.value > 0.0).then(|| {
+            format!(
+                "With {} settings, {} had {} in {}.",
+                if self.is_changed() { "the changed" } else { "these" },
+                if runs == 1 { "a plain run" } else { "plain runs" },
+                counted(false_positives.value, "false positive"),
+                short_duration(simulated_s)
+            )
+        })
     }
 
     fn warnings_of(&self, Review { setting, .. }: &Review) -> Vec<String> {
@@ -334,18 +323,8 @@ impl TuningReport<'_> {
         {
             let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
                 GoalKind::Detection => {
-                    format!(
-                        "a detection time of {}",
-                        short_duration(self.offer(kind, other.detection))
-                    )
+                    format!("a detection time of {}", short_duration(offer(other)))
                 }
-                GoalKind::FalsePositives => format!(
-                    "false positives of up to {}",
-                    self.rate_text(
-                        other.false_positives(goals).map_or(0.0, |rate| self.offer(kind, rate)),
-                        f64::round
-                    )
-                ),
                 GoalKind::Survival => format!("harm by faults above {}", self.cell(kind, other)),
                 GoalKind::Messages => format!("messages of {}", self.cell(kind, other)),
             }));
@@ -364,30 +343,7 @@ impl TuningReport<'_> {
         options
     }
 
-    /// The round goal that a result meets. The playground has a button for it.
-    fn offer(&self, kind: GoalKind, result: Bounds) -> f64 {
-        let digits = match kind {
-            GoalKind::FalsePositives => RateBasis::of(self.scenario).digits(),
-            _ => DIGITS_OF_TIMES,
-        };
-        round_with(result.high, digits, f64::ceil)
-    }
-
-    fn about_rate(&self) -> Vec<String> {
-        let Some(rate) = &self.tuning.chosen.rate else { return Vec::new() };
-        let sentences = [
-            causes_sentence(self.scenario, rate, " of false positives"),
-            at_once_sentence(self.scenario, rate),
-            reach_sentence(rate),
-        ];
-        sentences
-            .into_iter()
-            .flatten()
-            .chain(self.estimated().filter(|_| !self.is_about_rate()))
-            .collect()
-    }
-
-    /// What the table of faults rests on.
+    /// What the tables rest on.
     fn limits(&self) -> Vec<String> {
         let mut limits = vec![format!(
             "A survived time had no harm in {} trials for each role, without packet loss.",
@@ -405,6 +361,16 @@ impl TuningReport<'_> {
                     .survival
                     .is_none_or(|goal| goal.fault != Some(NodeFault::Stall))
         }));
+
+        if self.scenario.topology_properties().follows_sample {
+            let sample = "False positives are counted in a sample of the nodes, and scaled up.";
+            limits.push(sample.to_owned());
+        }
+        let rare = RareFault::all_in(self.scenario, self.count.runs);
+        if !rare.is_empty() {
+            let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
+            limits.push(format!("The count is too short for {names}."));
+        }
         limits
     }
 
@@ -445,6 +411,11 @@ impl TuningReport<'_> {
         }
         lines
     }
+}
+
+/// The round goal for the detection time that a setting meets. The playground has a button for it.
+fn offer(review: &Review) -> f64 {
+    round_with(review.detection.high, DIGITS_OF_TIMES, f64::ceil)
 }
 
 /// What a sentence calls a fault.

@@ -8,8 +8,6 @@
 //! | How large is it on average?                | [`mean`]                     |
 //! | What is the share, or the average per unit? | [`ratio`]                   |
 //! | How often does a rare event happen?        | [`rate()`], [`count`]        |
-//! | What is the sum of classes with known weights? | [`weighted_sum()`] |
-//! | How does a falling rate continue?          | [`Trend`]                    |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
 //!
 //! Only runs are independent: events within one run are correlated, so a thousand events of one run
@@ -31,12 +29,10 @@ mod means;
 mod poisson;
 mod quantiles;
 pub(crate) mod special;
-mod weighted_sum;
 
 pub(crate) use means::{mean, ratio};
 pub(crate) use poisson::{count, expected_total_interval, rate};
 pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
-pub(crate) use weighted_sum::{WeightedSamples, weighted_sum};
 
 /// A value with its 95 % interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -82,21 +78,6 @@ impl Bounds {
             high: self.high.max(other.high),
         }
     }
-
-    /// The sum of two independent estimates.
-    pub(crate) fn plus(self, other: Bounds) -> Bounds {
-        let value = self.value + other.value;
-        Bounds {
-            low: value - libm::hypot(self.value - self.low, other.value - other.low),
-            value,
-            high: value + libm::hypot(self.high - self.value, other.high - other.value),
-        }
-    }
-
-    /// Whether both limits differ from the estimate by at most this share of it.
-    pub(crate) fn is_within(self, share: f64) -> bool {
-        (self.high - self.value).max(self.value - self.low) <= share * self.value
-    }
 }
 
 impl From<Option<Estimate>> for Bounds {
@@ -107,12 +88,6 @@ impl From<Option<Estimate>> for Bounds {
             value: estimate.map_or(f64::INFINITY, |estimate| estimate.value),
             high: interval.map_or(f64::INFINITY, |interval| interval.high),
         }
-    }
-}
-
-impl From<Bounds> for Estimate {
-    fn from(Bounds { low, value, high }: Bounds) -> Estimate {
-        Estimate { value, interval: Some(Interval { low, high }) }
     }
 }
 

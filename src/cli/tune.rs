@@ -5,7 +5,7 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
+use crate::analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::commands::{Job, Request, Session};
@@ -26,10 +26,6 @@ pub(super) struct TuneArguments {
     /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'p999 < 1m'
     #[arg(long, value_name = "GOAL")]
     detect: Option<DetectionGoal>,
-    /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '<
-    /// 0.1/node-year'
-    #[arg(long, value_name = "GOAL")]
-    false_positives: Option<FalsePositivesGoal>,
     /// A fault of one node that must do no harm: 60s, or only 'stall 7m' (the application),
     /// 'pause 30s' (the whole process), 'outage 10s' (the network) or 'start 45s'
     #[arg(long, value_name = "GOAL")]
@@ -58,7 +54,6 @@ pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Statu
         Request::Tune {
             scenario: arguments.scenario.read()?,
             detect: arguments.detect,
-            false_positives: arguments.false_positives,
             survive: arguments.survive,
             messages: arguments.messages,
             keep: arguments.keep.clone(),

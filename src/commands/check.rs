@@ -53,11 +53,7 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
                 format_number(cost.pairs)
             ),
         ),
-        (
-            "estimated time",
-            rough_duration(seconds)
-                + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
-        ),
+        ("estimated time", rough_duration(seconds)),
     ];
     let mut numbers = [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number);
     if scenario.topology.own().is_some() {

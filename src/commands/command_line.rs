@@ -23,13 +23,12 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
         Request::CompareTopologies { scenario: _, topologies, curves: _ } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])
         }
-        Request::Tune { scenario: _, detect, false_positives, survive, messages, keep, over } => (
+        Request::Tune { scenario: _, detect, survive, messages, keep, over } => (
             "tune",
             vec![
                 option("--keep", keep),
                 option("--over", over),
                 option("--detect", detect),
-                option("--false-positives", false_positives),
                 option("--survive", survive),
                 option("--messages", messages),
             ],

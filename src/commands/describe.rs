@@ -31,8 +31,8 @@ struct Description<'a> {
     faults: usize,
     /// The estimated time of all runs on one thread.
     time_s: f64,
-    /// The same for the first cell alone, without fault sampling. A replay needs no more.
-    plain_time_s: f64,
+    /// The same for the first cell alone. A replay needs no more.
+    first_cell_time_s: f64,
     /// The scenario with all changes and all defaults, like `hbsim show --resolved`.
     resolved: &'a str,
     /// The keys that are numbers or durations, the latter in seconds.
@@ -72,7 +72,7 @@ pub(super) fn describe(
         swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),
         faults,
         time_s,
-        plain_time_s: RunCost::of(scenario).seconds(scenario.replications, 1),
+        first_cell_time_s: RunCost::of(scenario).seconds(scenario.replications, 1),
         resolved,
         numbers: numbers(resolved)?,
         parameters: parameters(scenario),

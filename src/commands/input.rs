@@ -87,6 +87,21 @@ impl ScenarioInput {
         self
     }
 
+    /// The same with the full path of each changed key, so that [`Self::overwrite`] finds it.
+    pub(super) fn with_full_paths(mut self, document: &Document) -> ScenarioInput {
+        for set in &mut self.set {
+            set.key = full_path(document, &set.key).unwrap_or_else(|_| set.key.clone());
+        }
+        self
+    }
+
+    /// Adds a change, and removes those that it overwrites. In a command, they would only confuse.
+    pub(super) fn overwrite(&mut self, change: Assignment) {
+        let within = format!("{}.", change.key);
+        self.set.retain(|earlier| earlier.key != change.key && !earlier.key.starts_with(&within));
+        self.set.push(change);
+    }
+
     /// Parses the text and applies all changes.
     pub(super) fn document(&self) -> Result<Document, Error> {
         Ok(change_kinds(self.base_document()?, &self.input_files(), &TriedKinds::default())?
@@ -99,7 +114,7 @@ impl ScenarioInput {
             .map_err(|error| foreign_file(&self.name).unwrap_or(error))?;
         document.added_kinds.clone_from(&self.protocols.0);
         if let Some(conditions) = &self.conditions {
-            use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
+            use_conditions_file(&mut document, conditions.name(), conditions.text()?, &self.set)?;
         }
         for set in &self.set {
             let source = format!("--set {set}");

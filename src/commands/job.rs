@@ -48,10 +48,9 @@ impl Job {
             Request::CompareTopologies { scenario, topologies, curves } => {
                 Command::Topologies(TopologiesCommand::prepare(scenario, topologies, *curves)?)
             }
-            Request::Tune { scenario, detect, false_positives, survive, messages, keep, over } => {
+            Request::Tune { scenario, detect, survive, messages, keep, over } => {
                 let goals = Goals {
                     detection: *detect,
-                    false_positives: *false_positives,
                     survival: *survive,
                     messages: *messages,
                     ..Goals::default()

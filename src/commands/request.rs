@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, ScenarioInput};
-use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
+use crate::analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::{Assignment, InputFile};
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
@@ -111,7 +111,6 @@ pub enum Request {
     /// let report = Session::new().answer(&Request::Tune {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     detect: Some("< 1m".parse()?),
-    ///     false_positives: Some("< 1/month".parse()?),
     ///     survive: Some("pause 20s".parse()?),
     ///     messages: None,
     ///     keep: Vec::new(),
@@ -125,8 +124,6 @@ pub enum Request {
         scenario: ScenarioInput,
         /// How soon a crash must be detected.
         detect: Option<DetectionGoal>,
-        /// How often a living node may be declared dead.
-        false_positives: Option<FalsePositivesGoal>,
         /// A stall, pause or outage of one node that must cause no false positive.
         survive: Option<SurvivalGoal>,
         /// How many messages the cluster may send.

@@ -4,17 +4,15 @@ use super::{Detail, ScenarioInput, Workspace};
 use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
 use crate::analysis::runner::{Plan, Runner};
-use crate::analysis::sampling::{Effort, Trials};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
-    ChartData, RateBasis, RateChange, RunFiles, RunReport, Summary, Timeline, add_goals,
-    few_runs_remark, write_scenario,
+    ChartData, RunFiles, RunReport, Summary, Timeline, add_goals, write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
-use crate::model::metrics::{LongTermRate, RunRecord};
+use crate::model::metrics::RunRecord;
 use crate::model::scenario::{NODES_KEY, Scenario};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than
@@ -57,10 +55,9 @@ impl RunCommand {
             summary,
             records,
             chart_data: &chart_data,
-            rate_changes: &rate_changes(scenario, records, workspace)?,
         };
         write_files(&result, summary, workspace)?;
-        remarks.extend(few_runs_remark(summary.replications));
+        remarks.extend(summary.remarks());
         let mut report = Report { data: summary.table(), remarks, ..describe(&run, workspace)? };
         add_goals(&mut report, scenario, summary);
         Ok(report)
@@ -93,39 +90,6 @@ impl RunCommand {
         }
         Ok((workspace.result(&plan, 0)?, remarks))
     }
-}
-
-/// The false positives before and after a change of parameters, if the report shows them.
-fn rate_changes(
-    scenario: &Scenario,
-    records: &[RunRecord],
-    workspace: &Workspace,
-) -> Result<Vec<RateChange>, Error> {
-    if workspace.detail == Detail::Data || scenario.changed_parameters().is_empty() {
-        return Ok(Vec::new());
-    }
-    let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions)
-    else {
-        return Ok(Vec::new());
-    };
-    let sample = |scenario: &Scenario| {
-        let rate = Trials::new(scenario, Effort::ROUGH, &workspace.control).rate(None);
-        workspace.check_interrupted().and(rate)
-    };
-    if let Some(changed) = LongTermRate::of_runs(records) {
-        return Ok(vec![RateChange {
-            conditions: own.name.clone(),
-            basis: RateBasis::of(scenario),
-            rates: [sample(&defaults)?, changed],
-        }]);
-    }
-    // On a quiet network, every setting looks safe.
-    let change_in = |name: &str| {
-        let changed = scenario.in_conditions(name)?;
-        let rates = [sample(&defaults.in_conditions(name)?)?, sample(&changed)?];
-        Ok(RateChange { conditions: name.to_owned(), basis: RateBasis::of(&changed), rates })
-    };
-    ["zone", "busy"].into_iter().map(change_in).collect()
 }
 
 fn write_files(

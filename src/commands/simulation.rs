@@ -62,9 +62,6 @@ pub(super) fn simulate_all(
 ) -> Result<Vec<RunRecord>, Error> {
     let (plan, mut workspace) =
         (Plan::of_scenarios(vec![scenario.clone()], false), Workspace::new(session));
-    workspace.simulate(
-        Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) },
-        &mut [],
-    )?;
+    workspace.simulate(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
     Ok(workspace.result(&plan, 0)?.records)
 }

@@ -11,9 +11,7 @@ use crate::answers::formats::Report;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::rough_duration;
-use crate::model::scenario::{
-    DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds, full_path,
-};
+use crate::model::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
 
 /// Users are told beforehand if a comparison takes more seconds than this.
 const LONG: f64 = 60.0;
@@ -59,10 +57,7 @@ impl TopologiesCommand {
             }
         }
 
-        let mut input = input.clone();
-        for set in &mut input.set {
-            set.key = full_path(&document, &set.key).unwrap_or_else(|_| set.key.clone());
-        }
+        let input = input.clone().with_full_paths(&document);
         Ok(TopologiesCommand { input, reference, variants, with_curves })
     }
 
@@ -89,14 +84,14 @@ impl TopologiesCommand {
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut steps = Steps { workspace, count: 0, marks_too_large: false };
-        let own = steps.runs(self.reference.clone(), true)?;
+        let own = steps.runs(self.reference.clone())?;
         // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.
         if own.records.iter().any(|run| !run.outcome.crashes.is_empty()) {
             return self.compare(own, false, steps);
         }
 
         let with_crash = self.with_crash()?;
-        with_crash.compare(steps.runs(with_crash.reference.clone(), true)?, true, steps)
+        with_crash.compare(steps.runs(with_crash.reference.clone())?, true, steps)
     }
 
     /// The same command with one crash in each run. Half of the measured time is left to detect it.
@@ -143,11 +138,7 @@ impl TopologiesCommand {
     fn command_for(&self, changes: &[Assignment]) -> String {
         let mut scenario = self.input.clone();
         for change in changes.iter().cloned() {
-            // What it overwrites would only confuse.
-            scenario.set.retain(|earlier| {
-                earlier.key != change.key && !earlier.key.starts_with(&format!("{}.", change.key))
-            });
-            scenario.set.push(change);
+            scenario.overwrite(change);
         }
         command_line(&Request::Run { scenario, traffic: false }).unwrap_or_default()
     }
@@ -161,15 +152,10 @@ struct Steps<'a> {
 }
 
 impl Simulator for Steps<'_> {
-    fn runs_of_all(
-        &mut self,
-        scenarios: Vec<Scenario>,
-        samples_faults: bool,
-    ) -> Result<Vec<CellResult>, Error> {
+    fn runs_of_all(&mut self, scenarios: Vec<Scenario>) -> Result<Vec<CellResult>, Error> {
         let plan = Plan::of_step(self.count, scenarios);
         self.count += plan.cells();
-        let runner =
-            Runner { samples_faults, marks_too_large: self.marks_too_large, ..Runner::new(&plan) };
+        let runner = Runner { marks_too_large: self.marks_too_large, ..Runner::new(&plan) };
         self.workspace.simulate(runner, &mut [])?;
         (0..plan.cells()).map(|cell| self.workspace.result(&plan, cell)).collect()
     }

@@ -3,12 +3,16 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Detail, ScenarioInput, Workspace};
-use crate::analysis::runner::RunId;
+use super::command_line::command_line;
+use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
+use crate::analysis::cell::CellResult;
+use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, Trials};
-use crate::analysis::tuning::{CascadeRisk, Goals, Review, Reviewer, Settings, Steps, tune};
+use crate::analysis::tuning::{
+    CascadeRisk, Count, Goals, LongerCount, Review, Reviewer, Settings, Steps, tune,
+};
 use crate::answers::formats::Report;
-use crate::answers::{HarmCurve, OtherTimeout, RateBasis, TuningReport};
+use crate::answers::{HarmCurve, OtherTimeout, TuningReport};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
@@ -19,6 +23,8 @@ use crate::model::scenario::{Scenario, full_path};
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 
 pub(super) struct TuneCommand {
+    /// The scenario in the conditions in which it is judged.
+    input: ScenarioInput,
     settings: Settings,
     /// The same with warnings, and without the limits of `--keep`.
     unrestricted: Settings,
@@ -39,8 +45,8 @@ impl TuneCommand {
             );
         }
 
-        let (mut document, files) = (input.document()?, input.input_files());
-        let scenario = Scenario::read(&document, files.clone())?;
+        let mut judged = with_own_packet_loss(input)?;
+        let scenario = judged.read()?;
         if scenario.topology.own_timeout().is_some() && goals.count() > 0 && over.is_empty() {
             let kind = scenario.topology.kind();
             let reason = format!("tune does not know which setting of {kind} is its timeout");
@@ -56,19 +62,16 @@ impl TuneCommand {
         if !has_own_world {
             // On a perfect network, any timeout looks safe. Unlike with --in, latency and packet
             // loss that the scenario states itself stay.
-            document.set("conditions=zone")?;
+            judged = judged.set("conditions", "zone");
         }
-        goals.shows_rate = has_own_world
-            || goals.false_positives.is_some()
-            || scenario.network.deliveries().any(|link| link.packet_loss() > 0.0);
         goals.margin = Goals::margin_for(&scenario);
 
+        let document = judged.document()?;
         let in_full = |key: &str| full_path(&document, key).map_err(Error::invalid);
-        let mut settings = Settings::of(document.clone(), files)?;
+        let mut settings = Settings::of(document.clone(), judged.input_files())?;
         for set in &input.set {
             settings.follow(&in_full(&set.key)?);
         }
-        check_claim(&goals, &settings.current)?;
 
         let mut unrestricted = settings.clone();
         unrestricted.allows_warnings = true;
@@ -81,7 +84,7 @@ impl TuneCommand {
             unrestricted.restrict(&choice)?;
         }
         input.files = scenario.files;
-        Ok(TuneCommand { settings, unrestricted, goals })
+        Ok(TuneCommand { input: judged.with_full_paths(&document), settings, unrestricted, goals })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -97,6 +100,11 @@ impl TuneCommand {
             CascadeRisk::find(scenario, tuning.chosen.detection.value, control)
         })?;
 
+        // The scenario's own number of runs is chosen for `run`, and can take long.
+        let replications = self.input.replications.unwrap_or(1);
+        let count = Count::of(&steps.plain_runs(Scenario { replications, ..scenario.clone() })?);
+        let longer = LongerCount::of(&self.settings, &tuning.chosen.setting, scenario, count);
+
         // The charts take longer than the review, so only a report that shows them gets them.
         let (mut curves, mut other_timeouts) = (Ok(Vec::new()), Ok(Vec::new()));
         if workspace.detail == Detail::Sections && tuning.chosen.breakdown.is_none() {
@@ -108,6 +116,8 @@ impl TuneCommand {
         let answer = TuningReport {
             tuning,
             scenario,
+            count,
+            sweep: self.command_for(longer),
             cascade,
             assumes_worse_stall: self.settings.leaves_stalls_open(),
             has_chosen_values: self.settings.has_chosen_values(),
@@ -120,6 +130,16 @@ impl TuneCommand {
             answer.write(folder, &report)?;
         }
         Ok(report)
+    }
+
+    fn command_for(&self, LongerCount { set, axis, runs }: LongerCount) -> String {
+        let mut scenario = ScenarioInput { replications: Some(runs), ..self.input.clone() };
+        for change in set {
+            scenario.overwrite(change);
+        }
+        scenario.set.retain(|change| change.key != axis.key);
+        let sweep = Request::Sweep { scenario, axes: vec![axis], filters: Vec::new() };
+        command_line(&sweep).expect("a sweep has a command line")
     }
 
     fn harm_curves(&self, review: &Review, control: &RunControl) -> Result<Vec<HarmCurve>, Error> {
@@ -161,10 +181,39 @@ impl TuneCommand {
     }
 }
 
+/// Conditions usually replace the packet loss of a file. But then a timeout would seem safe that is
+/// too short for the user's network. Only pings know better, because they have measured it.
+fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
+    let mut kept = input.clone();
+    match &input.conditions {
+        None => return Ok(kept),
+        Some(ConditionsInput::Measured { ping, .. }) if !ping.is_empty() => return Ok(kept),
+        Some(_) => (),
+    }
+
+    let file = input.base_document()?.as_written();
+    for key in ["network.bursts", "network.loss"] {
+        if let Some(value) = file.at(key) {
+            // It comes first, so that the user's own --set overrules it.
+            kept.set.insert(0, Assignment::new(key, &value.kind));
+        }
+    }
+    Ok(kept)
+}
+
 /// Each step is stored under its number.
 struct NumberedSteps<'a> {
     workspace: &'a mut Workspace,
     count: u32,
+}
+
+impl NumberedSteps<'_> {
+    fn plain_runs(&mut self, scenario: Scenario) -> Result<CellResult, Error> {
+        self.count += 1;
+        let plan = Plan::of_step(self.count, vec![scenario]);
+        self.workspace.simulate(Runner::new(&plan), &mut [])?;
+        self.workspace.result(&plan, 0)
+    }
 }
 
 impl Steps for NumberedSteps<'_> {
@@ -174,7 +223,7 @@ impl Steps for NumberedSteps<'_> {
         simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
     ) -> Result<T, Error> {
         self.count += 1;
-        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, simulate)
+        self.workspace.trials(RunId { combination: self.count, run: 0 }, scenario, simulate)
     }
 }
 
@@ -189,25 +238,4 @@ impl Steps for UnstoredSteps<'_> {
     ) -> Result<T, Error> {
         simulate(self.0)
     }
-}
-
-/// Returns an error if a goal asks for fewer false positives than estimates can show.
-fn check_claim(goals: &Goals, scenario: &Scenario) -> Result<(), Error> {
-    let (Some(goal), basis @ RateBasis::Estimated) =
-        (goals.false_positives, RateBasis::of(scenario))
-    else {
-        return Ok(());
-    };
-    if 86_400.0 * goal.limit / goal.unit_factor(scenario.cluster().members)
-        >= basis.lowest_per_day()
-    {
-        return Ok(());
-    }
-    let reason = format!(
-        "the goal {goal} is less than one false positive in {} years, which estimated fault \
-         frequencies cannot show",
-        basis.longest_years()
-    );
-    Err(Error::invalid(reason)
-        .with_help("use a goal of at least 0.1/year, or name the longest fault to survive"))
 }

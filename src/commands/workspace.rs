@@ -83,8 +83,8 @@ impl Workspace {
         }
     }
 
-    /// Samples faults of a scenario, unless the result is stored under this `id`.
-    pub(super) fn sample<T: Serialize + DeserializeOwned>(
+    /// Runs trials of a scenario, unless their result is stored under this `id`.
+    pub(super) fn trials<T: Serialize + DeserializeOwned>(
         &mut self,
         id: RunId,
         scenario: &Scenario,

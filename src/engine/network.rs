@@ -15,7 +15,6 @@ pub(crate) mod key_numbers;
 mod link_overrides;
 pub(crate) mod packets;
 pub(crate) mod partitions;
-pub(crate) mod raised_loss;
 pub(crate) mod receive_queue;
 mod stable_link;
 pub(crate) mod tcp;
@@ -52,8 +51,6 @@ pub(crate) struct Network<'a> {
     pub connections: ConnectionPolicy,
     /// TCP waits this many times as long as it should before it sends again. Only trials set it.
     pub retransmission_factor: f64,
-    /// Only trials set it. Then there is no fast path.
-    pub raised_loss: Option<raised_loss::RaisedLoss>,
 }
 
 /// How a link treats messages.
@@ -154,7 +151,6 @@ impl<'a> Network<'a> {
             required_channels: 1,
             connections: ConnectionPolicy::KERNEL,
             retransmission_factor: 1.0,
-            raised_loss: None,
         }
     }
 

@@ -52,8 +52,8 @@ pub enum RandomPurpose {
     BurstLoss = 15,
     /// When or to whom a node connects again. Entity: the link or the node; index: the time.
     Reconnect = 17,
-    /// Which faults a run of fault sampling has, and when.
-    FaultSample = 18,
+    /// Which faults a trial has, and when.
+    Trial = 18,
     /// Which members stand for the others in gossip tables.
     FollowedMembers = 19,
 }

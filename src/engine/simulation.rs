@@ -52,7 +52,6 @@ use super::protocol::{Detector, FaultEvent, Load, PauseScope, Properties, Topolo
 use super::rng::RandomStreams;
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
-use crate::engine::network::raised_loss::Draw;
 use crate::engine::protocol::FaultEffect;
 use crate::engine::protocol::followed::FollowedMembers;
 use connection_close::ConnectionClose;
@@ -141,8 +140,6 @@ pub struct EngineOutput {
     pub history: Option<History>,
     /// The recorded events.
     pub(crate) event_log: RecordedEvents,
-    /// What decided about packets while their loss was raised.
-    pub(crate) raised_draws: Vec<Draw>,
     /// A hash of all results except the recorded events.
     pub digest: Digest,
 }
@@ -196,14 +193,8 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
     let detector =
         |(id, settings)| failure_detector(setup, &properties, &facts, DetectorId(id), settings);
     let detectors = (0..).zip(settings).map(detector).collect();
-    let state = SimulationState::new(
-        topology,
-        properties,
-        setup,
-        facts,
-        detectors,
-        !control.no_fast_path && setup.network.raised_loss.is_none(),
-    );
+    let state =
+        SimulationState::new(topology, properties, setup, facts, detectors, !control.no_fast_path);
 
     let mut simulation = EventLoop::start(state);
     simulation.run(control)?;
@@ -725,8 +716,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let observers_by_node = Vec::from_iter(observers.into_values());
 
         // The detectors share the event log, so they must be gone before it can be finished.
-        let SimulationState { detectors, facts, leaders, counters, setup, transit, .. } = state;
-        let mut raised_draws = transit.network.into_raised_draws();
+        let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
         let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.scorer));
         let mut event_log = match facts.event_log {
             Some(log) => Rc::into_inner(log).expect("no detector is left").into_inner().finish(),
@@ -748,7 +738,6 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 counted_messages,
                 history,
                 event_log: std::mem::take(&mut event_log),
-                raised_draws: std::mem::take(&mut raised_draws),
                 digest,
             });
         }

@@ -217,8 +217,3 @@ pub(crate) fn plan_all(
     events.sort_by_key(|(time, _)| *time);
     events
 }
-
-/// The position of the fault to which a planned occurrence belongs.
-pub(crate) fn position_of_fault(fault_id: u64) -> usize {
-    (fault_id >> u32::BITS) as usize
-}

@@ -8,15 +8,14 @@
 
 mod followed;
 mod formula;
-mod long_term;
 mod metric;
+mod node_fault;
 mod run_record;
 
 use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
-pub use long_term::LongTermRate;
-pub(crate) use long_term::{NodeFault, RateCause, RateSource};
 pub use metric::Metric;
+pub(crate) use node_fault::NodeFault;
 pub use run_record::RunRecord;
 pub(crate) use run_record::{PossibleEvents, RunSink};
 
@@ -32,14 +31,11 @@ impl Estimates {
     pub fn of(records: &[RunRecord]) -> Estimates {
         let samples = CrashDurations::of(records);
         let estimate = |metric: &Metric| {
-            let counted = || {
-                Some(with_unfollowed_members(
-                    metric.formula().estimate(records, &samples)?,
-                    *metric,
-                    records,
-                ))
-            };
-            metric.applies_to(records).then(|| metric.sampled(records).or_else(counted)).flatten()
+            if !metric.applies_to(records) {
+                return None;
+            }
+            let counted = metric.formula().estimate(records, &samples)?;
+            Some(with_unfollowed_members(counted, *metric, records))
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())
     }

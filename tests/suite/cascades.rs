@@ -107,13 +107,7 @@ fn answers_name_the_collapse_and_tune_warns_of_it() {
         ("sweep cascade --sweep nodes=3,4", "Overload is not simulated", false),
         ("tune hung-node", WARNING, false),
     ] {
-        // Sampling the faults of other conditions would take most of the time.
-        let conditions = ["--set", "conditions={name='none'}"]
-            .into_iter()
-            .filter(|_| command.starts_with("tune"));
-        let text = hbsim_ok(&Vec::from_iter(command.split(' ').chain(conditions)))
-            .stdout
-            .replace('\n', " ");
+        let text = hbsim_ok(&Vec::from_iter(command.split(' '))).stdout.replace('\n', " ");
         assert_eq!(shows(&text, expected), is_shown, "{command}: {text}");
     }
 }

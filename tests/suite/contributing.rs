@@ -5,8 +5,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::fault_sampling::Experiment;
-use crate::program::{project, scratch};
+use serde_json::Value;
+
+use crate::program::{project, run, scratch};
 
 /// The pages, and the sections of them in which the examples are.
 const RECIPES: [(&str, &str); 2] = [
@@ -97,7 +98,11 @@ fn the_recipes_work_to_the_letter() {
         assert!(shell.status().expect("a shell can be started").success(), "{command}");
     }
 
-    // A new topology needs no formula for its false positives.
-    let ring = ["topology={kind='ring'}", "detector={kind='timeout',timeout='3500ms'}"];
-    Experiment::new(&target.join("debug/recipes"), &ring).assert_agreement();
+    // `tune` needs no formula for a new topology. Its last heartbeat can be a second old.
+    let ring = "tune peers --set topology={kind='ring',interval='1s'} --set \
+        detector={kind='timeout',timeout='3500ms'} --set faults=[] --format json";
+    let output = run(Command::new(target.join("debug/recipes")).args(ring.split(' ')));
+    let review: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    let survived = review["current"]["survives_pause_s"].as_f64();
+    assert!(survived.is_some_and(|seconds| (2.25..=2.5).contains(&seconds)), "{review}");
 }

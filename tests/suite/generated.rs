@@ -9,7 +9,6 @@ mod invariants;
 mod keys;
 mod presets;
 mod promises;
-mod rates;
 mod regions;
 mod shortcuts;
 mod theory;

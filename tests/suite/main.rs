@@ -7,6 +7,7 @@ mod clients;
 mod command_line;
 #[cfg(unix)]
 mod contributing;
+mod counting;
 mod csv_table;
 mod deployments;
 mod determinism;
@@ -14,7 +15,6 @@ mod determinism;
 mod documents;
 mod exercises;
 mod fast_path;
-mod fault_sampling;
 mod features;
 mod followed_nodes;
 mod generated;

@@ -187,13 +187,13 @@ fn a_message_beyond_udp_is_an_error_that_names_the_way_out() {
 fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
     let topologies = "compare - --nodes 20 --set topology=centralized --set entry_bytes=4000 \
         --topologies pull,gossip";
-    // Only rare faults, or the crashes of the search, make these reports too large.
-    let rare = "sweep - --set faults=[{kind='pause',nodes='each',mtbf='30d',for='10s'}] \
+    // Only pauses, or the crashes of the search, make these reports too large.
+    let pauses = "sweep - --set faults=[{kind='pause',nodes='each',mtbf='1m',for='10s'}] \
         --sweep heartbeat_bytes=64,60000";
     let reports = "compare - --nodes 10 --set topology=centralized --set heartbeat_bytes=65530 \
         --topologies hierarchical,pull";
     for (text, command, marks) in [
-        (HIERARCHY, rare, &[false, true][..]),
+        (HIERARCHY, pauses, &[false, true][..]),
         (GOSSIP, reports, &[false, true, false, true, false]),
         (GOSSIP, "sweep - --sweep nodes=70,20", &[true, false]),
         (GOSSIP, "sweep - --sweep transport=tcp,udp", &[false, true]),

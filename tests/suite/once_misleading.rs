@@ -2,15 +2,6 @@
 
 use crate::program::hbsim_with_input;
 
-/// Plain runs count 130 false positives a year: a pause of the store follows one of the holder.
-const LEASE: &str = "cluster.nodes = 5
-    detector = { kind = 'timeout', timeout = '6.5s' }
-    topology = { kind = 'lease', interval = '1s', renew_deadline = '5.3s' }
-    [[faults]]
-    kind = 'pause'
-    nodes = 'everybody'
-    mtbf = '5m'
-    for = { kind = 'uniform', min = '1.8s', max = '3.6s' }";
 /// It does not say who answers.
 const CHECK: &str = "cluster.nodes = 1
     topology = { kind = 'pull', interval = '5s', probe_timeout = '2s' }
@@ -30,7 +21,7 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
     ("", "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s", 1, "restarts loop"),
     (
         "",
-        "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s --false-positives 1/year",
+        "tune kubernetes-liveness --nodes 1 --set cluster.startup=45s --detect 1m",
         0,
         "Use startupProbe.failureThreshold=7.",
     ),
@@ -77,31 +68,11 @@ const QUESTIONS: &[(&str, &str, i32, &str)] = &[
     ("", "tune docker-healthcheck --nodes 1 --survive start=150s", 0, "Use start_period="),
     ("", "run kubernetes-liveness --nodes 5 --set cluster.startup=33s", 0, "A restart loop"),
     ("", "tune haproxy --nodes 4 --survive pause=30s", 0, "cannot see a frozen process"),
-    // The preset crashes the leader every 10 s.
-    (
-        "",
-        "run etcd-raft --nodes 3 --in zone --set election-timeout=3600",
-        0,
-        "an hour in these runs",
-    ),
     ("", "tune restart-loop", 1, "restarts loop"),
     ("", "tune etcd-raft --nodes 2 --survive 60s", 1, "no leader is elected"),
-    (
-        LEASE,
-        "tune - --in quiet --false-positives 1/year --over detector.timeout=6.5s --keep interval",
-        1,
-        "1/year: not met",
-    ),
     ("", "tune consul-check --nodes 10 --in rack --detect 10s", 0, "10 s: met"),
-    (
-        "",
-        "tune akka-cluster --nodes 10 --in busy --detect 90s --false-positives 1/month",
-        0,
-        "Use acceptable-heartbeat-pause=",
-    ),
     ("", "tune cascade --in quiet --survive 10s", 0, "Use topology.probe_timeout="),
     ("", "tune rolling-restart --in quiet --detect 10s", 0, "Keep your settings"),
-    ("", "tune aws-ec2-status --nodes 10 --false-positives 1/month", 0, "Keep your settings"),
     (CHECK, "tune - --survive stall=3m", 0, "Use a timeout of"),
     (CHECK, "tune - --survive stall=1m", 0, "a stall is taken to stop the heartbeats"),
     // Real HAProxy marked a paused server down after 2.3 to 4.2 s.

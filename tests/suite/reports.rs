@@ -178,11 +178,17 @@ fn report_of_a_comparison_under_conditions() {
 fn report_of_a_search() {
     let (folder, file) = folder_with_scenario("reports-tune");
     let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
-    let goals = ["--detect", "p99 < 9s", "--false-positives", "< 1000/node-day"];
+    let goals = ["--detect", "p99 < 9s"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
     assert_in_order(
         &page,
-        &["Keep your settings", "survived up to", "The trade-off", "Harm against the length"],
+        &[
+            "the goal",
+            "false positives",
+            "survived up to",
+            "The trade-off",
+            "Harm against the length",
+        ],
     );
     let (out, report) = (folder.join("none"), folder.join("none.html"));
     let impossible =

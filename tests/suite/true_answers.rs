@@ -6,7 +6,7 @@ use crate::program::hbsim_with_input;
 
 const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }\n\
     detector = { kind = 'timeout', timeout = '5s' }";
-/// Conditions of its own, so that `tune` spends no time on the built-in ones.
+/// Conditions of its own, so that `tune` adds no built-in ones.
 const QUIET: &str = "tests/data/no-rare-faults.toml";
 const CRASHES: &str = "{ kind = 'crash', nodes = 'random:10', at = { between = ['2m', '8m'] } }";
 
@@ -141,56 +141,11 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
     );
 }
 
-/// Each outage is harmless alone.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn the_rate_includes_a_fault_that_follows_itself() {
-    let scenario = "duration = '12h'\nreplications = 20\ncluster.nodes = 60\n\
-        topology = { kind = 'centralized', interval = '1s' }\n\
-        detector = { kind = 'timeout', timeout = '7.5s' }\n\
-        faults = [{ kind = 'partition', isolate = 'each', mtbf = '10m', for = { kind = 'uniform', \
-        min = '2s', max = '3.95s' } }]";
-    let per_month = number(
-        &json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"],
-    );
-    let run = &json(scenario, &format!("run - --in {QUIET}"))[0];
-    // These are ten days.
-    let [low, high] =
-        ["false_positives_low", "false_positives_high"].map(|end| 3.0 * number(&run[end]));
-    assert!(
-        low > 0.0 && (low..3.0 * high).contains(&per_month),
-        "at most {per_month}, but counted {low} to {high}"
-    );
-}
-
-/// The trials for the survived outage see no harm at this length. But one of a hundred has some.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
-    let scenario = "duration = '1h'\nreplications = 5\ncluster.nodes = 16\n\
-        topology = { kind = 'swim', verdict_by = 'first', probe_timeout = '200ms', \
-        gossip_to_dead = '1h' }\n\
-        network = { loss = 0.01, transport = 'tcp' }\n\
-        faults = [{ kind = 'replay', nodes = 'n1..n3', period = '1m', events = [{ kind = 'outage', \
-        at = '8s', for = '4s' }] }]";
-    let limit = number(
-        &json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"],
-    );
-    let counted = number(&json(scenario, &format!("run - --in {QUIET}"))[0]["false_positives_low"])
-        * 30.0
-        * 24.0
-        / 5.0;
-    assert!(
-        counted > 0.0 && limit > counted,
-        "at most {limit} a month, but counted at least {counted}"
-    );
-}
-
 /// The followers notice that the leader was gone only when it is back. The fault hits the leader in
 /// a third of the runs.
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detection_time() {
+fn short_crashes_of_a_random_node_do_not_hide_the_detection_time() {
     let scenario = "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '4500ms' }\n\
         topology = { kind = 'leader', interval = '1s', election_timeout = ['3s', '6s'], pre_vote = \
         true, candidate = 'highest' }\n\
@@ -198,48 +153,7 @@ fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detectio
         min = '300ms', max = '1400ms' } },{ kind = 'slow', nodes = 'n2', at = '0s', added_delay = \
         '20ms' }]";
     let review = &json(scenario, &format!("tune - --in {QUIET} --set duration=1s"))["current"];
-    let run =
-        &json(scenario, &format!("run - --in {QUIET} --set duration=1h --replications 48"))[0];
-    let (limit, counted) =
-        (number(&review["false_positives"]["high"]), 30.0 * number(&run["false_positives_low"]));
-    assert!(
-        counted > 0.0 && limit > counted,
-        "at most {limit} a month, but counted at least {counted}"
-    );
     assert!(number(&review["detection"]["value"]).is_finite(), "{review}");
-}
-
-/// A formula for chance losses knew only the longer of the two timeouts in each of these scenarios.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
-    for (keys, loss, days) in [
-        (
-            "cluster.nodes = 2\ndetector = { kind = 'timeout', timeout = '15s' }\n\
-            topology = { kind = 'lease', interval = '1s', renew_deadline = '2500ms' }",
-            0.008,
-            40.0,
-        ),
-        (
-            "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\
-            topology = { kind = 'leader', interval = '1s', election_timeout = ['15s', '30s'] }",
-            0.005,
-            80.0,
-        ),
-    ] {
-        let loss = format!("--set network.loss={loss}");
-        let rate = &json(keys, &format!("tune - {loss} --in {QUIET} --false-positives 1000/month"))
-            ["current"]["false_positives"];
-        let run = &json(keys, &format!("run - {loss} --set duration={days}d --replications 1"))[0];
-        let [low, high] = ["false_positives_low", "false_positives_high"]
-            .map(|end| 30.0 / days * number(&run[end]));
-        assert!(
-            low > 0.0
-                && number(&rate["high"]) > low
-                && (low / 2.0..2.0 * high).contains(&number(&rate["value"])),
-            "{rate}, but counted {low} to {high} a month in\n{keys}"
-        );
-    }
 }
 
 #[test]
@@ -266,7 +180,8 @@ fn an_answer_says_what_makes_its_figures_meaningless() {
         (
             "clients.rate = '10/s'\n\
              faults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
-            "No request fails in these runs, but they are too short for the crash in faults.0.",
+            "No request fails in these runs. No false positives. The runs are too short for the crash \
+             in faults.0",
         ),
     ] {
         let output =
@@ -298,33 +213,6 @@ fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
         faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
     let run = json(scenario, "run - --replications 1 --all-columns");
     assert_eq!(number(&run[0]["two_leaders_s"]), 0.0, "{run}");
-}
-
-/// The sampler takes failures at fixed times for examples. But this standby is deaf, so each
-/// takeover causes false positives.
-#[test]
-fn a_count_that_contradicts_the_sampled_rate_replaces_it() {
-    let scenario = |every: &str| {
-        format!(
-            "conditions = 'rack'\nduration = '10m'\nreplications = 20\ncluster.nodes = 10\n\
-             topology = {{ kind = 'centralized', monitors = 2, redundancy = 'standby' }}\n\
-             detector = {{ kind = 'timeout', timeout = '5s' }}\n\
-             network.links = [{{ from = 'n0', to = 'm1', loss = 1.0 }}]\n\
-             faults = [{{ kind = 'crash', nodes = 'm0', at = '40s', {every} for = '30s' }}]"
-        )
-    };
-    let run = &json(&scenario("every = '2m',"), "run -")[0];
-    let counted = number(&run["false_positives"]) * 30.0 * 24.0 * 60.0 / 200.0;
-    assert!(
-        counted > 0.0 && (number(&run["false_positives_per_month"]) / counted - 1.0).abs() < 1e-6,
-        "{run}"
-    );
-    // A single crash has no rate.
-    let once = hbsim_with_input(&scenario(""), &["run", "-"]).stdout;
-    assert!(
-        once.replace('\n', " ").contains("The rate leaves out the crash in faults.0"),
-        "{once}"
-    );
 }
 
 #[test]
@@ -459,49 +347,4 @@ fn one_node_of_many_that_is_always_marked_down_is_a_cluster_that_does_not_work()
         result["answer"].as_str().is_some_and(|text| text.starts_with("Your settings do not work")),
         "{result}"
     );
-}
-
-#[test]
-fn the_estimate_of_check_and_the_memory_limit_include_fault_sampling() {
-    let output = hbsim_with_input(
-        "",
-        &["check", "memberlist-lan", "--nodes", "1000", "--in", "zone", "--replications", "1"],
-    );
-    assert!(
-        output.stdout.contains("with fault sampling")
-            && !output.stdout.contains("less than a second"),
-        "{}",
-        output.stdout
-    );
-    // One run lasts a second, but a trial must wait for the timeout.
-    let absurd = "duration = '1s'\ncluster.nodes = 3\ntopology.kind = 'centralized'\n\
-        detector = { kind = 'timeout', timeout = '1h' }\n\
-        faults = [{ kind = 'pause', nodes = 'each', mtbf = '1ms', for = '1ms' }]";
-    let output = hbsim_with_input(absurd, &["run", "-", "--in", "zone", "--memory", "1GB"]);
-    assert!(output.code == Some(2) && output.stderr.contains("of memory"), "{}", output.stderr);
-}
-
-/// All runs have the pause at the same times, so their count says little about its rate.
-#[test]
-fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_too_rarely() {
-    for (timing, per_month) in
-        [("at = '310s', every = '310s'", 8361.0), ("at = '2m', every = '30d'", 1.0)]
-    {
-        let scenario = format!(
-            "duration = '10m'\nreplications = 200\ncluster.nodes = 2\n{MONITOR}\n\
-             conditions = {{ name = 'own', faults = [{{ name = 'pauses', kind = 'pause', nodes = \
-             'n0', {timing}, for = '10s' }}] }}"
-        );
-        let found = number(&json(&scenario, "run -")[0]["false_positives_per_month"]);
-        assert!((found / per_month - 1.0).abs() < 0.1, "{timing}: {found}");
-    }
-}
-
-/// An extrapolation from only two false positives once gave 21 a month, and 0.9
-/// with half the timeout.
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn a_long_timeout_is_not_blamed_for_chance_losses_that_were_hardly_counted() {
-    let run = json("", "run cassandra --nodes 6 --in busy --set phi_convict_threshold=16");
-    assert!(number(&run[0]["false_positives_per_month_high"]) < 0.5, "{run}");
 }

@@ -6,9 +6,8 @@ use std::panic::resume_unwind;
 use std::sync::{Mutex, MutexGuard};
 
 use super::{Journal, Plan, Shard, WorkUnit};
-use crate::analysis::sampling::sample_rate;
 use crate::analysis::single_run::run_together;
-use crate::base::error::{Error, ErrorKind};
+use crate::base::error::Error;
 use crate::engine::control::RunControl;
 use crate::model::detectors::AnyDetector;
 use crate::model::metrics::{RunRecord, RunSink};
@@ -24,8 +23,6 @@ pub(crate) struct Runner<'a> {
     pub threads: usize,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
-    /// Whether the first run of a scenario with rare faults also samples these.
-    pub samples_faults: bool,
     /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
     /// an error.
     pub marks_too_large: bool,
@@ -53,7 +50,6 @@ impl Runner<'_> {
             shard: Shard::ALL,
             threads: 1,
             detector: None,
-            samples_faults: true,
             marks_too_large: plan.cells() > 1,
         }
     }
@@ -150,25 +146,11 @@ impl Runner<'_> {
             unit.run,
             &control,
         );
-        let mut records = records.ok_or_else(|| control.reason_to_stop())?;
-        if let Some(bytes) = records[0].traffic.too_large {
-            if !self.marks_too_large {
-                return Err(scenarios[0].too_large_error(bytes));
-            }
-        } else if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
-            for (record, scenario) in records.iter_mut().zip(scenarios) {
-                match sample_rate(scenario, &control) {
-                    Err(error)
-                        if self.marks_too_large && error.kind() == ErrorKind::MessageTooLarge =>
-                    {
-                        // A mark needs no size.
-                        record.traffic.too_large = Some(u64::MAX);
-                    }
-                    rate => record.long_term = Some(Box::new(rate?)),
-                }
-            }
+        let records = records.ok_or_else(|| control.reason_to_stop())?;
+        match records[0].traffic.too_large {
+            Some(bytes) if !self.marks_too_large => Err(scenarios[0].too_large_error(bytes)),
+            _ => Ok(records),
         }
-        Ok(records)
     }
 }
 

@@ -9,7 +9,6 @@ use super::execute::{lock, on_threads};
 use super::{RunId, Shard};
 use crate::analysis::cost::DetectorCost;
 use crate::analysis::cost::RunCost;
-use crate::analysis::sampling::SamplingCost;
 use crate::analysis::single_run::MAX_TOGETHER;
 use crate::base::config::{Document, InputFile, InputFiles};
 use crate::base::error::Error;
@@ -68,8 +67,6 @@ struct TrafficGroup {
     cells: Range<usize>,
     replications: u32,
     cost: RunCost,
-    /// The CPU time for the fault sampling of all its cells.
-    sampling_seconds: f64,
 }
 
 /// What the plan needs to know of a scenario.
@@ -79,7 +76,6 @@ struct CellSummary {
     traffic: TrafficKey,
     replications: u32,
     cost: (RunCost, DetectorCost),
-    sampling: SamplingCost,
     files: Vec<InputFile>,
     notes: Vec<String>,
 }
@@ -154,15 +150,11 @@ impl Plan {
         for (number, group) in (0..).zip(groups) {
             group.iter().for_each(|cell| cells[*cell as usize].group = number);
             let first = &summaries[group[0] as usize];
-            let of_group = || group.iter().map(|cell| &summaries[*cell as usize]);
-            let mut cost = RunCost::combined(of_group().map(|cell| cell.cost));
-            cost.memory_bytes =
-                of_group().map(|cell| cell.sampling.memory_bytes).fold(cost.memory_bytes, f64::max);
+            let costs = group.iter().map(|cell| summaries[*cell as usize].cost);
             planned_groups.push(TrafficGroup {
                 cells: grouped_cells.len()..grouped_cells.len() + group.len(),
                 replications: first.replications,
-                cost,
-                sampling_seconds: of_group().map(|cell| cell.sampling.seconds).sum(),
+                cost: RunCost::combined(costs),
             });
             grouped_cells.extend(group);
         }
@@ -266,16 +258,9 @@ impl Plan {
         &self.groups[group as usize].cost
     }
 
-    /// The estimated time for all runs of a group and for its fault sampling, which takes one of
-    /// the threads.
+    /// The estimated time for all runs of a group.
     pub(crate) fn seconds(&self, group: u32, threads: usize) -> f64 {
-        let TrafficGroup { cost, replications, sampling_seconds, .. } =
-            &self.groups[group as usize];
-        if *replications == 0 {
-            return 0.0;
-        }
-        let all = cost.seconds(*replications, threads) + sampling_seconds / threads as f64;
-        all.max(cost.seconds(1, 1) + sampling_seconds)
+        self.cost(group).seconds(self.replications(group), threads)
     }
 
     /// Whether to count messages for each second.
@@ -311,7 +296,6 @@ impl CellSummary {
             traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
             replications: scenario.too_large_message().map_or(scenario.replications, |_| 0),
             cost: RunCost::with_detector_cost(scenario, by_second),
-            sampling: SamplingCost::of(scenario),
             files: scenario.files.clone(),
             notes: scenario.notes(),
         }

@@ -32,9 +32,6 @@ pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
         && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
         && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
         && has_plausible_counts(outcome)
-        && record.long_term.as_ref().is_none_or(|rate| {
-            [0.0, rate.per_s.low, rate.per_s.value, rate.per_s.high, 1e18].is_sorted()
-        })
         && outcome.sample.is_none_or(|sample| {
             [sample.followed, sample.largest_weight]
                 .iter()

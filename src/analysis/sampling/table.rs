@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::Effort;
 use super::trials::{Injection, Run, Trials, one_by_one};
-use super::{Effort, MOST_EFFORT};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
@@ -26,6 +26,8 @@ const TRIALS_PER_RUNG: usize = 5;
 const LONGER_WAIT: f64 = 8.0;
 /// A fault that returns less often than once in so many reaction times cannot move a p99.
 const TOO_RARE_TO_DELAY: f64 = 100.0;
+/// While a goal lies within the interval of a detection time, up to this many batches are tried.
+const MOST_BATCHES: usize = 10;
 /// A chart of harm has this many lengths.
 const LENGTHS_IN_CHART: u32 = 12;
 
@@ -123,7 +125,7 @@ impl<'a> Trials<'a> {
                 let mut time = statistic_of(&runs, statistic);
                 let is_open = time.value.is_finite() && time.high.is_infinite()
                     || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
-                if !is_open || is_rough || count >= MOST_EFFORT as usize * batch {
+                if !is_open || is_rough || count >= MOST_BATCHES * batch {
                     if has_stale_news && time.value > wait / 2.0 {
                         // Longer runs would show even later revivals.
                         time.high = f64::INFINITY;

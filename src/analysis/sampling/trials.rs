@@ -36,9 +36,8 @@ pub(crate) struct Trials<'a> {
     pub(super) reaction: f64,
     /// The faults that never end. Every run has them.
     permanent: Vec<FaultConfig>,
-    /// How many runs were prepared, and how many heartbeats were simulated.
+    /// How many runs were prepared.
     pub(super) runs: u64,
-    pub(super) heartbeats: f64,
 }
 
 /// A run that is being prepared.
@@ -84,17 +83,7 @@ impl<'a> Trials<'a> {
             .iter()
             .filter_map(|fault| fault.as_permanent(scenario.warmup..scenario.duration))
             .collect();
-        Trials {
-            scenario,
-            effort,
-            control,
-            scale,
-            warmup,
-            reaction,
-            permanent,
-            runs: 0,
-            heartbeats: 0.0,
-        }
+        Trials { scenario, effort, control, scale, warmup, reaction, permanent, runs: 0 }
     }
 
     pub(super) fn longest_fault(&self) -> f64 {
@@ -107,7 +96,7 @@ impl<'a> Trials<'a> {
         self.runs += 1;
         let streams =
             RandomStreams::new(self.scenario.seed, mix(self.effort.trials as u64) ^ self.runs);
-        let mut random = streams.of(RandomPurpose::FaultSample).at(0, 0);
+        let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
 
         let period = longest_fixed_period(recurring);
         let start = self.warmup
@@ -189,14 +178,7 @@ impl<'a> Trials<'a> {
             startup: run.startup,
             load: scenario.load(),
         };
-        let output = run_planned(scenario, &setup, self.control)?;
-
-        // One message can carry the heartbeats of many nodes.
-        let pairs =
-            output.outcome.pair_nanos as f64 / (setup.end - setup.count_from).nanos() as f64;
-        self.heartbeats +=
-            pairs.max(setup.cluster.nodes().into()) * run.measured.end / self.scale.gap;
-        Ok(output)
+        run_planned(scenario, &setup, self.control)
     }
 
     /// Divides the targets of a fault by their role, members first. Leading is a role, too. The

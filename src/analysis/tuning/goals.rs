@@ -13,16 +13,12 @@ use crate::model::scenario::Scenario;
 pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
-    /// The limit for false positives.
-    pub false_positives: Option<FalsePositivesGoal>,
     /// What must cause no false positive.
     pub survival: Option<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
     /// The share by which a recommendation should stay away from the goals for times.
     pub margin: f64,
-    /// Whether the rate of false positives is wanted, with or without a goal.
-    pub shows_rate: bool,
 }
 
 /// The margin for a scenario that was compared with the running software.
@@ -38,25 +34,19 @@ const MISSING_MESSAGES: f64 = 0.005;
 #[serde(rename_all = "snake_case")]
 pub(crate) enum GoalKind {
     Detection,
-    FalsePositives,
     Survival,
     Messages,
 }
 
 impl GoalKind {
-    pub(crate) const ALL: [GoalKind; 4] =
-        [GoalKind::Detection, GoalKind::FalsePositives, GoalKind::Survival, GoalKind::Messages];
+    pub(crate) const ALL: [GoalKind; 3] =
+        [GoalKind::Detection, GoalKind::Survival, GoalKind::Messages];
 }
 
 impl Goals {
     /// How many goals there are.
     pub(crate) fn count(&self) -> usize {
-        let given = [
-            self.detection.is_some(),
-            self.false_positives.is_some(),
-            self.survival.is_some(),
-            self.messages.is_some(),
-        ];
+        let given = [self.detection.is_some(), self.survival.is_some(), self.messages.is_some()];
         given.into_iter().filter(|is_given| *is_given).count()
     }
 
@@ -74,11 +64,6 @@ impl Goals {
     /// Says which statistic of the detection time is shown.
     pub(crate) fn detection_or_default(&self) -> DetectionGoal {
         self.detection.unwrap_or(DetectionGoal::NONE)
-    }
-
-    /// Says in which unit false positives are shown.
-    pub(crate) fn rate_or_default(&self) -> FalsePositivesGoal {
-        self.false_positives.unwrap_or(FalsePositivesGoal::NONE)
     }
 }
 
@@ -108,25 +93,6 @@ pub struct DetectionGoal {
     pub(crate) limit: Span,
 }
 
-/// A limit for the rate of false positives. It is parsed from a text such as `< 1/month` for the
-/// whole cluster, or `< 0.1/node-year`.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct FalsePositivesGoal {
-    /// The rate must be below this number per period.
-    pub(crate) limit: f64,
-    /// Whether it is the rate of one node instead of the whole cluster.
-    is_per_node: bool,
-    period_days: f64,
-}
-
-const PERIODS: [(&str, f64); 6] = [
-    ("hour", 1.0 / 24.0),
-    ("day", 1.0),
-    ("week", 7.0),
-    ("month", 30.0),
-    ("quarter", 90.0),
-    ("year", 365.0),
-];
 const OBSERVERS: [(&str, DetectedBy); 3] =
     [("first", DetectedBy::First), ("majority", DetectedBy::Majority), ("all", DetectedBy::All)];
 const FAULTS: [(&str, NodeFault); 4] = [
@@ -177,50 +143,6 @@ impl DetectionGoal {
     pub(crate) fn label(&self) -> String {
         let words = [word_for(self.detected_by, &OBSERVERS), word_for(self.statistic, &STATISTICS)];
         words.join(" ").trim_start().to_owned()
-    }
-}
-
-impl FalsePositivesGoal {
-    /// What is shown if there is no goal.
-    const NONE: FalsePositivesGoal =
-        FalsePositivesGoal { limit: f64::INFINITY, is_per_node: false, period_days: 30.0 };
-
-    /// Parses `< 1/month` or `< 0.1/node-year`.
-    fn read(text: &str) -> Result<FalsePositivesGoal, String> {
-        let example = "write it like \"< 1/month\" for the whole cluster, or \"< 0.1/node-year\" \
-            for each node";
-        let (left, right) = split_comparison(text);
-        if !left.is_empty() {
-            return Err(format!("`{}` does not belong before `<`; {example}", printable(left)));
-        }
-        let parts = ["/", " per ", " a "].iter().find_map(|separator| right.split_once(separator));
-        let (number, unit) = parts.ok_or_else(|| format!("the period is missing; {example}"))?;
-        let limit = number.trim().parse::<f64>().ok().filter(|limit| limit.is_finite());
-        let limit = limit
-            .ok_or_else(|| format!("`{}` is not a number; {example}", printable(number.trim())))?;
-        if limit <= 0.0 {
-            return Err(format!(
-                "the limit must be greater than 0, because no timeout rules out all false \
-                 positives; {example}"
-            ));
-        }
-        let per_node = unit.trim().strip_prefix("node-");
-        let period_days = look_up(per_node.unwrap_or(unit.trim()), &PERIODS, "a period")?;
-        Ok(FalsePositivesGoal { limit, is_per_node: per_node.is_some(), period_days })
-    }
-
-    /// Converts false positives per second in a cluster of this size to the unit of the goal.
-    pub(crate) fn unit_factor(&self, members: u32) -> f64 {
-        86_400.0 * self.period_days / if self.is_per_node { f64::from(members) } else { 1.0 }
-    }
-
-    /// The unit: `month`, `node-year`.
-    pub(crate) fn unit(&self) -> String {
-        format!(
-            "{}{}",
-            if self.is_per_node { "node-" } else { "" },
-            word_for(self.period_days, &PERIODS)
-        )
     }
 }
 
@@ -297,14 +219,6 @@ impl fmt::Display for DetectionGoal {
     }
 }
 
-written_as_text!(FalsePositivesGoal);
-
-impl fmt::Display for FalsePositivesGoal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "< {}/{}", self.limit, self.unit())
-    }
-}
-
 /// The texts on both sides of `<`, which may be left out before a limit.
 fn split_comparison(text: &str) -> (&str, &str) {
     let (left, right) = text.split_once('<').unwrap_or(("", text));
@@ -346,24 +260,11 @@ mod tests {
         {
             assert_eq!(SurvivalGoal::read(text).expect(text).to_string(), meaning);
         }
-        for (text, meaning, days_of_200_nodes) in [
-            ("< 1/month", "< 1/month", 30.0),
-            ("2 per quarter", "< 2/quarter", 90.0),
-            ("< 3 / week", "< 3/week", 7.0),
-            ("0.5/node-year", "< 0.5/node-year", 1.825),
-        ] {
-            let goal = FalsePositivesGoal::read(text).expect(text);
-            assert_eq!(
-                (&*goal.to_string(), goal.unit_factor(200) / 86_400.0),
-                (meaning, days_of_200_nodes)
-            );
-        }
     }
 
     #[test]
     fn invalid_goals_are_rejected_with_an_example() {
         let detection = |text| DetectionGoal::read(text).expect_err(text);
-        let rate = |text| FalsePositivesGoal::read(text).expect_err(text);
         for (error, message) in [
             (detection("p98 < 10s"), "`p98` is not a statistic; did you mean p9"),
             (detection("leader p99 < 10s"), "`leader` is not a group of observers"),
@@ -372,12 +273,6 @@ mod tests {
             (detection("< 0s"), "the limit must be greater than 0s"),
             (SurvivalGoal::read("stal 7m").expect_err("it is misspelt"), "did you mean stall?"),
             (SurvivalGoal::read("stall").expect_err("it has no length"), "write it like 60s"),
-            (rate("< 1"), "the period is missing"),
-            (rate("fp < 1/day"), "`fp` does not belong before `<`"),
-            (rate("< x/day"), "`x` is not a number"),
-            (rate("< 0/day"), "the limit must be greater than 0"),
-            (rate("< 1/dya"), "did you mean day?"),
-            (rate("< 1/fortnight"), "it can be hour, day, week, month, quarter, year"),
         ] {
             assert!(error.contains(message), "{error}");
         }

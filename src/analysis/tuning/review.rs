@@ -14,10 +14,10 @@ use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
-use crate::model::metrics::{LongTermRate, NodeFault};
+use crate::model::metrics::NodeFault;
 use crate::model::scenario::Scenario;
 
-/// Heavy packet loss costs a working cluster a few percent of its time. The rate shows that.
+/// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.
 const TOLERATED_SHARE_LOST: f64 = 0.05;
 /// Crashes must always be detected. Some checks cannot see the other faults.
 const CRASHES: [NodeFault; 2] = [NodeFault::DeadMachine, NodeFault::Kill];
@@ -53,17 +53,9 @@ pub(crate) struct Review {
     pub detections: BTreeMap<NodeFault, Detection>,
     /// The longest harmless lengths. They are infinite if no length did harm.
     pub survived: BTreeMap<NodeFault, f64>,
-    pub rate: Option<LongTermRate>,
 }
 
 impl Review {
-    /// The false positives in the unit of the goal.
-    pub(crate) fn false_positives(&self, goals: &Goals) -> Option<Bounds> {
-        self.rate
-            .as_ref()
-            .map(|rate| rate.per_s.times(goals.rate_or_default().unit_factor(rate.members)))
-    }
-
     /// What is survived of all the faults that the goal names.
     pub(crate) fn survival(&self, goals: &Goals) -> Option<f64> {
         goals.survival?.faults().iter().map(|fault| self.survived[fault]).reduce(f64::min)
@@ -73,9 +65,6 @@ impl Review {
     pub(crate) fn shortfall(&self, kind: GoalKind, goals: &Goals) -> Option<f64> {
         let factor = match kind {
             GoalKind::Detection => self.detection.high / goals.detection?.limit.seconds(),
-            GoalKind::FalsePositives => {
-                self.false_positives(goals)?.high / goals.false_positives?.limit
-            }
             GoalKind::Survival => goals.survival?.length.seconds() / self.survival(goals)?,
             GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
         };
@@ -95,7 +84,6 @@ enum Cell {
     Detection(NodeFault),
     Survives(NodeFault, Span),
     Survived(NodeFault),
-    Rate,
 }
 
 /// Has cells simulated, and remembers them by their setting and their effort.
@@ -103,7 +91,7 @@ pub(crate) struct Reviewer<'a, S> {
     pub(super) settings: &'a Settings,
     pub(super) goals: Goals,
     steps: &'a mut S,
-    cells: BTreeMap<(Vec<String>, u64, Cell), Box<dyn Any>>,
+    cells: BTreeMap<(Vec<String>, Effort, Cell), Box<dyn Any>>,
 }
 
 impl<'a, S: Steps> Reviewer<'a, S> {
@@ -125,7 +113,6 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             detection: self.slowest_detection(setting, effort)?,
             detections: BTreeMap::new(),
             survived: BTreeMap::new(),
-            rate: None,
         };
 
         for fault in NodeFault::ALL {
@@ -138,13 +125,6 @@ impl<'a, S: Steps> Reviewer<'a, S> {
                     .survived
                     .insert(fault, self.survived(setting, fault, goal.map(|goal| goal.length))?);
             }
-        }
-
-        if goals.shows_rate {
-            let decides = goals.false_positives.is_some()
-                && review.breakdown.is_none()
-                && review.misses(&goals).is_empty();
-            review.rate = Some(self.rate(setting, if decides { effort } else { Effort::USUAL })?);
         }
         Ok(review)
     }
@@ -229,11 +209,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         let baseline = self.baseline(setting)?;
         let is_costly =
             self.goals.messages.is_some_and(|goal| goal.shortfall(baseline.messages_per_s) > 1.0);
-        if is_costly || without_faults(baseline).is_some() || !self.can_start(setting, effort)? {
-            return Ok(false);
-        }
-        let Some(limit) = self.rate_limit() else { return Ok(true) };
-        Ok(effort.decisive(self.rate(setting, effort)?.per_s) <= limit)
+        Ok(!is_costly && without_faults(baseline).is_none() && self.can_start(setting, effort)?)
     }
 
     fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
@@ -269,17 +245,6 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         })
     }
 
-    fn rate(&mut self, setting: &Setting, effort: Effort) -> Result<LongTermRate, Error> {
-        let limit = self.rate_limit();
-        self.cell(setting, effort, Cell::Rate, |trials| trials.rate(limit))
-    }
-
-    /// The false positives per second that the goal allows.
-    fn rate_limit(&self) -> Option<f64> {
-        let members = self.settings.current.cluster().members;
-        self.goals.false_positives.map(|goal| goal.limit / goal.unit_factor(members))
-    }
-
     fn cell<T>(
         &mut self,
         setting: &Setting,
@@ -290,7 +255,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
     where
         T: Clone + Serialize + DeserializeOwned + 'static,
     {
-        let key = (setting.assignments.clone(), effort.heartbeats as u64, cell);
+        let key = (setting.assignments.clone(), effort, cell);
         if let Some(known) = self.cells.get(&key).and_then(|known| known.downcast_ref::<T>()) {
             return Ok(known.clone());
         }

@@ -196,12 +196,8 @@ impl Settings {
         let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
         let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
         axis.choose(key, &choice.value).map_err(|reason| error(&reason))?;
-        let path = parse_path(key).map_err(|reason| error(&reason))?;
-        axis.current = axis.current.or(match self.current.to_document()?.root().lookup(&path) {
-            Some(FormulaValue::Number(number)) => Some(number),
-            Some(FormulaValue::Duration(nanos)) => Some(nanos / 1e9),
-            _ => None,
-        });
+        parse_path(key).map_err(|reason| error(&reason))?;
+        axis.current = axis.current.or(value_of(&self.current, key).map(|(value, _)| value));
 
         // If no value is valid, the error of the first says why.
         let first = axis.assignment(axis.values[0]);
@@ -315,6 +311,20 @@ impl Settings {
         }
         nearest.dedup_by_key(|one| one.value);
         nearest
+    }
+
+    /// The key of the timeout, with its value in a setting and twice that value.
+    pub(super) fn timeout_and_twice_that(&self, setting: &Setting) -> Option<Assignment> {
+        let key = self.timeouts.key.replace("detector.margin", "detector.misses");
+        let (value, unit) = match setting.scenario.parameters.iter().find(|one| one.name == key) {
+            Some(parameter) => (parameter.value?, ""),
+            None => value_of(&setting.scenario, &key)?,
+        };
+
+        let [once, twice] = [value, 2.0 * value].map(|value| precise_number(value) + unit);
+        let longer = [&setting.assignments[..], &[format!("{key}={twice}")]].concat();
+        let is_valid = value > 0.0 && self.read(&self.cluster, &longer).is_ok();
+        is_valid.then(|| Assignment::new(&key, format!("{once},{twice}")))
     }
 
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
@@ -463,6 +473,15 @@ fn own_axes(scenario: &Scenario) -> [Axis; 2] {
         (key, None) => Axis::of_durations(key, None),
     };
     [Axis::of_durations(INTERVAL, Some(scenario.heartbeat_timing().interval)), timeouts]
+}
+
+/// The value of a key with its unit, if it is a number or a duration.
+fn value_of(scenario: &Scenario, key: &str) -> Option<(f64, &'static str)> {
+    match scenario.to_document().ok()?.root().lookup(&parse_path(key).ok()?)? {
+        FormulaValue::Number(number) => Some((number, "")),
+        FormulaValue::Duration(nanos) => Some((nanos / 1e9, "s")),
+        _ => None,
+    }
 }
 
 fn key_of(assignment: &str) -> &str {

@@ -34,8 +34,7 @@ pub(in crate::answers) const MEDIAN: Column =
 pub(super) const P99: Column = Column::time(Metric::DetectionP99, "p99");
 
 /// The best unit comes first. A fault that happens only once gives no rate.
-pub(super) const FALSE_POSITIVES: [Column; 3] = [
-    Column::count(Metric::FalsePositivesPerMonth, "false\npositives\nper month"),
+pub(super) const FALSE_POSITIVES: [Column; 2] = [
     Column::count(Metric::FalsePositivesPerNodeDay, "false\npositives\nper node-day"),
     Column::count(Metric::FalsePositivesPerRun, "false\npositives\nper run"),
 ];

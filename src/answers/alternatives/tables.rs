@@ -129,13 +129,9 @@ impl Alternative {
                 column.metric == DETECTION.metric && self.positive(Metric::Undetected).is_some();
             return if is_never { "never" } else { "" }.to_owned();
         };
-        match (style, self.rate_basis.rough_cell(column.metric, estimate)) {
-            // All rows have the same estimated frequencies, so the interval still tells them apart.
-            (Style::Interval, _) if !is_bound(estimate) => format_estimate(estimate, column.format),
-            (_, Some(rough)) => rough,
-            (Style::Margin, None) if !is_bound(estimate) => {
-                with_uncertainty(estimate, column.format)
-            }
+        match style {
+            Style::Interval if !is_bound(estimate) => format_estimate(estimate, column.format),
+            Style::Margin if !is_bound(estimate) => with_uncertainty(estimate, column.format),
             _ => value_or_limit(estimate, column.format),
         }
     }

@@ -5,13 +5,12 @@ use std::path::Path;
 
 use super::*;
 use crate::base::config::Document;
-use crate::base::statistics::Bounds;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome};
-use crate::model::metrics::{Estimates, LongTermRate, PossibleEvents, RateSource, RunRecord};
+use crate::model::metrics::{Estimates, PossibleEvents, RunRecord};
 use crate::model::scenario::Scenario;
 
 const HOUR: u64 = 3600;
@@ -21,7 +20,6 @@ fn quiet_run() -> RunRecord {
     let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
     RunRecord {
         clients: None,
-        long_term: None,
         number: 0,
         outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },
         traffic: MessageCounts::new(&["heartbeat"], 0),
@@ -86,7 +84,7 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
-        rate_basis: crate::answers::RateBasis::Known,
+        rare_faults: Vec::new(),
         setting: Default::default(),
         problem: None,
         replications: records.len() as u32,
@@ -299,30 +297,6 @@ fn more_runs_are_only_advised_where_they_can_meet_the_goal() {
         assert!(!met, "{text}");
         assert_eq!(text.contains("more replications"), do_more_runs_help, "{text}");
         assert_eq!(check(metric, bound, &many).met, do_more_runs_help, "{text}");
-    }
-}
-
-#[test]
-fn more_runs_are_not_advised_for_a_sampled_rate() {
-    let per_day = |count: f64| count / (24 * HOUR) as f64;
-    let sampled = LongTermRate {
-        per_s: Bounds { low: per_day(5.0), value: per_day(10.0), high: per_day(20.0) },
-        no_coincidence_in_s: None,
-        has_weighted_losses: false,
-        causes: Vec::new(),
-        at_once: 1.0,
-        source: RateSource::Sampled { faults: 1, covers_runs: false, is_covered_by_runs: false },
-        members: 10,
-    };
-    let runs = vec![RunRecord { long_term: Some(sampled.into()), ..quiet_run() }; 300];
-
-    for (metric, bound) in [
-        ("false_positives_per_node_day", "below = 1.5"),
-        ("false_positives_per_month", "below = 450"),
-    ] {
-        let few = check(metric, bound, &runs[..3]);
-        assert!(!few.met && !few.text.contains("more replications"), "{}", few.text);
-        assert_eq!(check(metric, bound, &runs), few);
     }
 }
 

@@ -21,7 +21,8 @@ pub(crate) fn to_text(report: &Report, all: bool) -> String {
             parts.extend(blocks);
         }
     }
-    parts.push(report.footer.iter().map(|line| wrapped(line)).collect());
+    // A command in the footer must stay in one line.
+    parts.push(report.footer.iter().map(|line| format!("{line}\n")).collect());
     parts.retain(|part| !part.is_empty());
     // `join` would copy the first part, which can be a table of 100,000 cells.
     parts.into_iter().reduce(|text, part| text + "\n" + &part).unwrap_or_default()

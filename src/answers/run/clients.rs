@@ -4,7 +4,6 @@ use super::RunReport;
 use crate::answers::charts::with_margin;
 use crate::answers::clients::{FAILURE_CAUSES, main_cause_text, request_count};
 use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
-use crate::model::faults::FaultConfig;
 use crate::model::metrics::Metric;
 
 impl RunReport<'_> {
@@ -147,12 +146,10 @@ impl RunReport<'_> {
             ""
         };
         match self.value(Metric::FailedRequestsPerMonth) {
-            _ if failed == 0.0 => match self.too_rare_fault() {
-                Some(fault) => {
-                    format!("No request fails in these runs, but they are too short for {fault}.")
-                }
-                None => "No request fails.".to_owned(),
-            },
+            _ if failed == 0.0 && self.summary.rare_faults.is_empty() => {
+                "No request fails.".to_owned()
+            }
+            _ if failed == 0.0 => "No request fails in these runs.".to_owned(),
             Some(per_month) => {
                 format!("{others}{} requests fail per month{cause}.", request_count(per_month))
             }
@@ -161,20 +158,6 @@ impl RunReport<'_> {
                 request_count(failed / self.runs())
             ),
         }
-    }
-
-    /// The name of a fault that recurs, but that the runs may not contain at all.
-    fn too_rare_fault(&self) -> Option<String> {
-        /// With this many expected occurrences, runs without any are as rare as an interval that is
-        /// wrong.
-        const SURE_TO_OCCUR: f64 = 3.0;
-        let (scenario, simulated) = (self.scenario, self.sum_over_runs(|run| run.counted_s));
-        let is_too_rare = |fault: &FaultConfig| {
-            fault
-                .long_term_rate(&scenario.cluster())
-                .is_some_and(|rate| rate * simulated < SURE_TO_OCCUR)
-        };
-        Some(scenario.fault_name(scenario.faults.iter().position(is_too_rare)?))
     }
 
     pub(super) fn failover_fact(&self) -> Option<String> {
@@ -200,10 +183,7 @@ impl RunReport<'_> {
             retried => format!("; {} per run need a retry", request_count(retried / self.runs())),
         };
         if failed.value == 0.0 {
-            let caveat = self
-                .too_rare_fault()
-                .map_or(String::new(), |fault| format!("; the runs are too short for {fault}"));
-            return Some(format!("none at {rate}{retried}{caveat}"));
+            return Some(format!("none at {rate}{retried}"));
         }
         let (estimate, period) = match self.summary.estimate(Metric::FailedRequestsPerMonth) {
             Some(per_month) => (per_month, "month"),

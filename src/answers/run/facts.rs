@@ -3,7 +3,6 @@
 use super::RunReport;
 use crate::analysis::theory::{PredictedValue, Prediction};
 use crate::answers::charts::{format_estimate, upper_bound, with_margin};
-use crate::answers::long_term::rate_fact;
 use crate::answers::setup::{conditions_text, message_size_text};
 use crate::base::units::numbers::{
     byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
@@ -36,23 +35,7 @@ impl RunReport<'_> {
             ("failover time", self.failover_fact()),
             ("failed requests", self.failed_requests_fact()),
             ("restarts", self.restarts_fact()),
-            (
-                "false positives",
-                Some(self.long_term().as_ref().map_or_else(
-                    || self.false_positive_fact(),
-                    |rate| rate_fact(self.scenario, rate),
-                )),
-            ),
-            (
-                "in these runs",
-                self.long_term().map(|_| {
-                    format!(
-                        "{} in {}",
-                        counted(self.total(Metric::FalsePositives), "false positive"),
-                        self.node_days()
-                    )
-                }),
-            ),
+            ("false positives", Some(self.false_positive_fact())),
             ("wrong opinions", self.wrong_opinions_fact()),
             ("calculated", self.calculated_fact()),
             (
@@ -178,10 +161,7 @@ impl RunReport<'_> {
         };
         let watched = self.node_days();
         if count == 0.0 {
-            return format!(
-                "none in {watched}: {} per node",
-                how_often_at_most(upper_bound(rate), 2)
-            );
+            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
         }
         let per_node = format!(
             "{} in {watched}: {} per node-day",

@@ -2,7 +2,6 @@
 
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::analysis::theory::Prediction;
-use crate::answers::long_term::{caveats, rate_sentence};
 use crate::base::units::numbers::{
     counted, format_number, how_often, percent, short_duration, short_number,
 };
@@ -69,12 +68,8 @@ impl RunReport<'_> {
     }
 
     pub(super) fn answer(&self, question: Question) -> String {
-        // What short runs count says little about rare faults.
-        let is_counted = self.long_term().is_none()
-            || self.scenario.faults_without_rate().next().is_some()
-                && self.total(Metric::FalsePositives) > 0.0;
         let (detection, false_positives) =
-            (self.detection_sentence(), is_counted.then(|| self.false_positive_sentence()));
+            (self.detection_sentence(), Some(self.false_positive_sentence()));
         let sentences = match question {
             Question::Leader | Question::Partition if self.is_about_clients() => {
                 vec![detection, false_positives]
@@ -119,14 +114,7 @@ impl RunReport<'_> {
             self.silence_sentence(),
         ];
         sentences.splice(..0, alarms.into_iter().flatten());
-        if let Some(rate) = self.long_term() {
-            sentences.push(rate_sentence(self.scenario, &rate));
-            sentences.extend(caveats(
-                self.scenario,
-                "The rate",
-                self.scenario.faults_without_rate(),
-            ));
-        }
+        sentences.extend(self.too_short_sentence());
         sentences.join(" ")
     }
 
@@ -397,9 +385,8 @@ impl RunReport<'_> {
         Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
             // That would be no comfort if the elections fail.
-            0.0 if self.long_term().is_some()
-                || 2.0 * self.total(Metric::Leaderless)
-                    > self.sum_over_runs(|run| run.counted_s) =>
+            0.0 if 2.0 * self.total(Metric::Leaderless)
+                > self.sum_over_runs(|run| run.counted_s) =>
             {
                 leaderless
             }

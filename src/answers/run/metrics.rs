@@ -95,9 +95,6 @@ impl RunReport<'_> {
 
     fn row(&self, label: &str, metric: Metric) -> Option<Vec<String>> {
         let estimate = self.summary.estimate(metric)?;
-        if let Some(rough) = self.summary.rate_basis.rough_cell(metric, estimate) {
-            return Some(vec![label.to_owned(), rough, String::new()]);
-        }
         let format = if metric.is_duration() { format_seconds } else { format_number };
         let value =
             if estimate.value.is_finite() { format(estimate.value) } else { "never".to_owned() };

@@ -5,12 +5,11 @@ use std::io;
 
 use serde::Serialize;
 
-use super::TuningReport;
+use super::{TuningReport, offer};
 use crate::analysis::tuning::{CascadeRisk, GoalKind, Review, Tuning};
 use crate::answers::formats::{DataTable, Report, serialize_precisely};
 use crate::answers::write_scenario;
 use crate::base::files::ResultsFolder;
-use crate::base::statistics::Bounds;
 use crate::base::units::numbers::precise_number;
 use crate::model::detectors::in_one_unit;
 use crate::model::metrics::NodeFault;
@@ -21,12 +20,12 @@ struct Answer<'a> {
     scenario: &'a str,
     nodes: u32,
     conditions: String,
-    estimated_fault_rates: bool,
     kept: bool,
     #[serde(flatten)]
     settings: BTreeMap<&'a str, Option<JsonSetting<'a>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cascade: Option<CascadeRisk>,
+    sweep: &'a str,
     notes: &'a [String],
 }
 
@@ -37,12 +36,10 @@ struct JsonSetting<'a> {
     settings: Vec<String>,
     set: &'a [String],
     detection: Goal,
-    false_positives: Option<Goal>,
     #[serde(flatten)]
     figures: BTreeMap<&'a str, Number>,
     misses: Vec<GoalKind>,
     problem: Option<String>,
-    causes: Vec<JsonCause<'a>>,
     warnings: Vec<String>,
 }
 
@@ -50,7 +47,6 @@ struct JsonSetting<'a> {
 struct Goal {
     goal: Option<String>,
     met: Option<bool>,
-    unit: String,
     value: Number,
     low: Number,
     high: Number,
@@ -58,37 +54,35 @@ struct Goal {
     offer: Number,
 }
 
-#[derive(Serialize)]
-struct JsonCause<'a> {
-    name: &'a str,
-    share: Number,
-}
-
 /// A number with the same digits as in CSV; `null` if it is infinite.
 #[derive(Serialize)]
 struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
-/// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
-fn figures(review: &Review) -> [(&'static str, Option<f64>); 12] {
-    let survived = |fault| review.survived.get(&fault).copied();
-    let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
-    [
-        ("messages_per_s", Some(review.baseline.messages_per_s)),
-        ("bytes_per_s", Some(review.baseline.bytes_per_s)),
-        ("survives_stall_s", survived(NodeFault::Stall)),
-        ("survives_pause_s", survived(NodeFault::Pause)),
-        ("survives_outage_s", survived(NodeFault::Outage)),
-        ("survives_start_s", survived(NodeFault::Start)),
-        ("detects_kill_s", detected(NodeFault::Kill)),
-        ("detects_dead_machine_s", detected(NodeFault::DeadMachine)),
-        ("detects_stall_s", detected(NodeFault::Stall)),
-        ("detects_pause_s", detected(NodeFault::Pause)),
-        ("detects_outage_s", detected(NodeFault::Outage)),
-        ("no_coincidence_in_s", review.rate.as_ref().and_then(|rate| rate.no_coincidence_in_s)),
-    ]
-}
-
 impl TuningReport<'_> {
+    /// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
+    fn figures(&self, review: &Review) -> [(&'static str, Option<f64>); 14] {
+        let survived = |fault| review.survived.get(&fault).copied();
+        let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
+        let is_chosen = review.setting.assignments == self.tuning.chosen.setting.assignments;
+        let count = is_chosen.then_some(self.count);
+        [
+            ("false_positives", count.map(|count| count.false_positives.value)),
+            ("false_positives_high", count.map(|count| count.false_positives.high)),
+            ("simulated_s", count.map(|count| count.simulated_s)),
+            ("messages_per_s", Some(review.baseline.messages_per_s)),
+            ("bytes_per_s", Some(review.baseline.bytes_per_s)),
+            ("survives_stall_s", survived(NodeFault::Stall)),
+            ("survives_pause_s", survived(NodeFault::Pause)),
+            ("survives_outage_s", survived(NodeFault::Outage)),
+            ("survives_start_s", survived(NodeFault::Start)),
+            ("detects_kill_s", detected(NodeFault::Kill)),
+            ("detects_dead_machine_s", detected(NodeFault::DeadMachine)),
+            ("detects_stall_s", detected(NodeFault::Stall)),
+            ("detects_pause_s", detected(NodeFault::Pause)),
+            ("detects_outage_s", detected(NodeFault::Outage)),
+        ]
+    }
+
     fn named_settings(&self) -> [(&'static str, Option<&Review>); 6] {
         let Tuning { meets_goals, chosen, current, faster, slower, excluded, .. } = self.tuning;
         [
@@ -108,63 +102,43 @@ impl TuningReport<'_> {
             scenario: &scenario.name,
             nodes: scenario.cluster().members,
             conditions: scenario.conditions_text(),
-            estimated_fault_rates: scenario.has_estimated_faults(),
             kept: self.tuning.meets_goals && !self.is_changed(),
             settings: self
                 .named_settings()
                 .map(|(name, review)| (name, review.map(|one| self.json_setting(one))))
                 .into(),
             cascade: self.cascade,
+            sweep: &self.sweep,
             notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
         }
     }
 
     fn json_setting<'a>(&self, review: &'a Review) -> JsonSetting<'a> {
         let (goals, setting) = (&self.tuning.goals, &review.setting);
-        let judged = |kind, goal: Option<String>, unit, bounds: Bounds| {
-            let [value, low, high] =
-                [bounds.value, bounds.low, bounds.high].map(|one| Number(Some(one)));
-            Goal {
-                met: review.shortfall(kind, goals).map(|factor| factor <= 1.0),
-                goal,
-                unit,
-                value,
-                low,
-                high,
-                offer: Number(Some(self.offer(kind, bounds))),
-            }
-        };
-        let rate_unit = format!("per {}", goals.rate_or_default().unit());
-        let causes = review.rate.iter().flat_map(|rate| &rate.causes);
+        let time = review.detection;
+        let [value, low, high, offer] =
+            [time.value, time.low, time.high, offer(review)].map(|one| Number(Some(one)));
         JsonSetting {
             interval: in_one_unit(setting.interval()),
             timeout: in_one_unit(setting.scenario.stated_timeout()),
             settings: self.lines_to_paste(review),
             set: &setting.assignments,
-            detection: judged(
-                GoalKind::Detection,
-                goals.detection.map(|goal| goal.to_string()),
-                "s".to_owned(),
-                review.detection,
-            ),
-            false_positives: review.false_positives(goals).map(|rate| {
-                judged(
-                    GoalKind::FalsePositives,
-                    goals.false_positives.map(|goal| goal.to_string()),
-                    rate_unit,
-                    rate,
-                )
-            }),
-            figures: figures(review)
+            detection: Goal {
+                goal: goals.detection.map(|goal| goal.to_string()),
+                met: review.shortfall(GoalKind::Detection, goals).map(|factor| factor <= 1.0),
+                value,
+                low,
+                high,
+                offer,
+            },
+            figures: self
+                .figures(review)
                 .into_iter()
                 .filter(|(_, value)| value.is_some())
                 .map(|(name, value)| (name, Number(value)))
                 .collect(),
             misses: review.misses(goals),
             problem: review.breakdown.map(|breakdown| self.breakdown_text(breakdown)),
-            causes: causes
-                .map(|cause| JsonCause { name: &cause.name, share: Number(Some(cause.share)) })
-                .collect(),
             warnings: self.warnings_of(review),
         }
     }
@@ -172,26 +146,18 @@ impl TuningReport<'_> {
     pub(super) fn data_table(&self) -> DataTable {
         let goals = &self.tuning.goals;
         let mut columns = ["setting", "interval_s", "timeout_s"].map(str::to_owned).to_vec();
-        for name in [
-            format!("detection_s_{}", goals.detection_or_default().label()),
-            format!("false_positives_per_{}", goals.rate_or_default().unit()),
-        ] {
-            columns
-                .extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
-        }
-        columns.extend(figures(&self.tuning.chosen).map(|(name, _)| name.to_owned()));
+        let detection = format!("detection_s_{}", goals.detection_or_default().label());
+        columns.extend(["", "_low", "_high"].map(|suffix| detection.replace(' ', "_") + suffix));
+        columns.extend(self.figures(&self.tuning.chosen).map(|(name, _)| name.to_owned()));
 
         let mut rows = Vec::new();
         for (name, review) in self.named_settings() {
             let Some(review) = review else { continue };
             let times = [review.setting.interval(), review.setting.scenario.stated_timeout()];
             let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
-            for bounds in [Some(review.detection), review.false_positives(goals)] {
-                numbers.extend(
-                    bounds.map_or([None; 3], |one| [one.value, one.low, one.high].map(Some)),
-                );
-            }
-            numbers.extend(figures(review).map(|(_, value)| value));
+            let detection = review.detection;
+            numbers.extend([detection.value, detection.low, detection.high].map(Some));
+            numbers.extend(self.figures(review).map(|(_, value)| value));
 
             let cells = numbers.into_iter().map(|number| match number {
                 Some(f64::INFINITY) => "inf".to_owned(),

@@ -1,9 +1,8 @@
 //! The tables of `hbsim tune`: the chosen setting beside the goals, and what each fault does to it.
 
 use super::{TuningReport, noun};
-use crate::analysis::tuning::{GoalKind, Review, Tuning};
+use crate::analysis::tuning::{Count, GoalKind, Review, Tuning};
 use crate::answers::formats::ReportTable;
-use crate::answers::long_term::{RateBasis, is_only_limit};
 use crate::base::statistics::Bounds;
 use crate::base::units::numbers::{
     byte_rate, format_number, format_seconds, percent, round_with, short_duration, short_number,
@@ -26,11 +25,6 @@ impl TuningReport<'_> {
                         .detection
                         .map(|goal| format!("< {}", format_seconds(goal.limit.seconds()))),
                     self.is_changed(),
-                ),
-                GoalKind::FalsePositives => (
-                    "false positives".to_owned(),
-                    goals.false_positives.map(|goal| goal.to_string()),
-                    goals.shows_rate,
                 ),
                 GoalKind::Survival => (
                     format!(
@@ -56,6 +50,7 @@ impl TuningReport<'_> {
                 ]);
             }
         }
+        rows.push(["false positives", &count_text(self.count), "", ""].map(str::to_owned));
 
         let (heading, columns) = match (self.is_changed(), meets_goals) {
             (false, _) => ("your settings", if goals.count() == 0 { 2 } else { 3 }),
@@ -167,43 +162,7 @@ impl TuningReport<'_> {
                 short_number(review.baseline.messages_per_s),
                 byte_rate(review.baseline.bytes_per_s)
             ),
-            GoalKind::FalsePositives => match review.false_positives(goals) {
-                // Nodes that are out of service have no false positives.
-                Some(rate) if review.breakdown.is_none() || rate.value > 0.0 => {
-                    self.rate_cell(rate)
-                }
-                _ => "unknown".to_owned(),
-            },
         }
-    }
-
-    fn rate_cell(&self, rate: Bounds) -> String {
-        let (goal, basis) = (self.tuning.goals.rate_or_default(), RateBasis::of(self.scenario));
-        let lowest = basis.lowest_per_day() * goal.unit_factor(self.scenario.cluster().members)
-            / SECONDS_PER_DAY;
-        if rate.high < lowest.min(goal.limit) {
-            format!("< 1 in {} years", basis.longest_years())
-        } else if is_only_limit(rate) || (rate.value..rate.high).contains(&goal.limit) {
-            format!("at most {}", self.rate_text(rate.high, f64::ceil))
-        } else if basis == RateBasis::Estimated {
-            // An interval would leave out the error of the estimates. A rate that is next to the
-            // goal is rounded away from it.
-            let away = if rate.value < goal.limit { f64::floor } else { f64::ceil };
-            let is_next = round_with(rate.value, basis.digits(), f64::round) == goal.limit;
-            self.rate_text(rate.value, if is_next { away } else { f64::round })
-        } else {
-            format!(
-                "{} (<{})",
-                self.rate_text(rate.value, f64::round),
-                format_number(round_with(rate.high, basis.digits(), f64::ceil))
-            )
-        }
-    }
-
-    /// A rate in the unit of the goal: `0.25/month`.
-    pub(super) fn rate_text(&self, rate: f64, round: fn(f64) -> f64) -> String {
-        let rounded = round_with(rate, RateBasis::of(self.scenario).digits(), round);
-        format!("{}/{}", format_number(rounded), self.tuning.goals.rate_or_default().unit())
     }
 }
 
@@ -216,6 +175,17 @@ pub(super) fn row_name(fault: NodeFault) -> &'static str {
         NodeFault::Outage => "cut off (outage)",
         NodeFault::Start => "starting (start)",
     }
+}
+
+/// A count of zero only means something together with its upper limit.
+fn count_text(Count { false_positives, simulated_s, .. }: Count) -> String {
+    let text =
+        format!("{} in {}", format_number(false_positives.value), short_duration(simulated_s));
+    if false_positives.value > 0.0 {
+        return text;
+    }
+    let per_day = round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
+    format!("{text} (at most {}/day)", format_number(per_day))
 }
 
 fn length_text(seconds: f64) -> String {

@@ -74,20 +74,14 @@ pub(crate) fn counted(count: f64, noun: &str) -> String {
 
 /// A rate in words: `3.2 times a day`, `once in 8 months`.
 pub(crate) fn how_often(per_day: f64) -> String {
-    how_often_with_digits(per_day, 2)
-}
-
-/// The same with this many significant digits.
-pub(crate) fn how_often_with_digits(per_day: f64, digits: i32) -> String {
-    let round = |number| round_with(number, digits, f64::round);
-    rate_text(per_day, round, round)
+    rate_text(per_day, round_to_two_digits, round_to_two_digits)
 }
 
 /// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the
 /// limit.
-pub(crate) fn how_often_at_most(per_day: f64, digits: i32) -> String {
-    let times = |times: f64| round_with(times.ceil(), digits, f64::ceil);
-    let periods = |periods: f64| round_with(periods.floor(), digits, f64::floor);
+pub(crate) fn how_often_at_most(per_day: f64) -> String {
+    let times = |times: f64| round_with(times.ceil(), 2, f64::ceil);
+    let periods = |periods: f64| round_with(periods.floor(), 2, f64::floor);
     format!("less than {}", rate_text(per_day, times, periods))
 }
 
@@ -293,11 +287,9 @@ mod tests {
             (how_often(578.0), "24 times an hour"),
             (how_often(1.01), "once a day"),
             (how_often(0.003_773), "once in 8.7 months"),
-            (how_often_at_most(0.003_773, 2), "less than once in 8 months"),
-            (how_often_at_most(2.1, 2), "less than 3 times a day"),
-            (how_often_at_most(1e-5, 2), "less than once in 270 years"),
-            (how_often_at_most(1.0 / 38.0, 1), "less than once in 30 days"),
-            (how_often_with_digits(1.0 / 6.1, 1), "once in 6 days"),
+            (how_often_at_most(0.003_773), "less than once in 8 months"),
+            (how_often_at_most(2.1), "less than 3 times a day"),
+            (how_often_at_most(1e-5), "less than once in 270 years"),
         ] {
             assert_eq!(text, expected);
         }

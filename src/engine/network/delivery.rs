@@ -6,7 +6,6 @@ use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
-use super::raised_loss::{Draw, RaisedDraws};
 use super::{
     Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id,
 };
@@ -36,7 +35,6 @@ pub(crate) struct NetworkState<'a> {
 
 /// Features that most networks do not use.
 struct NetworkExtras {
-    raised: Option<RaisedDraws>,
     overrides: LinkOverrides,
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
@@ -63,7 +61,6 @@ impl<'a> NetworkState<'a> {
     /// The network before the first message.
     pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
         let extras = NetworkExtras {
-            raised: network.raised_loss.clone().map(RaisedDraws::new),
             overrides: LinkOverrides::new(&network.overrides),
             regions: regions_by_node(network.regions),
             burst_states: BurstStates::new(streams),
@@ -139,17 +136,12 @@ impl<'a> NetworkState<'a> {
             bursts = bursts.map(|bursts| bursts.of_messages(transport, packets));
         }
 
-        let is_lost = if let Some(raised) = &mut self.extras.raised {
-            raised.loses(attempt, message_key.time, loss, bursts, self.loss.at(entity, index))
-        } else {
-            // The state of the link must advance with every message, even if another loss applies.
-            let channel_id = attempt.channel_stream_id();
-            let lost_in_burst = bursts.is_some_and(|bursts| {
-                self.extras.burst_states.loses(&bursts, channel_id, entity, index)
-            });
-            lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss)
-        };
-        if is_lost {
+        // The state of the link must advance with every message, even if another loss applies.
+        let channel_id = attempt.channel_stream_id();
+        let lost_in_burst = bursts.is_some_and(|bursts| {
+            self.extras.burst_states.loses(&bursts, channel_id, entity, index)
+        });
+        if lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss) {
             return Delivery::Lost;
         }
 
@@ -165,40 +157,15 @@ impl<'a> NetworkState<'a> {
         Delivery::Arrives(latency)
     }
 
-    /// The draws of [`Network::raised_loss`].
-    pub(crate) fn into_raised_draws(self) -> Vec<Draw> {
-        self.extras.raised.map_or(Vec::new(), |raised| raised.draws)
-    }
-
     /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both
     /// losses, so that the fast path needs no second one.
     pub(crate) fn loses_acknowledgement(
-        &mut self,
+        &self,
         attempt: SendAttempt,
         message_key: MessageKey,
     ) -> bool {
-        if self.extras.raised.is_some() {
-            return self.loses_raised_acknowledgement(attempt, message_key);
-        }
-
         let loss = self.round_trip_loss(attempt.ends, attempt.channel, attempt.bytes);
         loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
-    }
-
-    #[cold]
-    fn loses_raised_acknowledgement(
-        &mut self,
-        attempt: SendAttempt,
-        message_key: MessageKey,
-    ) -> bool {
-        let back = [attempt.ends[1], attempt.ends[0]];
-        let loss =
-            self.extras.degradations.link_quality(back).loss(self.link(back, attempt.channel).loss);
-        let random = self.loss.at(!attempt.stream_id(), message_key.stream_index());
-        self.extras
-            .raised
-            .as_mut()
-            .is_some_and(|raised| raised.loses(attempt, message_key.time, loss, None, random))
     }
 
     /// The probability that a message or its acknowledgement is lost, without bursts.
@@ -272,10 +239,8 @@ impl<'a> NetworkState<'a> {
     fn update_is_plain(&mut self) {
         let Network { default_link, overrides, channels, regions, .. } = self.network;
         let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
-        self.is_plain = default_link.is_plain()
-            && is_uniform
-            && self.extras.degradations.is_empty()
-            && self.extras.raised.is_none();
+        self.is_plain =
+            default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
     }
 
     /// The model of a link.

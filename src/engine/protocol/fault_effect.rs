@@ -34,11 +34,6 @@ impl FaultEvent {
         matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. }
             if links.loss > 0.0 && links.loss < 1.0)
     }
-
-    pub(crate) fn fault_id(&self) -> u64 {
-        let (FaultEvent::Begin { fault_id, .. } | FaultEvent::End { fault_id }) = self;
-        *fault_id
-    }
 }
 
 /// Identifies an active fault. Besides those of the plan, the engine starts faults of its own.
@@ -125,15 +120,6 @@ impl FaultEffect {
     /// Whether the node is away as planned.
     pub(crate) fn is_planned_absence(&self) -> bool {
         matches!(self, FaultEffect::Leave { .. } | FaultEffect::NotJoined)
-    }
-
-    /// Whether it stops something for as long as it lasts, instead of making it slow or unreliable.
-    pub(crate) fn silences(&self) -> bool {
-        match self {
-            FaultEffect::Degradation(degradation) => degradation.loss >= 1.0,
-            FaultEffect::SlowProcessing(_) | FaultEffect::ClockDrift { .. } => false,
-            _ => true,
-        }
     }
 
     /// Whether the application does no work, while the rest of the process runs.

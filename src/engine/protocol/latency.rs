@@ -9,7 +9,7 @@ use crate::engine::rng::Random;
 /// How long messages travel.
 ///
 /// The engine only needs samples, so a `Distribution` of `rand` would be enough for it. But
-/// formulas and fault sampling ask about latencies that are too rare to be drawn. One type answers
+/// formulas ask about latencies that are too rare to be drawn. One type answers
 /// both, so that they describe the same network.
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.

@@ -5,14 +5,12 @@ use std::sync::Arc;
 
 use super::{FaultReadContext, Target};
 use crate::base::config::{TableReader, default, optional, required};
-use crate::base::units::numbers::{percent, short_duration};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
     Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
     PauseScope,
 };
-use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 
 crate::table! {
@@ -67,28 +65,6 @@ impl ReplayEvent {
         }
     }
 
-    /// For how many seconds it can hold up a heartbeat.
-    pub(crate) fn length(&self) -> f64 {
-        self.latency.unwrap_or(self.r#for).seconds()
-    }
-
-    /// When it ends in the log, in seconds.
-    pub(crate) fn end(&self) -> f64 {
-        (self.at + self.r#for).seconds()
-    }
-
-    /// What sentences call it: `the pause of 12 s at 03:02:00 UTC (Pause Full, gc.log line 3)`.
-    pub(crate) fn describe(&self) -> String {
-        let length = short_duration(self.length());
-        let text = match self.loss {
-            Some(loss) => {
-                format!("the {length} with {} packet loss {}", percent(loss), self.source)
-            }
-            None => format!("the {} of {length} {}", self.kind.word(), self.source),
-        };
-        text.trim_end().to_owned()
-    }
-
     /// What it does if this node experiences it.
     pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
         match self.kind {
@@ -114,12 +90,12 @@ impl ReplayEvent {
 }
 
 impl Replay {
-    /// The affected nodes.
-    pub(crate) fn nodes(&self, cluster: Cluster, random_streams: RandomStreams) -> Vec<NodeId> {
-        let context = FaultContext { fault_index: 0, cluster, end: Time::ZERO, random_streams };
-        let node = |target| if let FaultTarget::Node(node) = target { Some(node) } else { None };
-        self.nodes.affected_by(0, &context).into_iter().filter_map(node).collect()
+    /// How often per second one event of the log occurs in the whole cluster, if there is any.
+    pub(crate) fn rate_of_each_event(&self, cluster: &Cluster) -> Option<f64> {
+        let nodes = f64::from(self.nodes.size(cluster));
+        (!self.events.is_empty()).then(|| nodes / self.period.seconds())
     }
+
 
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
         if self.nodes.is_leader() {

@@ -322,16 +322,6 @@ impl FaultTiming {
         FaultTiming { at: Some(StartTime::Between { between }), ..self.clone() }
     }
 
-    /// One start for each target, not later than [`FaultTiming::latest_start`].
-    pub(super) fn only_first_start(&self) -> FaultTiming {
-        FaultTiming {
-            at: self.at,
-            stagger: self.stagger,
-            spread: self.spread,
-            ..FaultTiming::ALWAYS
-        }
-    }
-
     /// The distribution of the duration; `None` if it lasts until the end of the run.
     pub(crate) fn duration(&self) -> Option<LatencyDistribution> {
         self.r#for.as_ref().map(FaultDuration::distribution)

@@ -15,7 +15,6 @@ pub(crate) struct BaseConditions {
     #[serde(rename = "about")]
     _about: String,
     pub(super) notes: Vec<String>,
-    pub(super) estimated: bool,
     latency: Option<Value>,
     loss: Option<Value>,
     single_losses: Option<Value>,

@@ -96,7 +96,6 @@ impl Measurements {
         let about = quoted(&self.about(base));
         let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");
-        text += &format!("estimated = {}\n", base.estimated);
         let mut replays = Vec::new();
         if let Some(log) = &self.pings {
             let (outages, other_losses) = log.outages(MAX_OUTAGES);

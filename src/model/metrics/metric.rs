@@ -1,13 +1,11 @@
 //! The list of all metrics.
 
 use super::DetectedBy::{All, Authority, First, Majority};
-use super::LongTermRate;
 use super::MetricFormula::{
     Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
 };
 use super::Statistic::Quantile;
 use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
-use crate::base::statistics::Estimate;
 use crate::engine::outcome::run_outcome::Cause;
 use crate::model::clients::FailureCause;
 
@@ -85,9 +83,6 @@ metrics! {
         if_recurring(Rate(|run| {
             (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY)
         })),
-    FalsePositivesPerMonth "false_positives_per_month" =>
-        always(Rate(|run| (run.outcome.false_positives, run.months())))
-            .only_if(|run| run.long_term.is_some()),
     FalsePositivesPerRun "false_positives_per_run" =>
         always(Rate(|run| (run.outcome.false_positives, 1.0))),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
@@ -281,19 +276,6 @@ impl Metric {
     /// How it is computed.
     pub(crate) fn formula(self) -> MetricFormula {
         self.definition().formula
-    }
-
-    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted,
-    /// unless they refute it.
-    pub(crate) fn sampled(self, records: &[RunRecord]) -> Option<Estimate> {
-        let rate = || LongTermRate::of_runs(records);
-        match self {
-            Metric::FalsePositivesPerMonth => rate().map(|rate| rate.in_days(30.0).into()),
-            Metric::FalsePositivesPerNodeDay => {
-                rate().map(|rate| rate.in_days(1.0 / f64::from(rate.members)).into())
-            }
-            _ => None,
-        }
     }
 
     /// Whether it has a meaning in these runs.

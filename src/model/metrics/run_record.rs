@@ -2,7 +2,6 @@
 
 use std::io;
 
-use super::LongTermRate;
 use crate::base::units::time::Span;
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
@@ -32,9 +31,6 @@ pub struct RunRecord {
     pub clients: Option<Box<ClientOutcome>>,
     /// A hash of all results of the simulation.
     pub digest: Digest,
-    /// The false positives according to fault sampling. The first run of a scenario with rare
-    /// faults carries them, so that they are stored and resumed with it.
-    pub long_term: Option<Box<LongTermRate>>,
 }
 
 /// Which events are possible with this topology and these faults.
@@ -80,17 +76,7 @@ impl RunRecord {
     ) -> RunRecord {
         let EngineOutput { outcome, traffic, digest, .. } = outcome;
         let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
-        RunRecord {
-            number,
-            outcome,
-            traffic,
-            counted_s,
-            nodes,
-            possible,
-            clients: None,
-            digest,
-            long_term: None,
-        }
+        RunRecord { number, outcome, traffic, counted_s, nodes, possible, clients: None, digest }
     }
 
     /// Crashes that were declared for the cluster.
@@ -214,16 +200,6 @@ impl RunRecord {
     /// The part of [`RunRecord::node_s`] in which an observer watched the member.
     pub(crate) fn watched_node_s(&self) -> f64 {
         self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
-    }
-
-    /// The share of the time in which living nodes are marked down, killed or unwatched, or in
-    /// which there is no leader.
-    pub(crate) fn share_out_of_service(&self, watched_nodes: u32) -> f64 {
-        let leaderless = self.leadership().leaderless_nanos as f64 / 1e9 / self.counted_s;
-        let unwatched = if self.outcome.leadership.is_none() { self.unmonitored_s() } else { 0.0 };
-        let down =
-            (self.outcome.false_downtime_nanos + self.restarts().downtime_nanos) as f64 / 1e9;
-        leaderless.max((down + unwatched) / (f64::from(watched_nodes) * self.counted_s)).min(1.0)
     }
 
     /// Seconds in which observer and subject were up, summed over pairs.

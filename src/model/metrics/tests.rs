@@ -1,7 +1,7 @@
 //! Metrics of records with known results.
 
 use super::*;
-use crate::base::statistics::{Bounds, Interval};
+use crate::base::statistics::Interval;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
@@ -15,7 +15,6 @@ const SECOND: u128 = Span::SECOND.nanos() as u128;
 fn quiet_run() -> RunRecord {
     RunRecord {
         clients: None,
-        long_term: None,
         number: 0,
         outcome: Outcome::default(),
         traffic: MessageCounts::new(&["heartbeat"], 0),
@@ -260,34 +259,4 @@ fn the_time_without_a_leader_is_reported_once() {
         .map(|name| of(&[run.clone()], name).map(|estimate| estimate.value));
     assert_eq!(values, [Some(3.0), Some(1.0), Some(2.0), Some(1.0)]);
     assert_eq!(of(&[run], "unmonitored_s"), None);
-}
-
-/// The sampled rate expects 50 to 200 false positives in these runs.
-#[test]
-fn a_count_replaces_a_sampled_rate_only_if_the_runs_can_refute_it() {
-    for (case, per_run, covers_runs, is_covered_by_runs, seconds_down, is_replaced) in [
-        ("a count that agrees", 10, true, true, 0, false),
-        ("a higher count", 50, true, false, 0, true),
-        ("a higher count with faults that the rate leaves out", 50, false, true, 0, false),
-        ("a lower count", 1, false, true, 0, true),
-        ("a lower count without all faults of the rate", 1, true, false, 0, false),
-        ("a lower count of a cluster that is out of service", 1, true, true, 200, false),
-    ] {
-        let sampled = LongTermRate {
-            per_s: Bounds { low: 0.05, value: 0.1, high: 0.2 },
-            no_coincidence_in_s: None,
-            has_weighted_losses: false,
-            causes: Vec::new(),
-            at_once: 1.0,
-            source: RateSource::Sampled { faults: 1, covers_runs, is_covered_by_runs },
-            members: 4,
-        };
-        let mut run = RunRecord { long_term: Some(sampled.clone().into()), ..quiet_run() };
-        (run.outcome.false_positives, run.outcome.false_downtime_nanos) =
-            (per_run, seconds_down * SECOND);
-        let rate = LongTermRate::of_runs(&vec![run; 10]).expect("it has one");
-        let expected = if is_replaced { per_run as f64 / 100.0 } else { sampled.per_s.value };
-        assert!((rate.per_s.value / expected - 1.0).abs() < 1e-9, "{case}: {rate:?}");
-        assert_eq!(rate.source == RateSource::Counted, is_replaced, "{case}");
-    }
 }

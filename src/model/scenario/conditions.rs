@@ -3,7 +3,8 @@
 use super::built_in::{self, BuiltIn, CONDITIONS};
 use super::{DeliveryConfig, Description, Scenario};
 use crate::base::config::{
-    Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
+    Assignment, Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
+    required,
 };
 use crate::base::error::{Error, SourceLocation, printable};
 use crate::base::units::time::Span;
@@ -29,8 +30,6 @@ crate::table! {
         pub loss: f64 = default(0.0).between(0, 1),
         /// How many lost pings `loss` is calculated from, if it was measured.
         pub single_losses: Option<u32> = optional(),
-        /// Whether the rates of its faults are estimates.
-        pub estimated: bool = default(false),
         /// Faults in addition to those of the scenario.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub faults: Vec<NamedFault> = default(Vec::new()),
@@ -96,27 +95,20 @@ impl Conditions {
     }
 }
 
-/// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency
-/// and packet loss.
-fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
-    replace_conditions(document, name, ValueKind::Text(name.to_owned()))
-}
-
-/// The same with the text of a conditions file.
+/// Replaces the conditions of a scenario by the text of a conditions file. Its `[network]` loses its
+/// own latency and packet loss. A note says so, except for the keys that are `set` afterwards.
 pub(crate) fn use_conditions_file(
     document: &mut Document,
     name: &str,
     text: &str,
+    set: &[Assignment],
 ) -> Result<(), Error> {
-    replace_conditions(document, name, Document::parse(name, text)?.root().kind.clone())
-}
-
-fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), Error> {
+    let kind = Document::parse(name, text)?.root().kind.clone();
     let origin = SourceLocation::Argument(format!("--in {name}").into());
     let mut replaced = Vec::new();
     for path in ["network.latency", "network.loss", "network.bursts"] {
-        replaced
-            .extend(document.remove(path).map(|entry| format!("{path} = {}", entry.value.kind)));
+        let removed = document.remove(path).filter(|_| set.iter().all(|set| set.key != path));
+        replaced.extend(removed.map(|entry| format!("{path} = {}", entry.value.kind)));
     }
     // Presets only name quiet conditions because they know no better ones.
     let own = document.text_at("conditions").or(document.text_at("conditions.name"));
@@ -144,11 +136,6 @@ fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> R
 }
 
 impl Scenario {
-    /// The same cluster in built-in conditions.
-    pub(crate) fn in_conditions(&self, name: &str) -> Result<Scenario, Error> {
-        self.changed(|document| use_conditions(document, name))
-    }
-
     /// The faults that do not come from the conditions.
     pub(crate) fn own_faults(&self) -> &[FaultConfig] {
         let of_conditions =
@@ -164,20 +151,6 @@ impl Scenario {
             Some((position, conditions)) => conditions.faults[position].name.clone(),
             None => format!("the {} in faults.{position}", self.faults[position].kind()),
         }
-    }
-
-    /// Whether the rates of the faults in its conditions are estimates.
-    pub(crate) fn has_estimated_faults(&self) -> bool {
-        self.conditions.as_ref().is_some_and(|conditions| conditions.estimated)
-    }
-
-    /// Whether runs are too short for some faults: those of the conditions, and its own that a node
-    /// has at most daily.
-    pub(crate) fn has_rare_faults(&self) -> bool {
-        let mut periods =
-            self.own_faults().iter().filter_map(|fault| fault.disturbance_timing()?.period());
-        self.own_faults().len() < self.faults.len()
-            || periods.any(|period| period >= self.duration.max(Span::from_secs(86_400)))
     }
 
     /// Whether the runs stand for the long term: each fault has a rate, and they contain it at

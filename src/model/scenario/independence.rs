@@ -32,14 +32,6 @@ impl Scenario {
         (cluster.members / if are_judged_alone { 2 } else { MEMBERS_PER_SILENT_ONE }).max(1)
     }
 
-    /// Whether the verdict on a member only depends on the link to its one observer.
-    pub(crate) fn one_link_decides(&self) -> bool {
-        matches!(self.topology_model().detection, DetectionModel::Observers { observers: 1, .. })
-            && !self.limits_verdicts()
-            && self.load().is_none()
-            && self.members.capacity.is_none()
-    }
-
     /// The faults that recur, except failures of members. Nodes that have left can raise the alarm
     /// of a limit, so then repeated leaves count.
     pub(crate) fn faults_that_delay_verdicts(&self) -> Vec<FaultConfig> {

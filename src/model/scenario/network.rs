@@ -286,7 +286,6 @@ impl NetworkConfig {
             required_channels: self.required_channels.unwrap_or(1),
             connections: self.connections(),
             retransmission_factor: 1.0,
-            raised_loss: None,
         }
     }
 

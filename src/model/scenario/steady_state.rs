@@ -73,20 +73,6 @@ impl Scenario {
         })
     }
 
-    /// The positions of the faults that can cause false positives once in each run: those above,
-    /// failures of monitors, and those that can overload other nodes.
-    pub(crate) fn faults_without_rate(&self) -> impl Iterator<Item = usize> {
-        let is_single_failure = |position: &usize| {
-            let fault = &self.faults[*position];
-            fault
-                .failure_timing()
-                .is_some_and(|timing| timing.period().is_none() || timing.duration().is_none())
-                && (fault.implementation().affects_observers(&self.cluster())
-                    || self.load().is_some())
-        };
-        self.one_off_faults().chain((0..self.faults.len()).filter(is_single_failure))
-    }
-
     /// How long a crashed node is silent before the detector suspects it, if that is known in
     /// advance.
     pub(crate) fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {

@@ -21,33 +21,27 @@ fn result(arguments: &str) -> Value {
 
 #[test]
 fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
-    let result = result("kafka-consumer --nodes 20 --detect 40s --false-positives 1/month");
+    let result = result("kafka-consumer --nodes 20 --detect 40s --survive pause=20s");
     assert_eq!(result["conditions"], "in a cloud zone");
     let recommendation = &result["recommendation"];
     assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "32s"]);
     assert!(recommendation["settings"].to_string().contains("session.timeout.ms=32000"));
-    for (goal, text, limit) in
-        [("detection", "p99 < 40s", 40.0), ("false_positives", "< 1/month", 1.0)]
-    {
-        let [low, value, high] =
-            ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
-        assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
-        assert_eq!(
-            (&recommendation[goal]["goal"], &recommendation[goal]["met"]),
-            (&json!(text), &json!(true))
-        );
-    }
+
+    let detection = &recommendation["detection"];
+    let [low, value, high] = ["low", "value", "high"].map(|key| detection[key].as_f64());
+    assert!([Some(0.0), low, value, high, Some(40.0)].is_sorted(), "{recommendation}");
+    assert_eq!((&detection["goal"], &detection["met"]), (&json!("p99 < 40s"), &json!(true)));
+    assert!(recommendation["survives_pause_s"].as_f64() >= Some(20.0), "{recommendation}");
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
     let tune = |detect: f64| {
-        result(&format!("kafka-consumer --nodes 60 --detect {detect}s --false-positives 1/month"))
+        result(&format!("kafka-consumer --nodes 60 --detect {detect}s --survive pause=30s"))
     };
     let impossible = tune(25.0);
-    assert_eq!(impossible["faster"]["misses"], json!(["false_positives"]));
-    assert_eq!(impossible["faster"]["causes"][0]["name"], "host updates");
+    assert_eq!(impossible["faster"]["misses"], json!(["survival"]));
     let slower = impossible["slower"]["detection"]["high"].as_f64().expect("a slower setting");
     assert!(tune(slower.ceil())["recommendation"].is_object());
 }
@@ -61,7 +55,7 @@ fn goals_that_are_not_shown_are_not_met() {
             "patroni --survive 60s --keep retry_timeout",
             "Option: ttl=150 and retry_timeout=70 would",
         ),
-        ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
+        ("kubernetes-node --nodes 20 --detect 30s --survive outage=20s", "HTTP/2"),
         ("patroni --detect 3s", "Option: accept a detection time of"),
         ("kubernetes-node --nodes 20 --detect 2s", "Option: accept a detection time of"),
     ]);
@@ -72,14 +66,14 @@ fn goals_that_are_not_shown_are_not_met() {
 fn no_goal_is_met_if_heartbeats_do_not_get_through() {
     assert_not_met(&[
         (
-            "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30 --keep \
+            "first --survive 1s --set cluster.capacity.per_message=1s --nodes 30 --keep \
              interval",
             "than the monitor can process",
         ),
         (
-            "first --nodes 30 --detect 10s --false-positives 1/day --set network.loss=1.0 --over \
+            "first --nodes 30 --detect 10s --set network.loss=1.0 --over \
              topology.interval=1s",
-            "lost or late heartbeats",
+            "a node is marked down for",
         ),
     ]);
 }
@@ -87,9 +81,7 @@ fn no_goal_is_met_if_heartbeats_do_not_get_through() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn an_overloaded_monitor_gets_an_interval_that_leaves_it_idle_time() {
-    let found = &result(
-        "first --false-positives 1/day --set cluster.capacity.per_message=1s --nodes 30",
-    )["recommendation"];
+    let found = &result("first --survive 1s --set cluster.capacity.per_message=1s --nodes 30")["recommendation"];
     assert!(found["messages_per_s"].as_f64().is_some_and(|load| load < 0.99), "{found}");
 }
 
@@ -110,18 +102,8 @@ fn assert_not_met(rows: &[(&str, &str)]) {
 #[ignore = "long: run by .ci/all"]
 fn the_rule_changes_as_little_as_the_goals_require() {
     for (rule, options, interval, timeout) in [
-        (
-            "settings that meet the goals stay",
-            "--detect 20s --false-positives 10/month",
-            "5s",
-            "15s",
-        ),
-        (
-            "the interval stays, and 20 % are a margin",
-            "--detect 80s --false-positives 1/month",
-            "5s",
-            "60s",
-        ),
+        ("settings that meet the goals stay", "--detect 20s --survive 2s", "5s", "15s"),
+        ("the interval stays, and 20 % are a margin", "--detect 80s --survive 30s", "5s", "60s"),
         ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "8s"),
         ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "32s"),
         ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
@@ -212,23 +194,6 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
-    let text = |arguments: &str| tune(arguments).stdout.replace('\n', " ");
-    for (arguments, part) in [
-        ("kafka-consumer --nodes 20 --in zone", "a false positive about once in 3 months"),
-        ("kafka-consumer --nodes 20 --false-positives 1/month", " 0.3/month "),
-        ("kubernetes-liveness --nodes 3 --in zone", "a false positive less than once in 10 years"),
-    ] {
-        let text = text(arguments);
-        assert!(text.contains(part) && !text.contains("month, at most"), "{arguments}\n{text}");
-    }
-    let in_file =
-        &result("kafka-consumer --nodes 20 --in zone")["current"]["false_positives"]["value"];
-    assert!(in_file.to_string().len() > 6, "{in_file}");
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
     for (question, changes, line) in [
@@ -303,7 +268,6 @@ fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
 fn without_goals_the_current_settings_are_reviewed() {
     let result = result("first --nodes 30");
     assert!(result["kept"] == true && result["recommendation"] == result["current"]);
-    assert!(result["current"]["false_positives"].is_null(), "nobody has asked for a rate");
     for key in ["survives_pause_s", "survives_outage_s"] {
         assert!((9.0..10.0).contains(&result["current"][key].as_f64().expect(key)), "{result}");
     }
@@ -327,16 +291,8 @@ fn an_outage_that_causes_an_election_is_not_survived() {
 fn the_answer_says_what_it_rests_on() {
     let log = "--gc scenarios/measured/gc.log";
     for (arguments, code, part) in [
-        (
-            format!("kafka-consumer --nodes 30 --detect 10s --false-positives 1/year {log}"),
-            1,
-            "rare faults of zone",
-        ),
-        (
-            format!("kafka-consumer --nodes 30 --false-positives 1/year {log} --in quiet"),
-            0,
-            "gc.log alone (17.1 min)",
-        ),
+        (format!("kafka-consumer --nodes 30 {log}"), 0, "rare faults of zone"),
+        (format!("kafka-consumer --nodes 30 {log} --in quiet"), 0, "gc.log alone (17.1 min)"),
         (
             "split-brain --detect 1m".to_owned(),
             0,
@@ -361,14 +317,6 @@ fn the_answer_says_what_it_rests_on() {
             output.stderr
         );
     }
-}
-
-#[test]
-fn faults_of_the_user_get_a_rate() {
-    let output =
-        tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]")
-            .stdout;
-    assert!(output.replace('\n', " ").contains(" 300/month"), "{output}");
 }
 
 #[test]
@@ -441,7 +389,6 @@ fn invalid_searches_are_rejected() {
         ("haproxy --detect 9s --keep falls", "name one of inter, fall, rise"),
         ("first --survive 0s", "the length must be greater than 0s"),
         ("first --survive freeze=9s", "it can be stall, pause, outage"),
-        ("first --false-positives 0.01/year", "estimated fault frequencies cannot show"),
         ("haproxy --detect 9s --keep fall --over fall=2,3", "--keep says that it must not change"),
         ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
@@ -461,55 +408,6 @@ fn invalid_searches_are_rejected() {
             "{arguments}\n{}",
             output.stderr
         );
-    }
-}
-
-#[test]
-#[ignore = "long: run by .ci/all"]
-fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
-    let pings = |is_lost: fn(u32) -> bool| -> String {
-        let reply = |number| {
-            format!(
-                "[{}.000500] 64 bytes from 192.0.2.1: icmp_seq={number} ttl=57 time=0.5 ms\n",
-                1_700_000_000 + number
-            )
-        };
-        (1..40_000).filter(|number| !is_lost(*number)).map(reply).collect()
-    };
-    let pauses = |distance: f64| -> String {
-        let pause = |end: f64| {
-            format!(
-                "[{end:.3}s][info][gc] GC(1) Pause Full (Allocation Failure) 9M->8M(9M) \
-                 4000.000ms\n"
-            )
-        };
-        (0..6)
-            .map(|number| 100.0 + distance * f64::from(number))
-            .chain([40_000.0])
-            .map(pause)
-            .collect()
-    };
-    let file = scratch("tune-close-events").join("log");
-    for (arguments, spread, close) in [
-        (
-            "measured-network --set detector.timeout=3500ms --ping",
-            pings(|n| n % 1300 == 0),
-            pings(|n| n % 120 == 0 && n < 3700),
-        ),
-        (
-            "measured-network --set detector.timeout=3500ms --ping",
-            pings(|n| n % 7000 == 0),
-            pings(|n| n % 3 == 0 && n / 15 == 9),
-        ),
-        ("measured-network --set detector.timeout=6s --gc", pauses(1000.0), pauses(4.001)),
-        ("kubernetes-liveness --set periodSeconds=3 --gc", pauses(1000.0), pauses(4.05)),
-    ] {
-        let [spread, close] = [spread, close].map(|log| {
-            fs::write(&file, log).expect("the log can be written");
-            let result = result(&format!("--nodes 60 --in quiet {arguments} {}", utf8(&file)));
-            result["current"]["false_positives"]["value"].as_f64().expect("a rate")
-        });
-        assert!(close > 10.0 * spread, "{arguments}: rates of {close} and {spread}");
     }
 }
 
@@ -535,13 +433,13 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
         ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "the pause of 12 s"),
     ] {
         fs::write(&file, log).expect("the log can be written");
-        let goals = "--detect 10s --false-positives 1/month --over session.timeout.ms=9500";
+        let goals = "--detect 10s --over session.timeout.ms=9500";
         let result = result(&format!(
             "kafka-consumer --nodes 5 --in quiet {goals} {option} {}",
             utf8(&file)
         ));
-        let name = result["faster"]["causes"][0]["name"].as_str();
-        assert!(name.is_some_and(|name| name.starts_with(cause)), "{result}");
+        assert_eq!(result["faster"]["misses"], json!(["survival"]), "{result}");
+        assert!(result["answer"].as_str().is_some_and(|text| text.contains(cause)), "{result}");
     }
 }
 

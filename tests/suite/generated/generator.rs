@@ -301,7 +301,7 @@ const WORDS: &[(&str, &[&str])] = &[
     ("PHASE", &["<'random'|'aligned'|'300ms'>"]),
 ];
 
-/// The timings of faults that have a rate. A rare one is sampled, and a frequent one is counted.
+/// The timings of faults that have a rate. Some are rare, and some frequent.
 const LASTING_TIMINGS: &[&str] = &[
     "mtbf = <'1m'|'10m'|'2h'|'1d'>, for = <'100ms'|'900ms'|'2s'|'7s'|'25s'>",
     "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }|{ kind = \
@@ -423,7 +423,7 @@ impl Generated {
 
     /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of
     /// these rates are low.
-    pub(crate) fn for_long_term(seed: u64) -> Generated {
+    fn for_long_term(seed: u64) -> Generated {
         let mut generated = Generated::new(seed)
             .changed(&["faults", "conditions"], "")
             .expect("it needs no faults");

@@ -12,7 +12,7 @@ use crate::program::hbsim_ok;
 const SEEDS: u64 = 2_000;
 
 /// Keys that change no run.
-const WITHOUT_EFFECT: [&str; 16] = [
+const WITHOUT_EFFECT: [&str; 15] = [
     "Scenario.name",
     "Scenario.about",
     "Scenario.notice",
@@ -26,7 +26,6 @@ const WITHOUT_EFFECT: [&str; 16] = [
     "Scenario.sweep",
     "Conditions.about",
     "Conditions.notes",
-    "Conditions.estimated",
     "Conditions.single_losses",
     "ReplayEvent.source",
 ];

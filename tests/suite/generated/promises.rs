@@ -1,18 +1,16 @@
-//! Plain runs keep what `tune` promises: the detection time, the faults that a node survives, and
-//! the false positives.
+//! Plain runs keep what `tune` promises: the detection time, and the faults that a node survives.
+//! Its false positives are those of a plain run.
 
+use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
-use hbsim::{Metric, Span};
 use serde_json::{Value, json};
 
-use super::rates::{beyond_reach, count_false_positives};
 use super::{Generated, are_rare, for_each_scenario};
 use crate::program::hbsim_with_input;
 use crate::slice::{is_exhaustive, slice};
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&[&str]; 3] =
-    [&["--detect", "12s"], &["--survive", "6s"], &["--false-positives", "1/hour"]];
+const GOALS: [&[&str]; 2] = [&["--detect", "12s"], &["--survive", "6s"]];
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
@@ -31,7 +29,6 @@ const GRID: [&str; 12] = [
     "topology.election_timeout = ['3s', '6s']",
     "topology.election_timeout = ['15s', '30s']",
 ];
-const HOURS_PER_MONTH: f64 = 720.0;
 /// Enough for an interval of the 99th percentile.
 const CRASHES: u32 = 400;
 /// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a
@@ -54,13 +51,9 @@ const OUTAGE: (&str, &str) = ("survives_outage_s", "kind = 'partition', isolate"
 const WINDOW: f64 = 140.0;
 /// "Any length" is tried with this many seconds.
 const LONG_FAULT: f64 = 120.0;
-/// The plain runs for a rate send about this many messages.
-const MESSAGES: f64 = 5e5;
-/// At most this share of the promises may fail. No time may be wrong by more than a tenth, and no
-/// rate by a factor of 3.
+/// At most this share of the promises may fail. No time may be wrong by more than a tenth.
 const MAX_SHARE_BROKEN: f64 = 0.05;
 const TIME_TOLERANCE: f64 = 0.1;
-const FAR_TOO_LOW: f64 = 3.0;
 
 /// Scenarios whose answers were far off. They have tests of their own.
 const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
@@ -110,7 +103,7 @@ fn a_learning_detector_keeps_the_promises_with_a_drifting_clock() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn a_lease_keeps_the_promised_rate_with_a_limit_on_verdicts() {
+fn a_lease_keeps_the_promises_with_a_limit_on_verdicts() {
     assert!(!check_promises([189])[0].is_empty());
 }
 
@@ -130,7 +123,7 @@ fn a_loop_of_fencing_does_not_pass_for_fast_detection() {
 /// In the first, fencing removes nodes for good. In the second, the check cannot see a hang.
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn frequent_false_positives_neither_lower_the_rate_nor_pass_for_a_detection() {
+fn frequent_false_positives_do_not_pass_for_a_detection() {
     assert!(check_promises([81, 102]).iter().all(|promises| !promises.is_empty()));
 }
 
@@ -215,10 +208,7 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
         let number = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
         let is_met = match goal {
             ["--detect", "12s"] => number(&review["detection"]["high"]) < 12.0,
-            ["--survive", "6s"] => {
-                [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0)
-            }
-            _ => number(&review["false_positives"]["high"]) < HOURS_PER_MONTH,
+            _ => [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0),
         };
         assert!(!is_met || review["warnings"] != json!([]), "{goal:?} is met by {review}");
     }
@@ -228,7 +218,7 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
 fn try_promises(generated: &Generated) -> Vec<Promise> {
     let Some(recommendation) = recommendation_for(generated) else { return Vec::new() };
     let mut promises = recommendation.try_times();
-    promises.extend(recommendation.try_rate());
+    promises.push(recommendation.try_count());
     println!("{promises:?}");
     promises
 }
@@ -373,25 +363,15 @@ impl Recommendation {
         Some((with - without) / f64::from(trials))
     }
 
-    fn try_rate(&self) -> Option<Promise> {
-        let rate = &self.json["false_positives"];
-        let seconds = 3600.0 * if rate["unit"] == "per hour" { 1.0 } else { HOURS_PER_MONTH };
-        let promised = rate["high"].as_f64()?
-            + seconds * beyond_reach(self.json["no_coincidence_in_s"].as_f64());
+    /// The false positives are exactly those of the first run of the scenario.
+    fn try_count(&self) -> Promise {
+        let settings = self.json["set"].as_array().expect("a list").iter();
+        let scenario = self.generated.with_settings(settings.filter_map(Value::as_str));
+        let run = &simulate(&scenario, 1)[0];
 
-        // The rate is that of the long term, which a cluster with a longer interval reaches later.
-        let usual = self.generated.for_plain_runs().table;
-        let interval = |table: &Value| span(table["interval"].as_str()).seconds();
-        let before = json!(self.generated.scenario.topology);
-        let slower = (interval(&self.json) / interval(&before)).max(1.0);
-        let [warmup, duration] =
-            ["warmup", "duration"].map(|key| span(usual[key].as_str()).scaled(slower));
-        let times = format!("warmup = '{warmup}'\nduration = '{duration}'");
-        let scenario = self.scenario(&self.generated, &times).expect("any scenario can be longer");
-        let counted = count_false_positives(&scenario, MESSAGES).per_s.times(seconds);
-        let what = format!("at most {promised} false positives, but {counted:?}");
-        assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
-        Some(self.promise(what, counted.low <= promised))
+        let stated = ["false_positives", "simulated_s"].map(|key| self.json[key].as_f64());
+        assert_eq!(stated, [run.outcome.false_positives as f64, run.counted_s].map(Some));
+        self.promise(format!("{} false positives", run.outcome.false_positives), true)
     }
 }
 
@@ -410,10 +390,6 @@ fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
     (0..runs)
         .map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it"))
         .collect()
-}
-
-fn span(text: Option<&str>) -> Span {
-    text.expect("a text").parse().expect("a duration")
 }
 
 fn is_of_kind(fault: &toml::Value, kinds: &[&str]) -> bool {

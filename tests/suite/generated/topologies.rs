@@ -40,11 +40,6 @@ fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_an
 /// By which share each timeout differs between two seeds. `None` if there are too few crashes, or
 /// if the scenario cannot be compared.
 fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
-    // Sampling their rare faults would take minutes, and has no effect on a timeout.
-    if text.contains("conditions") {
-        return None;
-    }
-
     let table = |command: &str| {
         let output = hbsim_with_input(text, &Vec::from_iter(command.split(' ').chain(AS_TABLE)));
         assert!(matches!(output.code, Some(0..=2)), "{}", output.stderr);

@@ -1,0 +1,75 @@
+//! Says if the runs are too short for a fault that recurs. Their count of false positives then lacks
+//! what that fault would cause.
+
+use super::setup::list_text;
+use crate::base::units::numbers::round_with;
+use crate::model::faults::FaultConfig;
+use crate::model::scenario::Scenario;
+
+/// With this many expected occurrences, runs without any are as rare as an interval that is wrong.
+const A_FEW_TIMES: f64 = 3.0;
+/// The units of a suggested duration, with their seconds.
+const UNITS: [(&str, f64); 4] = [("d", 86_400.0), ("h", 3600.0), ("m", 60.0), ("s", 1.0)];
+
+/// A fault that the runs of a scenario may not contain at all.
+#[derive(Clone, Debug)]
+pub(crate) struct RareFault {
+    pub name: String,
+    /// The `duration` with which the same number of runs would contain it a few times.
+    needed_s: f64,
+}
+
+impl RareFault {
+    /// Those of this many runs of a scenario.
+    pub(crate) fn all_in(scenario: &Scenario, runs: u32) -> Vec<RareFault> {
+        let (cluster, mut rare) = (scenario.cluster(), Vec::new());
+        for (position, fault) in scenario.faults.iter().enumerate() {
+            let (per_s, prefix) = match fault {
+                FaultConfig::Replay(log) => (log.rate_of_each_event(&cluster), "each event of "),
+                _ => (fault.long_term_rate(&cluster), ""),
+            };
+            let Some(per_s) = per_s else { continue };
+
+            // All runs have fixed times in common, so each must cover a whole period.
+            let period = fault.fixed_period().unwrap_or_default().seconds();
+            let measured_s = period.max(A_FEW_TIMES / (per_s * f64::from(runs)));
+            let needed_s = scenario.warmup.seconds() + measured_s;
+
+            let is_missing = needed_s.is_finite() && needed_s > scenario.duration.seconds();
+            if is_missing && !scenario.has_no_effect(fault) {
+                let name = format!("{prefix}{}", scenario.fault_name(position));
+                rare.push(RareFault { name, needed_s });
+            }
+        }
+        rare
+    }
+}
+
+/// Names these faults, and the duration that would show all of them.
+pub(super) fn too_short_sentence<'a>(
+    faults: impl IntoIterator<Item = &'a RareFault>,
+) -> Option<String> {
+    let (mut names, mut needed_s) = (Vec::new(), 0.0_f64);
+    for fault in faults {
+        if !names.contains(&&fault.name) {
+            names.push(&fault.name);
+        }
+        needed_s = needed_s.max(fault.needed_s);
+    }
+
+    (!names.is_empty()).then(|| {
+        format!(
+            "The runs are too short for {} to occur a few times; that needs duration={}.",
+            list_text(&names),
+            round_duration(needed_s)
+        )
+    })
+}
+
+/// A duration of at least so many seconds, as people would write it.
+fn round_duration(seconds: f64) -> String {
+    // People write 1h, and not 58m.
+    let is_reached = |(_, size): &(&str, f64)| seconds >= 0.9 * size;
+    let (unit, size) = UNITS.into_iter().find(is_reached).unwrap_or(UNITS[3]);
+    format!("{}{unit}", round_with((seconds / size).ceil(), 2, f64::ceil))
+}

@@ -1,0 +1,46 @@
+//! The faults that `tune` tries.
+
+use crate::engine::protocol::{FaultEffect, PauseScope};
+
+/// What can happen to one node: the rows of a review.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum NodeFault {
+    /// The process is gone, and its host refuses connections.
+    Kill,
+    /// Nothing answers.
+    DeadMachine,
+    /// The whole process is frozen.
+    Pause,
+    /// The application does no work, but the process runs.
+    Stall,
+    /// The node is cut off from all others.
+    Outage,
+    /// The process was killed, and its application starts again.
+    Start,
+}
+
+impl NodeFault {
+    pub(crate) const ALL: [NodeFault; 6] = [
+        NodeFault::Kill,
+        NodeFault::DeadMachine,
+        NodeFault::Pause,
+        NodeFault::Stall,
+        NodeFault::Outage,
+        NodeFault::Start,
+    ];
+
+    /// Whether it ends by itself, so that a node can survive it.
+    pub(crate) fn is_temporary(self) -> bool {
+        !matches!(self, NodeFault::Kill | NodeFault::DeadMachine)
+    }
+
+    pub(crate) fn effect(self) -> FaultEffect {
+        match self {
+            NodeFault::Kill | NodeFault::Start => FaultEffect::Crash { refuses_connections: true },
+            NodeFault::DeadMachine => FaultEffect::Crash { refuses_connections: false },
+            NodeFault::Pause => FaultEffect::pause(PauseScope::Process),
+            NodeFault::Stall => FaultEffect::pause(PauseScope::Application),
+            NodeFault::Outage => FaultEffect::outage(),
+        }
+    }
+}

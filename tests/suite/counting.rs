@@ -1,0 +1,252 @@
+//! Every number of false positives is a count. Most of these scenarios once got an estimate that a
+//! plain run contradicted.
+
+use std::fs;
+use std::process::Command;
+
+use hbsim::Span;
+use serde_json::Value;
+
+use crate::program::{hbsim_with_input, run, scratch, utf8};
+
+const MONITOR: &str = "topology = { kind = 'centralized', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '3s' }";
+
+/// The text of a command in one line. The scenario is on standard input.
+fn text(scenario: &str, command: &str) -> String {
+    let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
+    assert!(matches!(output.code, Some(0 | 1)), "{command}\n{}", output.stderr);
+    Vec::from_iter(output.stdout.split_whitespace()).join(" ")
+}
+
+fn json(scenario: &str, command: &str) -> Value {
+    serde_json::from_str(&text(scenario, &format!("{command} --format json"))).expect("JSON")
+}
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().expect("a number")
+}
+
+/// The longer timeout once seemed to have a thousand times as many false positives.
+#[test]
+fn a_sweep_in_conditions_shows_what_its_runs_have_counted() {
+    let world = "bfd --in wan --nodes 10 --set faults=[] --set duration=5d --replications 2";
+    let rows = json("", &format!("sweep {world} --sweep detect-multiplier=3,10"));
+
+    let [short, long] = [0, 1].map(|row| number(&rows[row]["false_positives"]));
+    assert!(0.0 < long && long < short, "{rows}");
+    for (row, count) in [(0, short), (1, long)] {
+        let node_days = count / number(&rows[row]["false_positives_per_node_day"]);
+        assert!((99.9..=100.0).contains(&node_days), "{rows}");
+    }
+}
+
+#[test]
+fn every_command_names_the_faults_for_which_its_runs_are_too_short() {
+    let scenario =
+        format!("conditions = 'zone'\ncluster.nodes = 100\nreplications = 10\n{MONITOR}");
+    let sentence = "The runs are too short for network outages, VM migrations and host updates to \
+        occur a few times; that needs duration=2d.";
+    for command in
+        ["run -", "sweep - --sweep timeout=3s,5s", "compare - first", "compare - --topologies pull"]
+    {
+        let text = text(&scenario, command);
+        assert!(text.contains(sentence), "{command}: {text}");
+
+        let arguments = Vec::from_iter(command.split(' ').chain(["--format", "csv"]));
+        let beside_csv = hbsim_with_input(&scenario, &arguments).stderr;
+        assert!(beside_csv.contains(sentence), "{command}: {beside_csv}");
+    }
+}
+
+#[test]
+fn the_suggested_duration_is_long_enough_for_the_fault() {
+    for (fault, name, duration) in [
+        ("kind = 'pause', nodes = 'each', mtbf = '10m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'n0', at = '1m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'n0', every = '4m', for = '9s'", "", ""),
+        ("kind = 'pause', nodes = 'each', mtbf = '1d', for = '9s'", "the pause", "2h"),
+        ("kind = 'pause', nodes = 'm0', mtbf = '1d', for = '9s'", "the pause", "8h"),
+        ("kind = 'partition', isolate = 'switch', mtbf = '1d', for = '9s'", "the partition", "8h"),
+        ("kind = 'crash', nodes = 'each', mtbf = '1d', for = '9s'", "the crash", "2h"),
+        // Every run has this pause, but far more often than once a day.
+        ("kind = 'pause', nodes = 'n0', at = '1m', every = '1d', for = '9s'", "the pause", "1d"),
+        (
+            "kind = 'replay', nodes = 'each', period = '1d', events = [{ kind = 'pause', at = \
+             '1h', for = '9s' }]",
+            "each event of the replay",
+            "2h",
+        ),
+    ] {
+        let scenario =
+            format!("cluster.nodes = 4\nreplications = 10\n{MONITOR}\nfaults = [{{ {fault} }}]");
+        let answer = text(&scenario, "run -");
+        if name.is_empty() {
+            assert!(!answer.contains("too short"), "{fault}: {answer}");
+            continue;
+        }
+
+        let sentence = format!(
+            "too short for {name} in faults.0 to occur a few times; that needs duration={duration}."
+        );
+        assert!(answer.contains(&sentence), "{fault}: {answer}");
+        let longer = text(&scenario, &format!("run - --set duration={duration}"));
+        assert!(!longer.contains("too short"), "{fault}: {longer}");
+    }
+}
+
+/// No false positive in 1.4 node-days still allows two in a node-day.
+#[test]
+fn a_goal_for_a_rate_is_only_met_once_the_count_is_long_enough() {
+    let scenario = format!(
+        "conditions = 'rack'\ncluster.nodes = 20\nreplications = 10\n{MONITOR}\n\
+         expect = [{{ metric = 'false_positives_per_node_day', below = 0.5 }}]"
+    );
+    for (duration, code) in [("10m", 1), ("3h", 0)] {
+        let duration = format!("duration={duration}");
+        let output = hbsim_with_input(&scenario, &["run", "-", "--set", &duration]);
+        assert_eq!(output.code, Some(code), "{}{}", output.stdout, output.stderr);
+    }
+}
+
+/// Half of the heartbeats are a little later than the one before.
+#[test]
+fn tune_says_first_that_a_cluster_has_false_positives_without_any_fault() {
+    let scenario = "cluster.nodes = 1
+        topology = { kind = 'centralized', interval = '60s' }
+        detector = { kind = 'timeout', timeout = '60s' }";
+    let counted = &json(scenario, "run - --set conditions=zone")[0]["false_positives"];
+
+    for goal in ["", " --detect 2m"] {
+        let result = json(scenario, &format!("tune -{goal}"));
+        let answer = result["answer"].as_str().expect("a text");
+        assert!(answer.contains(&format!("had {counted} false positives in 10 min")), "{answer}");
+        assert!(!answer.contains("Keep your settings"), "{answer}");
+    }
+}
+
+/// Each of these has false positives that its own duration is too short for. `tune` once promised
+/// less than one in 100 years.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn tune_claims_no_more_than_it_has_counted() {
+    let pauses_that_meet = "cluster.nodes = 5
+        detector = { kind = 'timeout', timeout = '6.5s' }
+        topology = { kind = 'lease', interval = '1s', renew_deadline = '5.3s' }
+        faults = [{ kind = 'pause', nodes = 'everybody', mtbf = '5m', for = { kind = 'uniform', \
+        min = '1.8s', max = '3.6s' } }]";
+    let two_monitors = "cluster.nodes = 100
+        network.loss = 0.005
+        detector = { kind = 'timeout', timeout = '3s' }
+        topology = { kind = 'centralized', monitors = 2, interval = '1s' }";
+
+    // The log has an outage of 3 s about every ten minutes. Elsewhere, two of them can meet.
+    let log = scratch("counting-log").join("ping.log");
+    let is_lost =
+        |number: u32| (300..303).contains(&(number % 997)) || (7..10).contains(&(number % 1499));
+    let reply = |number| format!("64 bytes from h: icmp_seq={number} time=1 ms\n");
+    let replies: String = (1..43_200).filter(|number| !is_lost(*number)).map(reply).collect();
+    fs::write(&log, replies).expect("the log can be written");
+    let logged = format!("measured-network --nodes 60 --in quiet --ping {}", utf8(&log));
+    let outages_that_meet = "measured-network --nodes 60 --in quiet --set \
+        faults=[{kind='partition',isolate='each',mtbf='10m',for='3s'}]";
+
+    for (scenario, world, goal, real_world, days) in [
+        (pauses_that_meet, "- --in quiet", "--detect 15s", "- --in quiet", 60.0),
+        (two_monitors, "- --set conditions=quiet", "--detect 15s", "- --set conditions=quiet", 5.0),
+        ("", &logged, "--detect 8s", outages_that_meet, 2.0),
+    ] {
+        let command = format!("tune {world} {goal}");
+        let claim = &json(scenario, &command)["recommendation"];
+        let changes = claim["set"].as_array().expect("a list").iter();
+        let changes: String =
+            changes.map(|change| format!(" --set {}", change.as_str().expect("a text"))).collect();
+
+        let plain = format!("run {world}{changes} --replications 1 --all-columns");
+        let same_run = &json(scenario, &plain)[0];
+        for key in ["false_positives", "false_positives_high"] {
+            assert_eq!(claim[key], same_run[key], "{command}");
+        }
+
+        let limit_per_day =
+            86_400.0 * number(&claim["false_positives_high"]) / number(&claim["simulated_s"]);
+        let long = format!("run {real_world}{changes} --replications 1 --set duration={days}d");
+        let per_day = number(&json(scenario, &long)[0]["false_positives"]) / days;
+        assert!(0.0 < per_day && per_day < limit_per_day, "{command}: {per_day} a day");
+
+        let text = text(scenario, &command);
+        assert!(!text.contains("year") && !text.contains("month"), "{text}");
+    }
+}
+
+/// With 3 % loss, two heartbeats in a row are often lost.
+#[test]
+fn tune_keeps_the_packet_loss_of_the_file() {
+    let lossy = |keys| format!("cluster.nodes = 30\n{MONITOR}\n{keys}");
+    let independent = lossy("network.loss = 0.03");
+    let bursts = lossy("network.bursts = { good_to_bad = 0.01, bad_to_good = 0.3 }");
+    for (scenario, options, has_loss) in [
+        (&independent, "", true),
+        (&independent, " --in quiet", true),
+        (&bursts, " --in rack", true),
+        (&independent, " --in quiet --set network.loss=0", false),
+    ] {
+        let command = format!("tune - --set timeout=2.5s --format json{options}");
+        let output = hbsim_with_input(scenario, &Vec::from_iter(command.split(' ')));
+        let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+        let count = number(&result["current"]["false_positives"]);
+        assert_eq!(count > 0.0, has_loss, "{command}: {count}");
+        assert!(!output.stderr.contains("replace"), "{command}: {}", output.stderr);
+    }
+}
+
+#[test]
+fn a_count_of_zero_has_its_upper_limit() {
+    let scenario = format!("cluster.nodes = 4\nduration = '61m'\nwarmup = '1m'\n{MONITOR}");
+    for (options, row) in [
+        ("", "false positives 0 in 60 min (at most 72/day)"),
+        (" --replications 4", "false positives 0 in 4 h (at most 18/day)"),
+    ] {
+        let text = text(&scenario, &format!("tune -{options}"));
+        assert!(text.contains(row), "{text}");
+    }
+}
+
+/// The first row of the sweep has the interval and the timeout that `tune` has chosen.
+#[test]
+#[cfg(unix)]
+#[ignore = "long: run by .ci/all"]
+fn the_sweep_that_tune_prints_counts_the_same_setting_for_longer() {
+    for question in [
+        "kafka-consumer --nodes 4 --detect 40s",
+        "kubernetes-leader-election --survive outage=60s",
+        "haproxy --nodes 3 --in rack --detect 10s",
+        "first --nodes 30 --detect 10s",
+        "first --nodes 30 --set misses=5",
+        "lossy-network --in zone --set timeout=7s --detect 5s",
+        "swim --nodes 8",
+        "leader --survive 5s",
+        "measured-network --nodes 20 --gc scenarios/measured/gc.log --detect 1m",
+    ] {
+        let command = format!("tune {question} --set duration=1h");
+        let result = json("", &command);
+        let sweep = result["sweep"].as_str().expect("a command");
+
+        // With the duration and the one run of `tune`, it has the same count and the same timeout.
+        let duration = sweep.split(' ').find(|word| word.starts_with("duration="));
+        let script = sweep
+            .replacen("hbsim", "\"$0\"", 1)
+            .replace(duration.expect("it has a duration"), "duration=1h")
+            .replace("--replications 10", "--replications 1 --format json");
+        let output = run(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_hbsim")]));
+        let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+
+        let chosen = &result["recommendation"];
+        assert_eq!(rows[0]["false_positives"], chosen["false_positives"], "{sweep}");
+        for (column, key) in [("interval_s", "interval"), ("timeout_s", "timeout")] {
+            let stated: Span = chosen[key].as_str().expect("a text").parse().expect("a duration");
+            let swept = number(&rows[0][column]);
+            assert!((swept / stated.seconds() - 1.0).abs() < 1e-3, "{key} is {swept} in {sweep}");
+        }
+    }
+}
