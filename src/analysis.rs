@@ -3,8 +3,7 @@
 //! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that
 //!   will take.
 //! - [`runner`] simulates the runs of an experiment on all cores.
-//! - [`sampling`] tries single faults in short runs.
-//! - [`tuning`] searches for settings that meet goals.
+//! - [`settings`] lists the intervals and timeouts that a search can try.
 //! - [`topologies`] compares topologies at the same detection time, which [`search`] finds.
 //! - [`theory`] has formulas, which explain results and check the engine.
 //!
@@ -16,9 +15,8 @@ pub(crate) mod cell;
 pub(crate) mod cost;
 pub(crate) mod repeatability;
 pub(crate) mod runner;
-pub(crate) mod sampling;
-mod search;
+pub(crate) mod search;
+pub(crate) mod settings;
 pub(crate) mod single_run;
 pub(crate) mod theory;
 pub(crate) mod topologies;
-pub(crate) mod tuning;

@@ -11,7 +11,7 @@
 //! would each need their own sentences, and would soon disagree.
 
 mod alternatives;
-mod charts;
+pub(crate) mod charts;
 mod clients;
 mod compare;
 mod conditions;
@@ -23,16 +23,15 @@ mod metric_columns;
 mod portable_scenario;
 mod predictions;
 mod problem;
-mod rare_faults;
+pub(crate) mod rare_faults;
 mod run;
-mod setup;
+pub(crate) mod setup;
 mod sweep;
 #[cfg(test)]
 mod tests;
 mod timeline;
 mod topologies;
 mod trace;
-mod tune;
 mod why;
 
 pub(crate) use alternatives::Alternative;
@@ -53,5 +52,4 @@ pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;
-pub(crate) use tune::{HarmCurve, OtherTimeout, TuningReport};
 pub(crate) use why::{Incident, IncidentKind};

@@ -24,6 +24,7 @@ mod request;
 mod run;
 mod session;
 mod simulation;
+mod steps;
 mod sweep;
 mod topologies;
 mod trace;
@@ -45,6 +46,7 @@ pub(crate) use run::timeline;
 pub use session::Session;
 pub use simulation::Simulation;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
+pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use workspace::{Detail, Workspace};
 
 use crate::answers::formats::Report;

@@ -74,6 +74,7 @@
     )
 )]
 
+mod advice;
 mod analysis;
 mod answers;
 mod base;
@@ -87,14 +88,16 @@ mod model;
 
 use base::config::{family, kinds, table};
 
-pub use analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub use answers::Summary;
 pub use answers::formats::{Remark, Report};
 pub use base::config::{Assignment, InputFile};
 pub use base::error::{Diagnostic, Error, ErrorKind};
 pub use base::statistics::{Estimate, Interval};
 pub use base::units::time::{Span, Time};
-pub use commands::{ConditionsInput, Protocols, Request, ScenarioInput, Session, Simulation};
+pub use commands::{
+    ConditionsInput, DetectionGoal, MessagesGoal, Protocols, Request, ScenarioInput, Session,
+    Simulation, SurvivalGoal,
+};
 pub use engine::control::Progress;
 pub use engine::protocol::opinion::Opinion;
 pub use engine::protocol::{Detector, HeartbeatArrival, MissedReply};

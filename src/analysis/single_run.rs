@@ -63,7 +63,7 @@ pub fn run_together(
 }
 
 /// Simulates a run with its own faults and its own duration.
-pub(super) fn run_planned(
+pub(crate) fn run_planned(
     scenario: &Scenario,
     setup: &RunSetup<'_>,
     control: &RunControl,
@@ -162,7 +162,7 @@ pub(super) fn footprint_of(scenario: &Scenario) -> Footprint {
 }
 
 /// Lets monitors lose their role in long faults, if the topology says so.
-pub(super) fn with_monitor_lease(
+pub(crate) fn with_monitor_lease(
     mut faults: Vec<(Time, FaultEvent)>,
     scenario: &Scenario,
 ) -> Vec<(Time, FaultEvent)> {

@@ -6,12 +6,12 @@ use crate::base::units::numbers::round_to_two_digits;
 use crate::base::units::range::MinMax;
 
 /// An axis of numbers.
-pub(in crate::answers) fn number_axis(label: impl Into<String>) -> NumberAxis {
+pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {
     NumberAxis { label: label.into(), unit: AxisUnit::Number, logarithmic: false }
 }
 
 /// An axis of durations.
-pub(in crate::answers) fn time_axis(label: impl Into<String>) -> NumberAxis {
+pub(crate) fn time_axis(label: impl Into<String>) -> NumberAxis {
     NumberAxis { label: label.into(), unit: AxisUnit::Seconds, logarithmic: false }
 }
 
@@ -21,7 +21,7 @@ pub(in crate::answers) fn share_axis(label: impl Into<String>) -> NumberAxis {
 }
 
 /// Rounds to six digits: more cannot be seen and would only make the page larger.
-pub(in crate::answers) fn round_for_chart(value: f64) -> f64 {
+pub(crate) fn round_for_chart(value: f64) -> f64 {
     if value.is_finite() { format!("{value:.5e}").parse().unwrap_or(value) } else { value }
 }
 

@@ -88,7 +88,7 @@ pub(super) fn places_text(scenario: &Scenario) -> Option<String> {
 }
 
 /// What a preset is based on, as a further sentence.
-pub(super) fn evidence_text(scenario: &Scenario) -> String {
+pub(crate) fn evidence_text(scenario: &Scenario) -> String {
     match scenario.evidence.as_str() {
         "" => String::new(),
         evidence => format!(" The preset is {evidence}."),
@@ -230,7 +230,7 @@ pub(crate) fn message_size_text(scenario: &Scenario) -> Option<String> {
 }
 
 /// `a`, `a and b`, `a, b and c`.
-pub(super) fn list_text(items: &[impl AsRef<str>]) -> String {
+pub(crate) fn list_text(items: &[impl AsRef<str>]) -> String {
     let items: Vec<&str> = items.iter().map(AsRef::as_ref).collect();
     match items.split_last() {
         Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),

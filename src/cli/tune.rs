@@ -5,10 +5,9 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use crate::analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::commands::{Job, Request, Session};
+use crate::commands::{DetectionGoal, Job, MessagesGoal, Request, Session, SurvivalGoal};
 use crate::model::sweep::split_axes;
 
 // The answer of `tune` always has all details and columns.

@@ -9,9 +9,8 @@ use super::compare::CompareCommand;
 use super::run::RunCommand;
 use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
-use super::tune::TuneCommand;
+use super::tune::{Goals, TuneCommand};
 use super::{Experiment, Request, Session, Workspace};
-use crate::analysis::tuning::Goals;
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
 

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ConditionsInput, ScenarioInput};
-use crate::analysis::tuning::{DetectionGoal, MessagesGoal, SurvivalGoal};
+use super::{ConditionsInput, DetectionGoal, MessagesGoal, ScenarioInput, SurvivalGoal};
 use crate::base::config::{Assignment, InputFile};
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.

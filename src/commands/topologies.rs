@@ -1,10 +1,10 @@
 //! `compare --topologies`: simulates one scenario with several topologies.
 
 use super::command_line::command_line;
+use super::steps::NumberedSteps;
 use super::{Request, ScenarioInput, Workspace};
 use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
-use crate::analysis::runner::{Plan, Runner};
 use crate::analysis::topologies::{Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies};
 use crate::answers::TopologiesReport;
 use crate::answers::formats::Report;
@@ -83,7 +83,7 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let mut steps = Steps { workspace, count: 0, marks_too_large: false };
+        let mut steps = NumberedSteps::new(workspace);
         let own = steps.runs(self.reference.clone())?;
         // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.
         if own.records.iter().any(|run| !run.outcome.crashes.is_empty()) {
@@ -114,7 +114,7 @@ impl TopologiesCommand {
         &self,
         own: CellResult,
         has_added_crash: bool,
-        mut steps: Steps<'_>,
+        mut steps: NumberedSteps<'_>,
     ) -> Result<Report, Error> {
         // The scenario itself works, so there is something to show.
         steps.marks_too_large = true;
@@ -141,22 +141,5 @@ impl TopologiesCommand {
             scenario.overwrite(change);
         }
         command_line(&Request::Run { scenario, traffic: false }).unwrap_or_default()
-    }
-}
-
-/// Simulates the steps of the search. They are numbered, so that it can be resumed.
-struct Steps<'a> {
-    workspace: &'a mut Workspace,
-    count: u32,
-    marks_too_large: bool,
-}
-
-impl Simulator for Steps<'_> {
-    fn runs_of_all(&mut self, scenarios: Vec<Scenario>) -> Result<Vec<CellResult>, Error> {
-        let plan = Plan::of_step(self.count, scenarios);
-        self.count += plan.cells();
-        let runner = Runner { marks_too_large: self.marks_too_large, ..Runner::new(&plan) };
-        self.workspace.simulate(runner, &mut [])?;
-        (0..plan.cells()).map(|cell| self.workspace.result(&plan, cell)).collect()
     }
 }

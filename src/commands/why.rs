@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{ScenarioInput, Session};
+use crate::analysis::settings::{Setting, Settings};
 use crate::analysis::single_run::run_in_detail;
-use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;
 use crate::answers::{Incident, IncidentKind};
 use crate::base::error::Error;

@@ -9,13 +9,11 @@
 mod followed;
 mod formula;
 mod metric;
-mod node_fault;
 mod run_record;
 
 use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use metric::Metric;
-pub(crate) use node_fault::NodeFault;
 pub use run_record::RunRecord;
 pub(crate) use run_record::{PossibleEvents, RunSink};
 

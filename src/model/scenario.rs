@@ -5,7 +5,6 @@ mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
-mod independence;
 mod kinds;
 #[cfg(test)]
 mod manual_tests;
@@ -452,6 +451,11 @@ impl Scenario {
     /// Whether it was compared with the running software.
     pub(crate) fn is_measured(&self) -> bool {
         self.evidence.starts_with("measured against")
+    }
+
+    /// Whether `[verdict]` limits how many nodes can be declared dead.
+    pub(crate) fn limits_verdicts(&self) -> bool {
+        self.verdict.policy.is_some_and(|policy| policy.limit.is_some())
     }
 
     /// How nodes are restarted after a verdict, if they are.

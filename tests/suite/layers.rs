@@ -16,7 +16,7 @@ const NOT_USED: [(&str, &[&str]); 4] = [
     // The command line shows reports, and only commands make them.
     ("cli", &["answers"]),
     // An answer describes results. It never simulates.
-    ("answers", &["analysis/runner", "analysis/sampling", "analysis/cost", "analysis/single_run"]),
+    ("answers", &["analysis/runner", "analysis/cost", "analysis/single_run"]),
     // A format can write any report, so it knows nothing about simulations.
     ("answers/formats", &["analysis/", "model/", "engine", "base/config", "base/files"]),
     // Logs are measurements of the real world.
@@ -128,6 +128,18 @@ fn a_module_only_uses_modules_below_it() {
             }
         }
     }
+}
+
+#[test]
+fn only_the_dispatch_of_tune_imports_the_advice() {
+    let mut importers = Vec::new();
+    for (file, code) in sources() {
+        let imports = paths_used(&file, &code).iter().any(|path| folder_of(path) == "advice");
+        if imports && folder_of(&file) != "advice" {
+            importers.push(file);
+        }
+    }
+    assert_eq!(importers, ["commands/tune"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The scenario with one of the compared topologies, as `--set topology=…` gives it.
 
-use crate::analysis::tuning::Settings;
+use crate::analysis::settings::Settings;
 use crate::base::config::{Assignment, Document, InputFiles, closest_match};
 use crate::base::error::{Error, printable};
 use crate::model::scenario::{

@@ -1,7 +1,7 @@
 //! Says what to change, in the names of a real system if there is one.
 
 use super::IncidentReport;
-use crate::analysis::tuning::Setting;
+use crate::analysis::settings::Setting;
 use crate::answers::setup::list_text;
 use crate::model::scenario::{Parameter, ParameterRole, Scenario};
 

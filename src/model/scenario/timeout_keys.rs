@@ -3,7 +3,6 @@
 use super::{ParameterRole, Scenario};
 use crate::base::units::time::Span;
 use crate::model::detectors::{DetectorKind, TimeoutKey, in_one_unit, rounded_up};
-use crate::model::metrics::NodeFault;
 use crate::model::topologies::DetectionModel;
 
 /// Whole misses and a margin make up a timeout.
@@ -80,20 +79,14 @@ impl Scenario {
         let all = [
             ("topology.probe_timeout", written("probe_timeout")),
             ("topology.renew_deadline", written("renew_deadline")),
-            ("topology.stall_limit", self.own_limit_of(NodeFault::Stall)),
-            ("verdict.initial_delay", self.own_limit_of(NodeFault::Start)),
+            ("topology.stall_limit", self.topology_properties().stall_limit),
+            ("verdict.initial_delay", self.start_limit()),
         ];
         all.into_iter().filter_map(|(key, value)| Some((key, value?)))
     }
 
-    /// The time that a stall or a start may take whatever the timeout is, if that can matter.
-    pub(crate) fn own_limit_of(&self, fault: NodeFault) -> Option<Span> {
-        match fault {
-            NodeFault::Stall => self.topology_properties().stall_limit,
-            NodeFault::Start => {
-                self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
-            }
-            _ => None,
-        }
+    /// The time that a start may take whatever the timeout is, if anything can interrupt it.
+    pub(crate) fn start_limit(&self) -> Option<Span> {
+        self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
     }
 }

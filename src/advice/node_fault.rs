@@ -1,6 +1,8 @@
 //! The faults that `tune` tries.
 
+use crate::base::units::time::Span;
 use crate::engine::protocol::{FaultEffect, PauseScope};
+use crate::model::scenario::Scenario;
 
 /// What can happen to one node: the rows of a review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +34,15 @@ impl NodeFault {
     /// Whether it ends by itself, so that a node can survive it.
     pub(crate) fn is_temporary(self) -> bool {
         !matches!(self, NodeFault::Kill | NodeFault::DeadMachine)
+    }
+
+    /// The time that a stall or a start may take whatever the timeout is, if that can matter.
+    pub(crate) fn own_limit_in(self, scenario: &Scenario) -> Option<Span> {
+        match self {
+            NodeFault::Stall => scenario.topology_properties().stall_limit,
+            NodeFault::Start => scenario.start_limit(),
+            _ => None,
+        }
     }
 
     pub(crate) fn effect(self) -> FaultEffect {

@@ -7,14 +7,15 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::fault_table::{Baseline, Detection};
 use super::goals::{GoalKind, Goals};
-use super::settings::{Setting, Settings};
-use crate::analysis::sampling::{Baseline, Detection, Effort, Trials};
+use super::node_fault::NodeFault;
+use super::trials::{Effort, Trials};
+use crate::analysis::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
-use crate::model::metrics::NodeFault;
 use crate::model::scenario::Scenario;
 
 /// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.

@@ -6,14 +6,14 @@
 //! and then improve it. Many trials with fresh seeds confirm it.
 
 use super::goals::{GoalKind, Goals};
+use super::node_fault::NodeFault;
 use super::review::{Breakdown, Review, Reviewer, Steps};
-use super::settings::{Line, Setting, Settings};
-use crate::analysis::sampling::Effort;
+use super::trials::Effort;
 use crate::analysis::search::{boundary, side};
+use crate::analysis::settings::{Line, Setting, Settings};
 use crate::base::error::Error;
 use crate::base::units::numbers::sort_by_number;
 use crate::base::units::time::Span;
-use crate::model::metrics::NodeFault;
 
 /// Round values are about this factor apart. A smaller advantage may come from rounding.
 const CLEARLY: f64 = 1.1;

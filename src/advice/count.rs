@@ -1,9 +1,9 @@
 //! The false positives of a setting are counted in a plain run, and never estimated. Estimates of
 //! rare ones have blind spots, and a search for the shortest timeout finds exactly those.
 
-use super::settings::{Setting, Settings};
 use crate::analysis::cell::CellResult;
 use crate::analysis::cost::RunCost;
+use crate::analysis::settings::{Setting, Settings};
 use crate::base::config::Assignment;
 use crate::base::statistics::{Bounds, ENOUGH_RUNS};
 use crate::model::metrics::{Estimates, Metric};

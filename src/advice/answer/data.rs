@@ -5,14 +5,17 @@ use std::io;
 
 use serde::Serialize;
 
-use super::{TuningReport, offer};
-use crate::analysis::tuning::{CascadeRisk, GoalKind, Review, Tuning};
+use super::{Advice, offer};
+use crate::advice::cascade::CascadeRisk;
+use crate::advice::goals::GoalKind;
+use crate::advice::node_fault::NodeFault;
+use crate::advice::recommendation::Tuning;
+use crate::advice::review::Review;
 use crate::answers::formats::{DataTable, Report, serialize_precisely};
 use crate::answers::write_scenario;
 use crate::base::files::ResultsFolder;
 use crate::base::units::numbers::precise_number;
 use crate::model::detectors::in_one_unit;
-use crate::model::metrics::NodeFault;
 
 #[derive(Serialize)]
 struct Answer<'a> {
@@ -58,7 +61,7 @@ struct Goal {
 #[derive(Serialize)]
 struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
-impl TuningReport<'_> {
+impl Advice {
     /// The figures of a setting with their names in CSV and JSON; `None` if one was not simulated.
     fn figures(&self, review: &Review) -> [(&'static str, Option<f64>); 14] {
         let survived = |fault| review.survived.get(&fault).copied();
@@ -84,7 +87,7 @@ impl TuningReport<'_> {
     }
 
     fn named_settings(&self) -> [(&'static str, Option<&Review>); 6] {
-        let Tuning { meets_goals, chosen, current, faster, slower, excluded, .. } = self.tuning;
+        let Tuning { meets_goals, chosen, current, faster, slower, excluded, .. } = &self.tuning;
         [
             ("recommendation", meets_goals.then_some(chosen)),
             ("best", (!meets_goals).then_some(chosen)),
@@ -96,7 +99,7 @@ impl TuningReport<'_> {
     }
 
     pub(super) fn object(&self) -> impl Serialize {
-        let scenario = self.scenario;
+        let scenario = &self.scenario;
         Answer {
             answer: self.answer(),
             scenario: &scenario.name,

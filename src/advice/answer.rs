@@ -4,13 +4,20 @@ mod charts;
 mod data;
 mod table;
 
-use super::rare_faults::RareFault;
-use super::setup::{evidence_text, list_text};
-use crate::analysis::tuning::{Breakdown, CascadeRisk, Count, GoalKind, Review, Setting, Tuning};
+use super::cascade::CascadeRisk;
+use super::count::Count;
+use super::goals::GoalKind;
+use super::node_fault::NodeFault;
+use super::recommendation::Tuning;
+use super::review::{Breakdown, Review};
+use super::trials::Effort;
+use crate::analysis::settings::Setting;
 use crate::answers::formats::{Block, Report, Section};
+use crate::answers::rare_faults::RareFault;
+use crate::answers::setup::{evidence_text, list_text};
 use crate::base::units::numbers::{counted, format_seconds, percent, round_with, short_duration};
 use crate::model::detectors::in_one_unit;
-use crate::model::metrics::{DetectedBy, NodeFault};
+use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
 pub(crate) use charts::{HarmCurve, OtherTimeout};
 
@@ -19,10 +26,10 @@ const DIGITS_OF_TIMES: i32 = 3;
 const HOW_TO_ADD_GOALS: &str = "For advice, add a goal such as --detect 30s or --survive 10s.";
 
 /// The result of a search, and what else was tried with the chosen setting.
-pub(crate) struct TuningReport<'a> {
-    pub tuning: &'a Tuning,
+pub(crate) struct Advice {
+    pub tuning: Tuning,
     /// The complete scenario with that setting.
-    pub scenario: &'a Scenario,
+    pub scenario: Scenario,
     /// Its false positives, and the command that counts them over a longer time.
     pub count: Count,
     pub sweep: String,
@@ -31,15 +38,13 @@ pub(crate) struct TuningReport<'a> {
     pub assumes_worse_stall: bool,
     /// Whether `--over` has limited the search.
     pub has_chosen_values: bool,
-    /// How many trials stand behind a survived length.
-    pub trials: usize,
     pub curves: Vec<HarmCurve>,
     pub other_timeouts: Vec<OtherTimeout>,
 }
 
-impl TuningReport<'_> {
+impl Advice {
     pub(crate) fn report(&self) -> Report {
-        let (Tuning { goals, meets_goals, chosen, .. }, scenario) = (self.tuning, self.scenario);
+        let (Tuning { goals, meets_goals, chosen, .. }, scenario) = (&self.tuning, &self.scenario);
         let mut overview = Vec::new();
         if *meets_goals && self.is_changed() && !lacks_settings(scenario) {
             overview.push(Block::Code(self.lines_to_paste(chosen).join("\n")));
@@ -95,7 +100,7 @@ impl TuningReport<'_> {
 
     /// Two sentences, and then the warnings that can change them.
     fn answer(&self) -> String {
-        let Tuning { goals, meets_goals, chosen, current, excluded, .. } = self.tuning;
+        let Tuning { goals, meets_goals, chosen, current, excluded, .. } = &self.tuning;
         let warnings = self.warnings();
         let breakdown = current.breakdown.map(|breakdown| {
             format!(
@@ -189,7 +194,7 @@ impl TuningReport<'_> {
 
     /// `both goals`, and their margin.
     fn met_goals_text(&self) -> String {
-        let Tuning { goals, chosen, .. } = self.tuning;
+        let Tuning { goals, chosen, .. } = &self.tuning;
         let text = match goals.count() {
             1 => "the goal",
             2 => "both goals",
@@ -214,7 +219,7 @@ impl TuningReport<'_> {
 
     /// What the goals ask for: `detect a failure within 30 s (p99) and survive 10 s`.
     fn goals_text(&self) -> String {
-        let goals = self.tuning.goals;
+        let goals = &self.tuning.goals;
         let texts = [
             goals.detection.map(|goal| {
                 format!(
@@ -239,7 +244,7 @@ impl TuningReport<'_> {
 
     /// What speaks against the chosen setting, or limits what it promises.
     fn warnings(&self) -> Vec<String> {
-        let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (self.tuning, self.scenario);
+        let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (&self.tuning, &self.scenario);
         let mut warnings = Vec::from_iter(self.false_positives_sentence());
         warnings.extend(self.cascade.map(cascade_warning));
         warnings
@@ -314,7 +319,7 @@ impl TuningReport<'_> {
 
     /// What it would take to meet the goals.
     fn options(&self) -> Vec<String> {
-        let Tuning { goals, meets_goals, faster, slower, excluded, .. } = self.tuning;
+        let Tuning { goals, meets_goals, faster, slower, excluded, .. } = &self.tuning;
         let mut options = Vec::new();
         for other in [faster, slower, excluded]
             .into_iter()
@@ -347,7 +352,7 @@ impl TuningReport<'_> {
     fn limits(&self) -> Vec<String> {
         let mut limits = vec![format!(
             "A survived time had no harm in {} trials for each role, without packet loss.",
-            self.trials
+            Effort::FULL.trials
         )];
         let cluster = self.scenario.cluster();
         if cluster.monitors == 1 || cluster.globals == 1 {
@@ -366,7 +371,7 @@ impl TuningReport<'_> {
             let sample = "False positives are counted in a sample of the nodes, and scaled up.";
             limits.push(sample.to_owned());
         }
-        let rare = RareFault::all_in(self.scenario, self.count.runs);
+        let rare = RareFault::all_in(&self.scenario, self.count.runs);
         if !rare.is_empty() {
             let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
             limits.push(format!("The count is too short for {names}."));

@@ -1,20 +1,18 @@
 //! The settings that a search can try: those of a real system, or else the scenario's own keys.
+//!
+//! `why`, `compare --topologies` and `tune` all vary a timeout in this way.
 
-use super::axis::Axis;
-use super::goals::Goals;
-use crate::analysis::sampling::TIMER_ERROR;
+pub(crate) mod axis;
+
 use crate::analysis::search::{boundary, side};
 use crate::analysis::theory::is_overloaded;
-use crate::base::config::formula::{FormulaValue, PathLookup};
-use crate::base::config::{Assignment, Document, InputFiles, parse_path};
-use crate::base::error::{Error, printable};
-use crate::base::units::numbers::{precise_number, sort_by_number};
+use crate::base::config::{Document, InputFiles};
+use crate::base::error::Error;
+use crate::base::units::numbers::precise_number;
 use crate::base::units::time::Span;
-use crate::model::metrics::NodeFault;
 use crate::model::scenario::{ParameterRole, Scenario};
+use axis::Axis;
 
-/// A recommended timeout should cover this many heartbeats, so that one loss does no harm.
-const ENOUGH_HEARTBEATS: f64 = 3.0;
 /// Real processes reply more slowly than networks. So a probe keeps its time, or gets at least
 /// this share of the interval.
 const SHARE_TO_REPLY: f64 = 0.25;
@@ -23,8 +21,7 @@ const SHARE_TO_REPLY: f64 = 0.25;
 const LARGEST_FACTOR: f64 = 32.0;
 const USUAL_FAULT: f64 = 4.0;
 
-const INTERVAL: &str = "topology.interval";
-const HEARTBEATS_BY: &str = "cluster.heartbeats_by";
+pub(crate) const INTERVAL: &str = "topology.interval";
 
 /// A scenario with all its possible intervals and timeouts.
 #[derive(Clone)]
@@ -33,19 +30,19 @@ pub(crate) struct Settings {
     pub current: Scenario,
     /// Whether lines have settings of which hbsim or the vendor warns.
     pub allows_warnings: bool,
-    document: Document,
+    pub document: Document,
     /// The same without conditions, whose logs take long to read.
     cluster: Document,
     files: InputFiles,
-    pub(super) intervals: Axis,
-    pub(super) timeouts: Axis,
+    pub intervals: Axis,
+    pub timeouts: Axis,
     /// The keys and parameters that must not change.
-    kept: Vec<String>,
+    pub kept: Vec<String>,
 }
 
 /// Settings that differ in one value.
 #[derive(Clone)]
-pub(super) struct Line {
+pub(crate) struct Line {
     pub axis: Axis,
     /// `None` keeps the interval.
     pub interval: Option<f64>,
@@ -55,7 +52,7 @@ pub(super) struct Line {
 
 impl Line {
     /// A single setting.
-    pub(super) fn only(fixed: Vec<String>) -> Line {
+    pub(crate) fn only(fixed: Vec<String>) -> Line {
         Line { axis: Axis::default(), interval: None, fixed }
     }
 }
@@ -68,8 +65,8 @@ pub(crate) struct Setting {
     /// The scenario with these changes, but without its conditions.
     pub scenario: Scenario,
     /// Its place on its line, and whether people would choose that number.
-    pub(super) value: f64,
-    pub(super) is_round: bool,
+    pub value: f64,
+    pub is_round: bool,
 }
 
 impl Setting {
@@ -78,31 +75,12 @@ impl Setting {
     }
 
     /// The longest silence until a verdict, as far as the keys state it. A search begins with it.
-    pub(super) fn wait(&self) -> f64 {
+    pub(crate) fn wait(&self) -> f64 {
         self.scenario.time_scale().longest_timeout
     }
 
-    /// By which factors its parameters differ from those of another one, as a sum of logarithms.
-    pub(super) fn distance_to(&self, other: &Setting) -> f64 {
-        self.scenario
-            .parameters_unlike(&other.scenario)
-            .filter_map(|(one, before)| Some(libm::log(one.value? / before).abs()))
-            .sum()
-    }
-
-    /// Whether its timeout covers too few heartbeats, and fewer than before.
-    pub(crate) fn has_few_heartbeats(&self, before: &Setting) -> bool {
-        let [new, old] = [self, before].map(|one| one.scenario.time_scale().heartbeats as f32);
-        new < old.min(ENOUGH_HEARTBEATS as f32)
-    }
-
-    /// What is known to be wrong with its interval and its timeout.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        [self.scenario.traps(), self.timing_problems()].concat()
-    }
-
     /// The queue of an overloaded monitor may take longer to fill than any trial lasts.
-    fn timing_problems(&self) -> Vec<String> {
+    pub(crate) fn timing_problems(&self) -> Vec<String> {
         let overload = is_overloaded(&self.scenario)
             .then(|| "there are more heartbeats than the monitor can process".to_owned());
         self.scenario.timeout_warnings().into_iter().chain(overload).collect()
@@ -155,60 +133,7 @@ impl Settings {
         }
     }
 
-    /// Does not vary this key or parameter.
-    pub(crate) fn keep(&mut self, key: &str) -> Result<(), Error> {
-        let parameters = &self.current.parameters;
-        let key = parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
-        let mut names = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
-        if names.is_empty() {
-            names.extend(
-                own_axes(&self.current).into_iter().chain(self.other_axes()).map(|axis| axis.key),
-            );
-        }
-
-        if [&*self.intervals.key, INTERVAL].contains(&key) {
-            self.intervals.values.clear();
-        } else if self.timeouts.key == key || self.current.is_timeout_key(key) {
-            self.timeouts.values.clear();
-        } else if names.iter().all(|name| name != key) {
-            let reason =
-                format!("--keep {}: this is not a setting that could change", printable(key));
-            return Err(
-                Error::invalid(reason).with_help(format!("name one of {}", names.join(", ")))
-            );
-        }
-        self.kept.push(key.to_owned());
-        Ok(())
-    }
-
-    /// Tries only these values. Any other key than the interval replaces the timeout.
-    pub(crate) fn restrict(&mut self, choice: &Assignment) -> Result<(), Error> {
-        let error = |reason: &str| {
-            let help = "write a range such as topology.interval=1s..5s, or a list such as 2,3,5";
-            Error::invalid(format!("--over {}: {reason}", printable(&choice.to_string())))
-                .with_help(help)
-        };
-        let key = choice.key.trim();
-        if self.is_kept(key) {
-            return Err(error("--keep says that it must not change"));
-        }
-
-        let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
-        let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
-        axis.choose(key, &choice.value).map_err(|reason| error(&reason))?;
-        parse_path(key).map_err(|reason| error(&reason))?;
-        axis.current = axis.current.or(value_of(&self.current, key).map(|(value, _)| value));
-
-        // If no value is valid, the error of the first says why.
-        let first = axis.assignment(axis.values[0]);
-        let has_setting = |interval| !self.along(&self.timeout_line(interval, &[]), 0.0).is_empty();
-        if !self.intervals.ladder(0.0, 0.0, 0.0).into_iter().any(has_setting) {
-            self.with(&[first])?;
-        }
-        Ok(())
-    }
-
-    fn is_kept(&self, key: &str) -> bool {
+    pub(crate) fn is_kept(&self, key: &str) -> bool {
         self.kept.iter().any(|kept| kept == key)
     }
 
@@ -216,30 +141,18 @@ impl Settings {
         self.intervals.is_chosen || self.timeouts.is_chosen
     }
 
-    /// Whether the current values are among those that the user wants to try.
-    pub(super) fn allows_current(&self) -> bool {
-        [&self.intervals, &self.timeouts].iter().all(|axis| {
-            !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
-        })
-    }
-
-    pub(super) fn timeout_line(&self, interval: Option<f64>, fixed: &[String]) -> Line {
+    pub(crate) fn timeout_line(&self, interval: Option<f64>, fixed: &[String]) -> Line {
         Line { axis: self.timeouts.clone(), interval, fixed: fixed.to_vec() }
     }
 
-    pub(super) fn interval_line(&self, fixed: &[String]) -> Line {
-        let axis = if self.timeouts.is_chosen { Axis::default() } else { self.intervals.clone() };
-        Line { axis, ..Line::only(fixed.to_vec()) }
-    }
-
     /// A line for each other value that may change. With `--over`, there are none.
-    pub(super) fn other_lines(&self, fixed: &[String]) -> Vec<Line> {
+    pub(crate) fn other_lines(&self, fixed: &[String]) -> Vec<Line> {
         let mut axes = self.other_axes();
         axes.retain(|axis| !self.is_kept(&axis.key) && !self.has_chosen_values());
         axes.into_iter().map(|axis| Line { axis, ..Line::only(fixed.to_vec()) }).collect()
     }
 
-    fn other_axes(&self) -> Vec<Axis> {
+    pub(crate) fn other_axes(&self) -> Vec<Axis> {
         if self.current.parameters.is_empty() {
             return self
                 .current
@@ -255,28 +168,6 @@ impl Settings {
             .collect()
     }
 
-    /// A stall and a start can have limits of their own, which do not delay the detection of a
-    /// crash. These changes raise those that are below the goals.
-    pub(super) fn raised_limits(&self, goals: &Goals) -> Vec<String> {
-        let stall = goals.length_of(NodeFault::Stall).max(goals.length_of(NodeFault::Pause));
-        let start = goals.length_of(NodeFault::Start).max(self.current.members.startup);
-
-        let mut changes = Vec::new();
-        for (fault, length) in [(NodeFault::Stall, stall), (NodeFault::Start, start)] {
-            let needed = length.scaled((1.0 + goals.margin) * (1.0 + TIMER_ERROR));
-            if self.current.own_limit_of(fault).is_some_and(|limit| limit < needed) {
-                let mut all = self
-                    .other_lines(&[])
-                    .into_iter()
-                    .flat_map(|line| self.along(&line, needed.seconds()));
-                let raised = all
-                    .find(|one| one.is_round && one.scenario.own_limit_of(fault) >= Some(needed));
-                changes.extend(raised.into_iter().flat_map(|one| one.assignments));
-            }
-        }
-        changes
-    }
-
     /// The smallest round increase of the timeout, or else of one other value, that `helps` against
     /// a silence of about this many seconds.
     pub(crate) fn first_that_helps(
@@ -285,7 +176,7 @@ impl Settings {
         helps: impl Fn(&Setting) -> bool,
     ) -> Result<Option<Setting>, Error> {
         let current = self.unchanged()?;
-        let waits = |one: &Setting| (one.wait(), one.scenario.own_limit_of(NodeFault::Stall));
+        let waits = |one: &Setting| (one.wait(), one.scenario.topology_properties().stall_limit);
         let mut found = Vec::new();
         for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
             let mut longer = self.along(&line, silence);
@@ -299,37 +190,9 @@ impl Settings {
             .min_by_key(|one| one.scenario.parameters_unlike(&self.current).count()))
     }
 
-    /// The round settings whose timeouts are nearest to these multiples of that of `setting`.
-    pub(crate) fn around(&self, setting: &Setting, factors: &[f64]) -> Vec<Setting> {
-        let mut all = self.along(&self.timeout_line(None, &setting.assignments), setting.wait());
-        all.retain(|one| one.is_round && one.wait() != setting.wait());
-
-        let mut nearest = Vec::new();
-        for factor in factors {
-            sort_by_number(&mut all, |one| (one.wait() - factor * setting.wait()).abs());
-            nearest.extend(all.first().cloned());
-        }
-        nearest.dedup_by_key(|one| one.value);
-        nearest
-    }
-
-    /// The key of the timeout, with its value in a setting and twice that value.
-    pub(super) fn timeout_and_twice_that(&self, setting: &Setting) -> Option<Assignment> {
-        let key = self.timeouts.key.replace("detector.margin", "detector.misses");
-        let (value, unit) = match setting.scenario.parameters.iter().find(|one| one.name == key) {
-            Some(parameter) => (parameter.value?, ""),
-            None => value_of(&setting.scenario, &key)?,
-        };
-
-        let [once, twice] = [value, 2.0 * value].map(|value| precise_number(value) + unit);
-        let longer = [&setting.assignments[..], &[format!("{key}={twice}")]].concat();
-        let is_valid = value > 0.0 && self.read(&self.cluster, &longer).is_ok();
-        is_valid.then(|| Assignment::new(&key, format!("{once},{twice}")))
-    }
-
     /// The settings of a line that can be deployed, in ascending order. They reach well beyond a
     /// time of `needed` seconds.
-    pub(super) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
+    pub(crate) fn along(&self, line: &Line, needed: f64) -> Vec<Setting> {
         let scale = self.current.time_scale();
         let longest = (LARGEST_FACTOR * scale.longest_timeout.max(USUAL_FAULT))
             .max(LARGEST_FACTOR.sqrt() * needed);
@@ -386,7 +249,7 @@ impl Settings {
         both.filter_map(|(axis, value)| Some((&*axis.key, axis.in_own_unit(value?)))).collect()
     }
 
-    pub(super) fn unchanged(&self) -> Result<Setting, Error> {
+    pub(crate) fn unchanged(&self) -> Result<Setting, Error> {
         self.setting(&Line::only(Vec::new()), None)
     }
 
@@ -437,26 +300,6 @@ impl Settings {
         self.read(&self.document, assignments)
     }
 
-    /// Whether it is the user's own scenario, and does not say who sends or answers heartbeats.
-    pub(crate) fn leaves_stalls_open(&self) -> bool {
-        self.current.evidence.is_empty()
-            && self.current.stall_noticed_after().is_none()
-            && self.document.at(HEARTBEATS_BY).is_none()
-    }
-
-    /// The scenario in which a fault must be survived. In doubt, a stall stops the heartbeats.
-    pub(crate) fn worse_case(
-        &self,
-        setting: &Setting,
-        fault: NodeFault,
-    ) -> Result<Scenario, Error> {
-        let mut assignments = setting.assignments.clone();
-        if fault == NodeFault::Stall && self.leaves_stalls_open() {
-            assignments.push(format!("{HEARTBEATS_BY}=application"));
-        }
-        self.with(&assignments)
-    }
-
     fn read(&self, document: &Document, assignments: &[String]) -> Result<Scenario, Error> {
         let mut document = document.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
@@ -465,7 +308,7 @@ impl Settings {
 }
 
 /// The keys of the interval and of the timeout in hbsim's own words.
-fn own_axes(scenario: &Scenario) -> [Axis; 2] {
+pub(crate) fn own_axes(scenario: &Scenario) -> [Axis; 2] {
     let timeouts = match scenario.timeout_key() {
         // Only the user knows which setting of the protocol is its timeout.
         _ if scenario.topology.own_timeout().is_some() => Axis::default(),
@@ -473,15 +316,6 @@ fn own_axes(scenario: &Scenario) -> [Axis; 2] {
         (key, None) => Axis::of_durations(key, None),
     };
     [Axis::of_durations(INTERVAL, Some(scenario.heartbeat_timing().interval)), timeouts]
-}
-
-/// The value of a key with its unit, if it is a number or a duration.
-fn value_of(scenario: &Scenario, key: &str) -> Option<(f64, &'static str)> {
-    match scenario.to_document().ok()?.root().lookup(&parse_path(key).ok()?)? {
-        FormulaValue::Number(number) => Some((number, "")),
-        FormulaValue::Duration(nanos) => Some((nanos / 1e9, "s")),
-        _ => None,
-    }
 }
 
 fn key_of(assignment: &str) -> &str {

@@ -1,11 +1,11 @@
 //! What other timeouts and longer faults would do.
 
-use super::{TuningReport, table};
-use crate::analysis::tuning::Setting;
+use super::{Advice, table};
+use crate::advice::node_fault::NodeFault;
+use crate::analysis::settings::Setting;
 use crate::answers::charts::{number_axis, round_for_chart, time_axis};
 use crate::answers::formats::chart::{Chart, Curve, Drawing, VerticalLine};
 use crate::base::units::numbers::sort_by_number;
-use crate::model::metrics::NodeFault;
 
 /// Lengths of a fault, each with the share of the trials that did harm.
 pub(crate) struct HarmCurve {
@@ -27,7 +27,7 @@ impl OtherTimeout {
     pub(crate) const FAULTS: [NodeFault; 2] = [NodeFault::Pause, NodeFault::Outage];
 }
 
-impl TuningReport<'_> {
+impl Advice {
     pub(super) fn trade_off_chart(&self) -> Option<Chart> {
         if self.other_timeouts.is_empty() {
             return None;

@@ -4,8 +4,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::Effort;
-use super::trials::{Injection, Run, Trials, one_by_one};
+use super::independence::{faults_that_delay_verdicts, independent_members};
+use super::node_fault::NodeFault;
+use super::trials::{Effort, Injection, Run, Trials, one_by_one};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
@@ -15,7 +16,7 @@ use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::FaultTarget;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::simulation::EngineOutput;
-use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
+use crate::model::metrics::{DetectedBy, Statistic};
 
 /// Real timers are off by up to this share. Linux sent a retransmission 1.1 % late, and that
 /// decided whether OpenSearch removed a node.
@@ -85,7 +86,7 @@ impl<'a> Trials<'a> {
         limits: &[f64],
     ) -> Result<Detection, Error> {
         let members = &self.roles(fault)[0];
-        let mut recurring = self.scenario.faults_that_delay_verdicts();
+        let mut recurring = faults_that_delay_verdicts(self.scenario);
         recurring.retain(|one| {
             one.fixed_period().unwrap_or_default().seconds() < TOO_RARE_TO_DELAY * self.reaction
         });
@@ -359,7 +360,7 @@ impl<'a> Trials<'a> {
     fn at_once(&self, role: &Role) -> usize {
         match role[0][..] {
             [FaultTarget::Node(node)] if self.scenario.cluster().is_member(node) => {
-                (self.scenario.independent_members() as usize).min(Effort::ROUGH.trials)
+                (independent_members(self.scenario) as usize).min(Effort::ROUGH.trials)
             }
             _ => 1,
         }
@@ -367,7 +368,7 @@ impl<'a> Trials<'a> {
 
     /// The time before which nothing reacts to a fault.
     fn unnoticed(&self, fault: NodeFault) -> f64 {
-        self.scenario.own_limit_of(fault).map_or(0.0, Span::seconds)
+        fault.own_limit_in(self.scenario).map_or(0.0, Span::seconds)
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use super::Effort;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
 use crate::base::error::Error;
+use crate::base::statistics::Bounds;
 use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::network::Network;
@@ -23,6 +23,25 @@ const HEARTBEATS_TO_REACT: f64 = 4.0;
 const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
 /// After this many reaction times, every timeout has expired. A longer silence changes nothing.
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
+
+/// How much is simulated. Each effort has seeds of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Effort {
+    /// A fault that does no harm in this many trials counts as harmless.
+    pub trials: usize,
+}
+
+impl Effort {
+    /// For the steps of a search. Its result is confirmed.
+    pub(crate) const ROUGH: Effort = Effort { trials: 50 };
+    /// For a promise. Harm in 1 % of the cases shows in these trials with a probability of 95 %.
+    pub(crate) const FULL: Effort = Effort { trials: 300 };
+
+    /// What is compared with a goal. A few trials only give an estimate.
+    pub(crate) fn decisive(self, result: Bounds) -> f64 {
+        if self == Effort::ROUGH { result.value } else { result.high }
+    }
+}
 
 /// The trials of one scenario.
 pub(crate) struct Trials<'a> {

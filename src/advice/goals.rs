@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use super::node_fault::NodeFault;
 use crate::base::config::{closest_match, written_as_text};
 use crate::base::error::printable;
 use crate::base::units::time::Span;
-use crate::model::metrics::{DetectedBy, NodeFault, Statistic};
+use crate::model::metrics::{DetectedBy, Statistic};
 use crate::model::scenario::Scenario;
 
 /// All goals. Each can be missing.

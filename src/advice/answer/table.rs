@@ -1,21 +1,24 @@
 //! The tables of `hbsim tune`: the chosen setting beside the goals, and what each fault does to it.
 
-use super::{TuningReport, noun};
-use crate::analysis::tuning::{Count, GoalKind, Review, Tuning};
+use super::{Advice, noun};
+use crate::advice::count::Count;
+use crate::advice::goals::GoalKind;
+use crate::advice::node_fault::NodeFault;
+use crate::advice::recommendation::Tuning;
+use crate::advice::review::Review;
 use crate::answers::formats::ReportTable;
 use crate::base::statistics::Bounds;
 use crate::base::units::numbers::{
     byte_rate, format_number, format_seconds, percent, round_with, short_duration, short_number,
 };
-use crate::model::metrics::NodeFault;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;
 
-impl TuningReport<'_> {
+impl Advice {
     pub(super) fn goals_table(&self) -> ReportTable {
-        let Tuning { goals, meets_goals, chosen, current, .. } = self.tuning;
+        let Tuning { goals, meets_goals, chosen, current, .. } = &self.tuning;
         let mut rows = self.setting_rows();
         for kind in GoalKind::ALL {
             let (label, goal, is_shown) = match kind {
@@ -114,7 +117,7 @@ impl TuningReport<'_> {
 
     /// The same rows for every system.
     pub(super) fn faults_table(&self) -> ReportTable {
-        let Tuning { chosen, goals, .. } = self.tuning;
+        let Tuning { chosen, goals, .. } = &self.tuning;
         let row = |fault| {
             let detection = chosen.detections.get(&fault).map(|one| match one.undetected {
                 _ if fault == NodeFault::Stall

@@ -1,0 +1,51 @@
+//! What affects the verdict on a node, besides its own faults. Trials are planned with that.
+
+use crate::model::faults::FaultConfig;
+use crate::model::scenario::Scenario;
+use crate::model::topologies::DetectionModel;
+
+/// If one of this many members is silent, the others hardly lack the news that it would pass on.
+const MEMBERS_PER_SILENT_ONE: u32 = 10;
+/// If no more than this share of the other members must confirm a suspicion, enough of them are
+/// left while some are silent.
+const CONFIRMATIONS_EASILY_REACHED: f64 = 0.5;
+
+/// How many members can have a fault at once, and hardly change the verdicts on each other.
+pub(super) fn independent_members(scenario: &Scenario) -> u32 {
+    let cluster = scenario.cluster();
+    let needs_each_peer = match scenario.topology_model().detection {
+        DetectionModel::Observers { observers, quorum, .. } => {
+            cluster.monitors == 0 && observers < quorum + MEMBERS_PER_SILENT_ONE / 2
+        }
+        DetectionModel::Probes { others, confirmations, .. } => {
+            f64::from(confirmations) > CONFIRMATIONS_EASILY_REACHED * f64::from(others)
+        }
+        _ => false,
+    };
+    if needs_each_peer || scenario.limits_verdicts() || scenario.load().is_some() {
+        return 1;
+    }
+
+    // A monitor judges each member alone, unless their messages queue.
+    let are_judged_alone = cluster.non_members() > 0 && scenario.members.capacity.is_none();
+    (cluster.members / if are_judged_alone { 2 } else { MEMBERS_PER_SILENT_ONE }).max(1)
+}
+
+/// The faults that recur, except failures of members. Nodes that have left can raise the alarm
+/// of a limit, so then repeated leaves count.
+pub(super) fn faults_that_delay_verdicts(scenario: &Scenario) -> Vec<FaultConfig> {
+    let can_delay = |fault: &&FaultConfig| match fault {
+        FaultConfig::Leave(_) => {
+            scenario.limits_verdicts()
+                && fault.starts_nodes()
+                && fault.period().or(fault.fixed_period()).is_some()
+        }
+        _ if fault.stops_nodes()
+            && !fault.implementation().affects_observers(&scenario.cluster()) =>
+        {
+            false
+        }
+        _ => fault.period().is_some(),
+    };
+    scenario.faults.iter().filter(can_delay).map(FaultConfig::in_first_period).collect()
+}

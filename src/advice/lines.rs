@@ -1,0 +1,275 @@
+//! Which settings `tune` tries: the limits of `--keep` and `--over`, and the ladder of intervals.
+
+use super::fault_table::TIMER_ERROR;
+use super::goals::Goals;
+use super::node_fault::NodeFault;
+use crate::analysis::settings::axis::{Axis, leading_digits, rounded};
+use crate::analysis::settings::{INTERVAL, Line, Setting, Settings, own_axes};
+use crate::base::config::formula::{FormulaValue, PathLookup};
+use crate::base::config::{Assignment, parse_path};
+use crate::base::error::{Error, printable};
+use crate::base::units::numbers::{precise_number, sort_by_number};
+use crate::base::units::time::Span;
+use crate::model::scenario::Scenario;
+
+/// The first three digits of the intervals that people choose.
+const USUAL_INTERVALS: [u32; 7] = [100, 150, 200, 250, 300, 400, 500];
+/// A recommended timeout should cover this many heartbeats, so that one loss does no harm.
+const ENOUGH_HEARTBEATS: f64 = 3.0;
+const HEARTBEATS_BY: &str = "cluster.heartbeats_by";
+
+impl Settings {
+    /// Does not vary this key or parameter.
+    pub(super) fn keep(&mut self, key: &str) -> Result<(), Error> {
+        let parameters = &self.current.parameters;
+        let key = parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
+        let mut names = Vec::from_iter(parameters.iter().map(|one| one.name.clone()));
+        if names.is_empty() {
+            names.extend(
+                own_axes(&self.current).into_iter().chain(self.other_axes()).map(|axis| axis.key),
+            );
+        }
+
+        if [&*self.intervals.key, INTERVAL].contains(&key) {
+            self.intervals.values.clear();
+        } else if self.timeouts.key == key || self.current.is_timeout_key(key) {
+            self.timeouts.values.clear();
+        } else if names.iter().all(|name| name != key) {
+            let reason =
+                format!("--keep {}: this is not a setting that could change", printable(key));
+            return Err(
+                Error::invalid(reason).with_help(format!("name one of {}", names.join(", ")))
+            );
+        }
+        self.kept.push(key.to_owned());
+        Ok(())
+    }
+
+    /// Tries only these values. Any other key than the interval replaces the timeout.
+    pub(super) fn restrict(&mut self, choice: &Assignment) -> Result<(), Error> {
+        let error = |reason: &str| {
+            let help = "write a range such as topology.interval=1s..5s, or a list such as 2,3,5";
+            Error::invalid(format!("--over {}: {reason}", printable(&choice.to_string())))
+                .with_help(help)
+        };
+        let key = choice.key.trim();
+        if self.is_kept(key) {
+            return Err(error("--keep says that it must not change"));
+        }
+
+        let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
+        let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
+        axis.choose(key, &choice.value).map_err(|reason| error(&reason))?;
+        parse_path(key).map_err(|reason| error(&reason))?;
+        axis.current = axis.current.or(value_of(&self.current, key).map(|(value, _)| value));
+
+        // If no value is valid, the error of the first says why.
+        let first = axis.assignment(axis.values[0]);
+        let has_setting = |interval| !self.along(&self.timeout_line(interval, &[]), 0.0).is_empty();
+        if !self.intervals.ladder(0.0, 0.0, 0.0).into_iter().any(has_setting) {
+            self.with(&[first])?;
+        }
+        Ok(())
+    }
+
+    /// Whether the current values are among those that the user wants to try.
+    pub(super) fn allows_current(&self) -> bool {
+        [&self.intervals, &self.timeouts].iter().all(|axis| {
+            !axis.is_chosen || axis.current.is_some_and(|value| axis.values.contains(&value))
+        })
+    }
+
+    pub(super) fn interval_line(&self, fixed: &[String]) -> Line {
+        let axis = if self.timeouts.is_chosen { Axis::default() } else { self.intervals.clone() };
+        Line { axis, ..Line::only(fixed.to_vec()) }
+    }
+
+    /// A stall and a start can have limits of their own, which do not delay the detection of a
+    /// crash. These changes raise those that are below the goals.
+    pub(super) fn raised_limits(&self, goals: &Goals) -> Vec<String> {
+        let stall = goals.length_of(NodeFault::Stall).max(goals.length_of(NodeFault::Pause));
+        let start = goals.length_of(NodeFault::Start).max(self.current.members.startup);
+
+        let mut changes = Vec::new();
+        for (fault, length) in [(NodeFault::Stall, stall), (NodeFault::Start, start)] {
+            let needed = length.scaled((1.0 + goals.margin) * (1.0 + TIMER_ERROR));
+            if fault.own_limit_in(&self.current).is_some_and(|limit| limit < needed) {
+                let mut all = self
+                    .other_lines(&[])
+                    .into_iter()
+                    .flat_map(|line| self.along(&line, needed.seconds()));
+                let raised = all
+                    .find(|one| one.is_round && fault.own_limit_in(&one.scenario) >= Some(needed));
+                changes.extend(raised.into_iter().flat_map(|one| one.assignments));
+            }
+        }
+        changes
+    }
+
+    /// The round settings whose timeouts are nearest to these multiples of that of `setting`.
+    pub(super) fn around(&self, setting: &Setting, factors: &[f64]) -> Vec<Setting> {
+        let mut all = self.along(&self.timeout_line(None, &setting.assignments), setting.wait());
+        all.retain(|one| one.is_round && one.wait() != setting.wait());
+
+        let mut nearest = Vec::new();
+        for factor in factors {
+            sort_by_number(&mut all, |one| (one.wait() - factor * setting.wait()).abs());
+            nearest.extend(all.first().cloned());
+        }
+        nearest.dedup_by_key(|one| one.value);
+        nearest
+    }
+
+    /// The key of the timeout, with its value in a setting and twice that value.
+    pub(super) fn timeout_and_twice_that(&self, setting: &Setting) -> Option<Assignment> {
+        let key = self.timeouts.key.replace("detector.margin", "detector.misses");
+        let (value, unit) = match setting.scenario.parameters.iter().find(|one| one.name == key) {
+            Some(parameter) => (parameter.value?, ""),
+            None => value_of(&setting.scenario, &key)?,
+        };
+
+        let [once, twice] = [value, 2.0 * value].map(|value| precise_number(value) + unit);
+        let longer = [&setting.assignments[..], &[format!("{key}={twice}")]].concat();
+        let is_valid = value > 0.0 && self.with(&longer).is_ok();
+        is_valid.then(|| Assignment::new(&key, format!("{once},{twice}")))
+    }
+
+    /// Whether it is the user's own scenario, and does not say who sends or answers heartbeats.
+    pub(super) fn leaves_stalls_open(&self) -> bool {
+        self.current.evidence.is_empty()
+            && self.current.stall_noticed_after().is_none()
+            && self.document.at(HEARTBEATS_BY).is_none()
+    }
+
+    /// The scenario in which a fault must be survived. In doubt, a stall stops the heartbeats.
+    pub(super) fn worse_case(
+        &self,
+        setting: &Setting,
+        fault: NodeFault,
+    ) -> Result<Scenario, Error> {
+        let mut assignments = setting.assignments.clone();
+        if fault == NodeFault::Stall && self.leaves_stalls_open() {
+            assignments.push(format!("{HEARTBEATS_BY}=application"));
+        }
+        self.with(&assignments)
+    }
+}
+
+impl Setting {
+    /// By which factors its parameters differ from those of another one, as a sum of logarithms.
+    pub(super) fn distance_to(&self, other: &Setting) -> f64 {
+        self.scenario
+            .parameters_unlike(&other.scenario)
+            .filter_map(|(one, before)| Some(libm::log(one.value? / before).abs()))
+            .sum()
+    }
+
+    /// Whether its timeout covers too few heartbeats, and fewer than before.
+    pub(super) fn has_few_heartbeats(&self, before: &Setting) -> bool {
+        let [new, old] = [self, before].map(|one| one.scenario.time_scale().heartbeats as f32);
+        new < old.min(ENOUGH_HEARTBEATS as f32)
+    }
+
+    /// What is known to be wrong with its interval and its timeout.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        [self.scenario.traps(), self.timing_problems()].concat()
+    }
+}
+
+impl Axis {
+    /// Takes the values of `--over`: a range such as `1s..5s`, or a list such as `2,3,5`.
+    pub(super) fn choose(&mut self, key: &str, values: &str) -> Result<(), String> {
+        if self.is_chosen {
+            return Err(format!(
+                "{} is varied already, and a search has one interval and one timeout",
+                self.key
+            ));
+        }
+
+        let range = values.split_once("..");
+        let words: Vec<&str> =
+            range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
+        if self.key != key || self.values.is_empty() {
+            *self = match words[0].trim() {
+                word if word.parse::<u32>().is_ok() => Axis::new(key, None, 1.0),
+                word if word.parse::<f64>().is_ok() => Axis::new(key, None, 0.1),
+                _ => Axis::of_durations(key, None),
+            };
+        }
+
+        let mut numbers = Vec::new();
+        for word in words {
+            numbers.push(rounded(
+                match (word.trim().parse::<f64>(), word.trim().parse::<Span>(), self.unit) {
+                    (Ok(number @ 0.0..1e9), _, unit) => number * unit.unwrap_or(1.0),
+                    (_, Ok(span), Some(_)) => span.seconds(),
+                    _ => {
+                        return Err(format!(
+                            "`{}` is not a value of {}",
+                            printable(word),
+                            printable(key)
+                        ));
+                    }
+                },
+            ));
+        }
+        numbers.sort_unstable_by(f64::total_cmp);
+        if range.is_some() {
+            let within = numbers[0]..numbers[1];
+            numbers
+                .splice(1..1, self.values.iter().copied().filter(|value| within.contains(value)));
+        }
+        numbers.dedup();
+        (self.values, self.is_chosen) = (numbers, true);
+        Ok(())
+    }
+
+    /// The intervals to try; `None` is the current one. The first is the nearest from `cheap` on.
+    /// Then they are halved down to `shortest`, and doubled up to `longest`.
+    pub(super) fn ladder(&self, shortest: f64, longest: f64, cheap: f64) -> Vec<Option<f64>> {
+        let (Some(current), Some(smallest)) = (self.current, self.values.first()) else {
+            return vec![None];
+        };
+        let first = if cheap > current {
+            *self
+                .values
+                .iter()
+                .find(|value| **value >= cheap && self.is_round(**value))
+                .unwrap_or(smallest)
+        } else if self.is_chosen {
+            *self.values.iter().rfind(|value| **value <= current).unwrap_or(smallest)
+        } else {
+            current
+        };
+
+        let mut ladder = vec![first];
+        let shorter = self
+            .values
+            .iter()
+            .rev()
+            .filter(|value| **value < first && (self.is_chosen || **value >= shortest));
+        let longer = self
+            .values
+            .iter()
+            .filter(|value| **value > first && (self.is_chosen || **value <= longest));
+        for value in shorter.chain(longer) {
+            let is_apart = ladder.iter().all(|other| value.max(*other) >= 2.0 * value.min(*other));
+            if self.is_list()
+                || value == smallest
+                || is_apart && USUAL_INTERVALS.contains(&leading_digits(*value))
+            {
+                ladder.push(*value);
+            }
+        }
+        ladder.into_iter().map(|value| (value != current).then_some(value)).collect()
+    }
+}
+
+/// The value of a key with its unit, if it is a number or a duration.
+fn value_of(scenario: &Scenario, key: &str) -> Option<(f64, &'static str)> {
+    match scenario.to_document().ok()?.root().lookup(&parse_path(key).ok()?)? {
+        FormulaValue::Number(number) => Some((number, "")),
+        FormulaValue::Duration(nanos) => Some((nanos / 1e9, "s")),
+        _ => None,
+    }
+}

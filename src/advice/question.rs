@@ -1,0 +1,178 @@
+//! What the user asks, and the steps that answer it.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::answer::{Advice, HarmCurve, OtherTimeout};
+use super::cascade::CascadeRisk;
+use super::count::{Count, LongerCount};
+use super::goals::Goals;
+use super::node_fault::NodeFault;
+use super::recommendation::tune;
+use super::review::{Review, Reviewer, Steps};
+use super::trials::{Effort, Trials};
+use crate::analysis::settings::Settings;
+use crate::analysis::topologies::Simulator;
+use crate::base::config::{Assignment, Document, InputFiles};
+use crate::base::error::Error;
+use crate::engine::control::RunControl;
+use crate::model::scenario::{Scenario, full_path};
+
+/// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
+const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
+
+/// The settings that may be tried, and the goals.
+pub(crate) struct Question {
+    settings: Settings,
+    /// The same with warnings, and without the limits of `--keep`.
+    unrestricted: Settings,
+    goals: Goals,
+}
+
+impl Question {
+    /// The document already has the changes of `set`, whose keys are full paths.
+    pub(crate) fn new(
+        document: Document,
+        files: InputFiles,
+        set: &[Assignment],
+        mut goals: Goals,
+        keep: &[String],
+        over: &[Assignment],
+    ) -> Result<Question, Error> {
+        if goals.count() == 0 && !(over.is_empty() && keep.is_empty()) {
+            let help = "add a goal such as --detect 30s, or review one setting with --set";
+            return Err(
+                Error::invalid("--keep and --over have no effect without a goal").with_help(help)
+            );
+        }
+
+        let mut settings = Settings::of(document.clone(), files)?;
+        let topology = &settings.current.topology;
+        if topology.own_timeout().is_some() && goals.count() > 0 && over.is_empty() {
+            let kind = topology.kind();
+            let reason = format!("tune does not know which setting of {kind} is its timeout");
+            let help =
+                "name it with --over topology.KEY=2s..20s, or leave out the goals for a review";
+            return Err(Error::invalid(reason).with_help(help));
+        }
+        goals.margin = Goals::margin_for(&settings.current);
+        for change in set {
+            settings.follow(&change.key);
+        }
+
+        let mut unrestricted = settings.clone();
+        unrestricted.allows_warnings = true;
+        let in_full = |key: &str| full_path(&document, key).map_err(Error::invalid);
+        for key in keep {
+            settings.keep(&in_full(key)?)?;
+        }
+        for choice in over {
+            let choice = Assignment::new(&in_full(&choice.key)?, &choice.value);
+            settings.restrict(&choice)?;
+            unrestricted.restrict(&choice)?;
+        }
+        Ok(Question { settings, unrestricted, goals })
+    }
+
+    /// The scenario with its current settings.
+    pub(crate) fn scenario(&self) -> &Scenario {
+        &self.settings.current
+    }
+
+    /// Chooses a setting, and counts its false positives in so many plain runs. `command_for` writes
+    /// the command that counts for longer.
+    pub(crate) fn answer(
+        &self,
+        steps: &mut (impl Steps + Simulator),
+        runs: u32,
+        command_for: impl FnOnce(LongerCount) -> String,
+    ) -> Result<Advice, Error> {
+        let mut reviewer = Reviewer::new(&self.settings, self.goals, steps);
+        let tuning = tune(&mut reviewer, &self.unrestricted)?;
+        let chosen = &tuning.chosen;
+        let scenario = self.settings.with(&chosen.setting.assignments)?;
+
+        let cascade = steps.step(&scenario, |control| {
+            CascadeRisk::find(&scenario, chosen.detection.value, control)
+        })?;
+        let count = Count::of(&steps.runs(Scenario { replications: runs, ..scenario.clone() })?);
+        let sweep = command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, count));
+
+        Ok(Advice {
+            tuning,
+            scenario,
+            count,
+            sweep,
+            cascade,
+            assumes_worse_stall: self.settings.leaves_stalls_open(),
+            has_chosen_values: self.settings.has_chosen_values(),
+            curves: Vec::new(),
+            other_timeouts: Vec::new(),
+        })
+    }
+
+    /// Tries longer faults and other timeouts, unless the cluster does not work.
+    pub(crate) fn add_charts(
+        &self,
+        advice: &mut Advice,
+        control: &RunControl,
+    ) -> Result<(), Error> {
+        let chosen = &advice.tuning.chosen;
+        if chosen.breakdown.is_none() {
+            advice.curves = self.harm_curves(chosen, control)?;
+            advice.other_timeouts = self.other_timeouts(chosen, control)?;
+        }
+        Ok(())
+    }
+
+    fn harm_curves(&self, review: &Review, control: &RunControl) -> Result<Vec<HarmCurve>, Error> {
+        let mut curves = Vec::new();
+        for (&fault, &survived) in &review.survived {
+            if survived.is_finite() {
+                let scenario = self.settings.worse_case(&review.setting, fault)?;
+                let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+                curves.push(HarmCurve { fault, points: trials.harm_by_length(fault, survived)? });
+            }
+        }
+        Ok(curves)
+    }
+
+    fn other_timeouts(
+        &self,
+        review: &Review,
+        control: &RunControl,
+    ) -> Result<Vec<OtherTimeout>, Error> {
+        let mut steps = UnstoredSteps(control);
+        let mut reviewer = Reviewer::new(&self.settings, self.goals, &mut steps);
+        let mut others = Vec::new();
+        for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
+            // A cluster that does not work can seem fast, and safe from further harm.
+            if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
+                continue;
+            }
+            let detection = reviewer.detection(&setting, Effort::ROUGH, NodeFault::DeadMachine)?;
+
+            let scenario = self.settings.with(&setting.assignments)?;
+            let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+            let mut survived = Vec::new();
+            for fault in OtherTimeout::FAULTS {
+                survived.push(trials.longest_survived(fault, 0.0..f64::INFINITY)?);
+            }
+            others.push(OtherTimeout { setting, detection: detection.time.value, survived });
+        }
+        Ok(others)
+    }
+}
+
+/// For charts. A report can add them to finished results, which are only read.
+struct UnstoredSteps<'a>(&'a RunControl);
+
+impl Steps for UnstoredSteps<'_> {
+    fn step<T: Serialize + DeserializeOwned>(
+        &mut self,
+        _: &Scenario,
+        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        simulate(self.0)
+    }
+}

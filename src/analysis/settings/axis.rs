@@ -1,0 +1,101 @@
+//! The values that a search tries for one key.
+
+use crate::base::units::numbers::precise_number;
+use crate::base::units::time::Span;
+use crate::model::scenario::Parameter;
+
+/// Durations are multiples of this many seconds.
+const FINEST_DURATION: f64 = 1e-4;
+/// Up to this many values of `--over` are all tried, even if they are not round.
+const LONGEST_LIST: usize = 10;
+
+/// The values of one key.
+#[derive(Clone, Default)]
+pub(crate) struct Axis {
+    pub key: String,
+    /// The seconds for which the number 1 stands, if the values are durations.
+    pub unit: Option<f64>,
+    /// In ascending order; durations in seconds. Without any, the key keeps its value.
+    pub values: Vec<f64>,
+    /// Whether the user has chosen the values.
+    pub is_chosen: bool,
+    /// Its value in the scenario, if that is known.
+    pub current: Option<f64>,
+}
+
+impl Axis {
+    /// Multiples of `step` with two digits, or with three if they start with 1 or 2.
+    pub(crate) fn new(key: &str, unit: Option<f64>, step: f64) -> Axis {
+        // Durations end before 10,000 s, and numbers before 1000.
+        let decades = if unit.is_some() { -5..=1 } else { -3..=0 };
+        let step = step * unit.unwrap_or(1.0);
+        let mut values = Vec::new();
+        for decade in decades {
+            for digits in (100..300).chain((300..1000).step_by(10)) {
+                let value = f64::from(digits) * libm::exp10(f64::from(decade));
+                values.push(rounded((value / step).round().max(1.0) * step));
+            }
+        }
+        values.dedup();
+        Axis { key: key.to_owned(), unit, values, ..Axis::default() }
+    }
+
+    pub(crate) fn of_durations(key: &str, current: Option<Span>) -> Axis {
+        Axis { current: current.map(Span::seconds), ..Axis::new(key, Some(1.0), FINEST_DURATION) }
+    }
+
+    pub(crate) fn of_parameter(parameter: &Parameter) -> Axis {
+        let unit = parameter.unit.map(Span::seconds);
+        let mut axis = Axis::new(&parameter.name, unit, parameter.step);
+        axis.limit_to(parameter);
+        axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
+        axis
+    }
+
+    /// Removes the values that a real system refuses.
+    pub(crate) fn limit_to(&mut self, parameter: &Parameter) {
+        let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
+        let unit = parameter.unit.map_or(1.0, Span::seconds);
+        self.values.retain(|value| range.contains(&rounded(value / unit)));
+    }
+
+    pub(crate) fn is_list(&self) -> bool {
+        self.is_chosen && self.values.len() <= LONGEST_LIST
+    }
+
+    /// Whether people would choose a value: 12, 25, 38 or 55, but not 12.5, 23 or 57.
+    pub(crate) fn is_round(&self, value: f64) -> bool {
+        let digits = leading_digits(value);
+        self.is_list()
+            || digits.is_multiple_of(50)
+            || digits < 200 && digits.is_multiple_of(10)
+            || digits < 400 && digits.is_multiple_of(20)
+    }
+
+    /// The values that are worth a trial.
+    pub(crate) fn with_two_digits(&self) -> impl Iterator<Item = f64> {
+        self.values
+            .iter()
+            .copied()
+            .filter(|value| self.is_chosen || leading_digits(*value).is_multiple_of(10))
+    }
+
+    /// A value as the real system counts it.
+    pub(crate) fn in_own_unit(&self, value: f64) -> f64 {
+        rounded(value / self.unit.unwrap_or(1.0))
+    }
+
+    pub(crate) fn assignment(&self, value: f64) -> String {
+        format!("{}={}{}", self.key, precise_number(value), self.unit.map_or("", |_| "s"))
+    }
+}
+
+/// Removes the errors of floating-point arithmetic.
+pub(crate) fn rounded(value: f64) -> f64 {
+    (value * 1e9).round() / 1e9
+}
+
+/// The first three digits of a positive number.
+pub(crate) fn leading_digits(value: f64) -> u32 {
+    (value / libm::exp10((libm::log10(value) + 1e-9).floor() - 2.0)).round() as u32
+}
