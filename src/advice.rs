@@ -1,7 +1,8 @@
 //! `hbsim tune`: reviews an interval and a timeout, and changes them as little as the goals require.
 //!
 //! - A [`question`] has the settings that may be tried, and the [`goals`].
-//! - [`trials`] are short runs with one [`node_fault`] each. The [`fault_table`] is made of them:
+//! - [`trials`] are short runs with one [`node_fault`] each, on all [`workers`]. The
+//!   [`fault_table`] is made of them:
 //!   how soon each fault is detected, and up to which length it does no harm.
 //! - A [`review`] compares that table with the goals, and [`recommendation`] searches along
 //!   [`lines`] of settings for one that meets them.
@@ -25,9 +26,11 @@ mod question;
 mod recommendation;
 mod review;
 mod trials;
+mod workers;
 
 pub(crate) use count::LongerCount;
 pub(crate) use goals::Goals;
 pub use goals::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use question::Question;
 pub(crate) use review::Steps;
+pub(crate) use workers::Workers;

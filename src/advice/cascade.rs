@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::workers::Workers;
 use crate::analysis::single_run::run_alone;
 use crate::base::error::Error;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
-use crate::engine::control::RunControl;
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::faults::FaultConfig;
@@ -43,7 +43,7 @@ impl CascadeRisk {
     pub(crate) fn find(
         scenario: &Scenario,
         detection_s: f64,
-        control: &RunControl,
+        workers: Workers<'_>,
     ) -> Result<Option<CascadeRisk>, Error> {
         // Requests can only pile up at nodes with a capacity.
         if with_backlog(scenario).clients.is_none_or(|clients| clients.backlog.is_none())
@@ -53,7 +53,7 @@ impl CascadeRisk {
         }
 
         for further in FURTHER_SECONDS {
-            let risk = CascadeRisk::of_pause(scenario, detection_s + further, control)?;
+            let risk = CascadeRisk::of_pause(scenario, detection_s + further, workers)?;
             if risk.cascades + risk.lasting_collapses > 0 {
                 return Ok(Some(risk));
             }
@@ -64,7 +64,7 @@ impl CascadeRisk {
     fn of_pause(
         scenario: &Scenario,
         pause_s: f64,
-        control: &RunControl,
+        workers: Workers<'_>,
     ) -> Result<CascadeRisk, Error> {
         let assumes_backlog = scenario.clients.is_some_and(|clients| clients.backlog.is_none());
         let mut risk =
@@ -73,9 +73,11 @@ impl CascadeRisk {
         let is_next = |opinion: &WrongOpinion| {
             opinion.cause == Cause::Overload && opinion.pair.subject != PAUSED
         };
-        for run in 0..RUNS {
-            let record =
-                run_alone(&scenario, run, control).ok_or_else(|| control.reason_to_stop())?;
+        let simulate = |run: usize| {
+            let record = run_alone(&scenario, run as u32, workers.control);
+            record.ok_or_else(|| workers.control.reason_to_stop())
+        };
+        for record in workers.until(RUNS as usize, simulate, |_| false)? {
             let outcome = &record.outcome;
             risk.cascades += u32::from(
                 outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next),

@@ -114,25 +114,28 @@ impl<'a> Trials<'a> {
             self.warmup += wait;
         }
 
-        let (mut runs, mut count, mut undetected) = (Vec::new(), 0, 0);
+        let at_once = self.at_once(members);
+        let trial = |trials: &Self, number, _| {
+            let run = trials.run(number, LONGER_WAIT * wait, &recurring);
+            trials.detection_times(run, fault, members, by, wait)
+        };
+        let (mut runs, mut count) = (Vec::new(), 0);
         loop {
-            let run = self.next_run(LONGER_WAIT * wait, &recurring);
-            let times = self.detection_times(run, fault, members, by, wait)?;
-            count += self.at_once(members);
-            undetected += times.iter().filter(|time| time.is_infinite()).count();
-            runs.extend((!times.is_empty()).then_some(times));
+            let further = (batch - count % batch).div_ceil(at_once);
+            runs.extend(self.try_until(further, trial, |_| false)?);
+            runs.retain(|times| !times.is_empty());
+            count += further * at_once;
 
-            if count % batch < self.at_once(members) {
-                let mut time = statistic_of(&runs, statistic);
-                let is_open = time.value.is_finite() && time.high.is_infinite()
-                    || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
-                if !is_open || is_rough || count >= MOST_BATCHES * batch {
-                    if has_stale_news && time.value > wait / 2.0 {
-                        // Longer runs would show even later revivals.
-                        time.high = f64::INFINITY;
-                    }
-                    return Ok(Detection { time, undetected: undetected as f64 / count as f64 });
+            let mut time = statistic_of(&runs, statistic);
+            let is_open = time.value.is_finite() && time.high.is_infinite()
+                || limits.iter().any(|limit| (time.value..=time.high).contains(limit));
+            if !is_open || is_rough || count >= MOST_BATCHES * batch {
+                if has_stale_news && time.value > wait / 2.0 {
+                    // Longer runs would show even later revivals.
+                    time.high = f64::INFINITY;
                 }
+                let undetected = runs.iter().flatten().filter(|time| time.is_infinite()).count();
+                return Ok(Detection { time, undetected: undetected as f64 / count as f64 });
             }
         }
     }
@@ -146,19 +149,18 @@ impl<'a> Trials<'a> {
         by: DetectedBy,
         wait: f64,
     ) -> Result<bool, Error> {
-        for _ in 0..ENOUGH_RUNS.div_ceil(self.at_once(members)) {
-            let run = self.quiet_run();
-            if self.detection_times(run, fault, members, by, wait)?.into_iter().any(f64::is_finite)
-            {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        let runs = ENOUGH_RUNS.div_ceil(self.at_once(members));
+        let detected = self.first_with(runs, |trials, number, _| {
+            let times =
+                trials.detection_times(trials.quiet_run(number), fault, members, by, wait)?;
+            Ok(times.into_iter().any(f64::is_finite))
+        })?;
+        Ok(detected.is_none())
     }
 
     /// The detection times in one run. They are infinite if there is no verdict.
     fn detection_times(
-        &mut self,
+        &self,
         mut run: Run<'a>,
         fault: NodeFault,
         members: &Role,
@@ -235,11 +237,10 @@ impl<'a> Trials<'a> {
         for number in 1..=LENGTHS_IN_CHART {
             let (length, mut worst) = (survived + f64::from(number) * step, 0);
             for role in self.roles(fault) {
-                let mut harmed = 0;
-                for _ in 0..self.effort.trials {
-                    harmed += usize::from(self.is_harmed(fault, &role, length, 1)?);
-                }
-                worst = worst.max(harmed);
+                let trial =
+                    |trials: &Self, number, _| trials.is_harmed(number, fault, &role, length, 1);
+                let results = self.try_until(self.effort.trials, trial, |_| false)?;
+                worst = worst.max(results.into_iter().filter(|is_harmed| *is_harmed).count());
             }
 
             points.push([length, worst as f64 / self.effort.trials as f64]);
@@ -260,13 +261,11 @@ impl<'a> Trials<'a> {
     ) -> Result<Option<f64>, Error> {
         let at_once = self.at_once(role);
         let rungs = (self.effort.trials / at_once / TRIALS_PER_RUNG).max(ENOUGH_RUNS);
-        for rung in 1..=rungs {
-            let length = longest * rung as f64 / rungs as f64;
-            if self.is_harmed(fault, role, length, at_once)? {
-                return Ok(Some(length));
-            }
-        }
-        Ok(None)
+        let length_of = |rung: usize| longest * (rung + 1) as f64 / rungs as f64;
+        let harmful = self.first_with(rungs, |trials, number, rung| {
+            trials.is_harmed(number, fault, role, length_of(rung), at_once)
+        })?;
+        Ok(harmful.map(length_of))
     }
 
     /// Whether any of the trials of this length does harm.
@@ -274,28 +273,28 @@ impl<'a> Trials<'a> {
         // All starts of a run have the same phase.
         let at_once =
             if fault == NodeFault::Start && length > 0.0 { 1 } else { self.at_once(role) };
-        for _ in 0..self.effort.trials.div_ceil(at_once) {
-            if self.is_harmed(fault, role, length, at_once)? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        let harmful = self
+            .first_with(self.effort.trials.div_ceil(at_once), |trials, number, _| {
+                trials.is_harmed(number, fault, role, length, at_once)
+            })?;
+        Ok(harmful.is_some())
     }
 
     /// Whether one run with some of these faults does harm.
     fn is_harmed(
-        &mut self,
+        &self,
+        number: u64,
         fault: NodeFault,
         role: &Role,
         length: f64,
         count: usize,
     ) -> Result<bool, Error> {
-        let mut run = self.quiet_run();
+        let mut run = self.quiet_run(number);
 
         let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
             // The crash must last until the restart, which would otherwise interrupt a start.
             self.add_faults(&mut run, fault, role, self.reaction + self.scale.cycle, count);
-            let length = length * self.timer_factor();
+            let length = length * timer_factor(run.number);
             run.startup = Span::from_seconds(length);
             run.measured.end += length;
             if let Some(restart) = &mut run.restart {
@@ -323,7 +322,7 @@ impl<'a> Trials<'a> {
         length: f64,
         count: usize,
     ) {
-        run.network.retransmission_factor = self.timer_factor();
+        run.network.retransmission_factor = timer_factor(run.number);
         let first = run.random.below(role.len() as u32) as usize;
         for number in 0..count {
             let target = role[(first + number * role.len() / count) % role.len()][0];
@@ -335,13 +334,6 @@ impl<'a> Trials<'a> {
                 Injection { during: start..start + length, target, effect: fault.effect() },
             );
         }
-    }
-
-    /// For what all trials of a run share. A large cluster has few runs, so they take turns with
-    /// the extremes.
-    fn timer_factor(&self) -> f64 {
-        let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
-        1.0 + errors[self.runs as usize % errors.len()]
     }
 
     /// The roles that can have a fault. Without an action, nothing interrupts a start.
@@ -370,6 +362,13 @@ impl<'a> Trials<'a> {
     fn unnoticed(&self, fault: NodeFault) -> f64 {
         fault.own_limit_in(self.scenario).map_or(0.0, Span::seconds)
     }
+}
+
+/// For what all trials of a run share. A large cluster has few runs, so they take turns with
+/// the extremes.
+fn timer_factor(run: u64) -> f64 {
+    let errors = [TIMER_ERROR, -TIMER_ERROR, 0.0];
+    1.0 + errors[run as usize % errors.len()]
 }
 
 /// How long it took until a fault that began at this time was detected. `None` if it hit nobody,

@@ -11,11 +11,11 @@ use super::node_fault::NodeFault;
 use super::recommendation::tune;
 use super::review::{Review, Reviewer, Steps};
 use super::trials::{Effort, Trials};
+use super::workers::Workers;
 use crate::analysis::settings::Settings;
 use crate::analysis::topologies::Simulator;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::Error;
-use crate::engine::control::RunControl;
 use crate::model::scenario::{Scenario, full_path};
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
@@ -92,8 +92,8 @@ impl Question {
         let chosen = &tuning.chosen;
         let scenario = self.settings.with(&chosen.setting.assignments)?;
 
-        let cascade = steps.step(&scenario, |control| {
-            CascadeRisk::find(&scenario, chosen.detection.value, control)
+        let cascade = steps.step(&scenario, |workers| {
+            CascadeRisk::find(&scenario, chosen.detection.value, workers)
         })?;
         let count = Count::of(&steps.runs(Scenario { replications: runs, ..scenario.clone() })?);
         let sweep = command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, count));
@@ -115,22 +115,22 @@ impl Question {
     pub(crate) fn add_charts(
         &self,
         advice: &mut Advice,
-        control: &RunControl,
+        workers: Workers<'_>,
     ) -> Result<(), Error> {
         let chosen = &advice.tuning.chosen;
         if chosen.breakdown.is_none() {
-            advice.curves = self.harm_curves(chosen, control)?;
-            advice.other_timeouts = self.other_timeouts(chosen, control)?;
+            advice.curves = self.harm_curves(chosen, workers)?;
+            advice.other_timeouts = self.other_timeouts(chosen, workers)?;
         }
         Ok(())
     }
 
-    fn harm_curves(&self, review: &Review, control: &RunControl) -> Result<Vec<HarmCurve>, Error> {
+    fn harm_curves(&self, review: &Review, workers: Workers<'_>) -> Result<Vec<HarmCurve>, Error> {
         let mut curves = Vec::new();
         for (&fault, &survived) in &review.survived {
             if survived.is_finite() {
                 let scenario = self.settings.worse_case(&review.setting, fault)?;
-                let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+                let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
                 curves.push(HarmCurve { fault, points: trials.harm_by_length(fault, survived)? });
             }
         }
@@ -140,9 +140,9 @@ impl Question {
     fn other_timeouts(
         &self,
         review: &Review,
-        control: &RunControl,
+        workers: Workers<'_>,
     ) -> Result<Vec<OtherTimeout>, Error> {
-        let mut steps = UnstoredSteps(control);
+        let mut steps = UnstoredSteps(workers);
         let mut reviewer = Reviewer::new(&self.settings, self.goals, &mut steps);
         let mut others = Vec::new();
         for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
@@ -153,7 +153,7 @@ impl Question {
             let detection = reviewer.detection(&setting, Effort::ROUGH, NodeFault::DeadMachine)?;
 
             let scenario = self.settings.with(&setting.assignments)?;
-            let mut trials = Trials::new(&scenario, Effort::ROUGH, control);
+            let mut trials = Trials::new(&scenario, Effort::ROUGH, workers);
             let mut survived = Vec::new();
             for fault in OtherTimeout::FAULTS {
                 survived.push(trials.longest_survived(fault, 0.0..f64::INFINITY)?);
@@ -165,13 +165,13 @@ impl Question {
 }
 
 /// For charts. A report can add them to finished results, which are only read.
-struct UnstoredSteps<'a>(&'a RunControl);
+struct UnstoredSteps<'a>(Workers<'a>);
 
 impl Steps for UnstoredSteps<'_> {
     fn step<T: Serialize + DeserializeOwned>(
         &mut self,
         _: &Scenario,
-        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
         simulate(self.0)
     }

@@ -11,11 +11,11 @@ use super::fault_table::{Baseline, Detection};
 use super::goals::{GoalKind, Goals};
 use super::node_fault::NodeFault;
 use super::trials::{Effort, Trials};
+use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
-use crate::engine::control::RunControl;
 use crate::model::scenario::Scenario;
 
 /// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.
@@ -28,7 +28,7 @@ pub(crate) trait Steps {
     fn step<T: Serialize + DeserializeOwned>(
         &mut self,
         scenario: &Scenario,
-        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error>;
 }
 
@@ -269,7 +269,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         };
         let result = self
             .steps
-            .step(&scenario, |control| simulate(&mut Trials::new(&scenario, effort, control)))?;
+            .step(&scenario, |workers| simulate(&mut Trials::new(&scenario, effort, workers)))?;
         self.cells.insert(key, Box::new(result.clone()));
         Ok(result)
     }

@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
+use super::workers::Workers;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::{Span, Time};
-use crate::engine::control::RunControl;
 use crate::engine::network::Network;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
@@ -47,7 +47,7 @@ impl Effort {
 pub(crate) struct Trials<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) effort: Effort,
-    control: &'a RunControl,
+    workers: Workers<'a>,
     pub(super) scale: TimeScale,
     /// The time after which the cluster behaves as in the long term.
     pub(super) warmup: f64,
@@ -55,12 +55,14 @@ pub(crate) struct Trials<'a> {
     pub(super) reaction: f64,
     /// The faults that never end. Every run has them.
     permanent: Vec<FaultConfig>,
-    /// How many runs were prepared.
-    pub(super) runs: u64,
+    /// How many runs were used. Each has a seed of its own.
+    runs: u64,
 }
 
 /// A run that is being prepared.
 pub(super) struct Run<'a> {
+    /// Counted from 1.
+    pub number: u64,
     streams: RandomStreams,
     /// For the choice of its faults.
     pub random: Random,
@@ -82,11 +84,7 @@ pub(super) struct Injection {
 }
 
 impl<'a> Trials<'a> {
-    pub(crate) fn new(
-        scenario: &'a Scenario,
-        effort: Effort,
-        control: &'a RunControl,
-    ) -> Trials<'a> {
+    pub(crate) fn new(scenario: &'a Scenario, effort: Effort, workers: Workers<'a>) -> Trials<'a> {
         let scale = scenario.time_scale();
         let reaction = scale.longest_timeout
             + scale.recovery
@@ -102,19 +100,47 @@ impl<'a> Trials<'a> {
             .iter()
             .filter_map(|fault| fault.as_permanent(scenario.warmup..scenario.duration))
             .collect();
-        Trials { scenario, effort, control, scale, warmup, reaction, permanent, runs: 0 }
+        Trials { scenario, effort, workers, scale, warmup, reaction, permanent, runs: 0 }
     }
 
     pub(super) fn longest_fault(&self) -> f64 {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
     }
 
-    /// A run with a new seed, whose measured time has this length. It begins in a random phase of
-    /// the heartbeats, of the checks, of the push-pulls, and of these recurring faults.
+    /// Tries up to `count` new runs, and stops after the first that `is_last`. A trial gets the
+    /// number of its run, and its position among these.
+    pub(super) fn try_until<T: Send>(
+        &mut self,
+        count: usize,
+        trial: impl Fn(&Self, u64, usize) -> Result<T, Error> + Sync,
+        is_last: impl Fn(&T) -> bool + Sync,
+    ) -> Result<Vec<T>, Error> {
+        let trial = |position| trial(self, self.runs + 1 + position as u64, position);
+        let results = self.workers.until(count, trial, is_last)?;
+        self.runs += results.len() as u64;
+        Ok(results)
+    }
+
+    /// The position of the first of `count` new runs for which `trial` is true.
+    pub(super) fn first_with(
+        &mut self,
+        count: usize,
+        trial: impl Fn(&Self, u64, usize) -> Result<bool, Error> + Sync,
+    ) -> Result<Option<usize>, Error> {
+        Ok(self.try_until(count, trial, |found| *found)?.iter().position(|found| *found))
+    }
+
+    /// A new run, for a step that needs only one.
     pub(super) fn next_run(&mut self, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         self.runs += 1;
+        self.run(self.runs, length, recurring)
+    }
+
+    /// A run whose measured time has this length. It begins in a random phase of the heartbeats, of
+    /// the checks, of the push-pulls, and of these recurring faults.
+    pub(super) fn run(&self, number: u64, length: f64, recurring: &[FaultConfig]) -> Run<'a> {
         let streams =
-            RandomStreams::new(self.scenario.seed, mix(self.effort.trials as u64) ^ self.runs);
+            RandomStreams::new(self.scenario.seed, mix(self.effort.trials as u64) ^ number);
         let mut random = streams.of(RandomPurpose::Trial).at(0, 0);
 
         let period = longest_fixed_period(recurring);
@@ -123,6 +149,7 @@ impl<'a> Trials<'a> {
             + random.fraction() * period.max(self.scale.push_pull)
             + random.fraction() * self.scale.cycle;
         let mut run = Run {
+            number,
             streams,
             random,
             measured: start..start + length,
@@ -138,8 +165,8 @@ impl<'a> Trials<'a> {
     }
 
     /// A run without recurring faults, in which no packet is lost by chance.
-    pub(super) fn quiet_run(&mut self) -> Run<'a> {
-        let mut run = self.next_run(0.0, &[]);
+    pub(super) fn quiet_run(&self, number: u64) -> Run<'a> {
+        let mut run = self.run(number, 0.0, &[]);
         run.network = run.network.without_loss();
         run.planned.retain(|(_, event)| !event.begins_chance_loss());
         run
@@ -158,7 +185,7 @@ impl<'a> Trials<'a> {
 
     /// The harm that the injected faults add to a run.
     pub(super) fn added_harm(
-        &mut self,
+        &self,
         mut run: Run<'_>,
         harm: fn(&Outcome) -> u64,
     ) -> Result<f64, Error> {
@@ -171,7 +198,7 @@ impl<'a> Trials<'a> {
         Ok(with_faults as f64 - harm(&self.simulate(&run)?.outcome) as f64)
     }
 
-    pub(super) fn simulate(&mut self, run: &Run<'_>) -> Result<EngineOutput, Error> {
+    pub(super) fn simulate(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
         let scenario = self.scenario;
         let mut faults = run.planned.clone();
         // Planned faults have low numbers.
@@ -197,7 +224,7 @@ impl<'a> Trials<'a> {
             startup: run.startup,
             load: scenario.load(),
         };
-        run_planned(scenario, &setup, self.control)
+        run_planned(scenario, &setup, self.workers.control)
     }
 
     /// Divides the targets of a fault by their role, members first. Leading is a role, too. The
@@ -238,7 +265,7 @@ fn time(seconds: f64) -> Time {
 }
 
 /// Faults at fixed times only show their long-term effect in a whole period.
-pub(super) fn longest_fixed_period(faults: &[FaultConfig]) -> f64 {
+fn longest_fixed_period(faults: &[FaultConfig]) -> f64 {
     faults.iter().filter_map(FaultConfig::fixed_period).max().map_or(0.0, Span::seconds)
 }
 
@@ -248,7 +275,7 @@ pub(super) fn one_by_one(nodes: impl IntoIterator<Item = NodeId>) -> Vec<Vec<Fau
 }
 
 /// `None` unless it is one fixed node.
-pub(super) fn role_of(together: &[FaultTarget], cluster: Cluster) -> Option<NodeRole> {
+fn role_of(together: &[FaultTarget], cluster: Cluster) -> Option<NodeRole> {
     match together {
         [FaultTarget::Node(node)] => Some(cluster.role(*node)),
         _ => None,

@@ -80,6 +80,12 @@ impl Session {
         Ok(control)
     }
 
+    /// The number of threads for many short runs of a scenario, which are not kept.
+    pub(super) fn threads_for_trials(&self, scenario: &Scenario) -> Result<usize, Error> {
+        let many = Scenario { replications: u32::MAX, ..scenario.clone() };
+        self.threads_for(&Plan::of_scenarios(vec![many], false), false)
+    }
+
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.
     /// `keeps_runs` says whether all finished runs stay in memory.
     pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {

@@ -1,14 +1,10 @@
 //! The steps of a search. They are stored under their numbers, so that the search can be resumed.
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-
 use super::Workspace;
 use crate::analysis::cell::CellResult;
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::topologies::Simulator;
 use crate::base::error::Error;
-use crate::engine::control::RunControl;
 use crate::model::scenario::Scenario;
 
 pub(super) struct NumberedSteps<'a> {
@@ -23,15 +19,10 @@ impl NumberedSteps<'_> {
         NumberedSteps { workspace, marks_too_large: false, count: 0 }
     }
 
-    /// A step whose result is not a list of runs.
-    pub(super) fn trials<T: Serialize + DeserializeOwned>(
-        &mut self,
-        scenario: &Scenario,
-        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
-    ) -> Result<T, Error> {
-        let id = RunId { combination: self.count, run: 0 };
+    /// The number under which the next step is stored, if its result is not a list of runs.
+    pub(super) fn next_id(&mut self) -> RunId {
         self.count += 1;
-        self.workspace.trials(id, scenario, simulate)
+        RunId { combination: self.count - 1, run: 0 }
     }
 }
 

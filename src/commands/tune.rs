@@ -8,11 +8,10 @@ use super::steps::NumberedSteps;
 use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
-use crate::advice::{LongerCount, Question, Steps};
+use crate::advice::{LongerCount, Question, Steps, Workers};
 use crate::answers::formats::Report;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::engine::control::RunControl;
 use crate::model::scenario::Scenario;
 
 pub(super) struct TuneCommand {
@@ -56,7 +55,9 @@ impl TuneCommand {
 
         // The charts take longer than the review, so only a report that shows them gets them.
         if workspace.detail == Detail::Sections {
-            let charts = self.question.add_charts(&mut advice, &workspace.control);
+            let threads = workspace.session.threads_for_trials(self.question.scenario())?;
+            let workers = Workers { control: &workspace.control, threads };
+            let charts = self.question.add_charts(&mut advice, workers);
             workspace.check_interrupted().and(charts)?;
         }
 
@@ -110,8 +111,10 @@ impl Steps for NumberedSteps<'_> {
     fn step<T: Serialize + DeserializeOwned>(
         &mut self,
         scenario: &Scenario,
-        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+        simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        self.trials(scenario, simulate)
+        let id = self.next_id();
+        self.workspace
+            .trials(id, scenario, |control, threads| simulate(Workers { control, threads }))
     }
 }

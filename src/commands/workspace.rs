@@ -83,12 +83,13 @@ impl Workspace {
         }
     }
 
-    /// Runs trials of a scenario, unless their result is stored under this `id`.
+    /// Runs trials of a scenario, unless their result is stored under this `id`. They get the
+    /// number of threads that they may use.
     pub(super) fn trials<T: Serialize + DeserializeOwned>(
         &mut self,
         id: RunId,
         scenario: &Scenario,
-        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+        simulate: impl FnOnce(&RunControl, usize) -> Result<T, Error>,
     ) -> Result<T, Error> {
         if let Some(result) = self.journal.other_result(id)? {
             return Ok(result);
@@ -96,8 +97,9 @@ impl Workspace {
         if self.is_read_only {
             return Err(missing_runs());
         }
-        self.session.control_single_runs(scenario, 0)?;
-        let result = simulate(&self.control);
+        let threads = self.session.threads_for_trials(scenario)?;
+        self.threads = self.threads.max(threads);
+        let result = simulate(&self.control, threads);
         self.check_interrupted()?;
         let result = result?;
         self.journal.add(id, &result)?;

@@ -353,9 +353,10 @@ fn the_recommended_scenario_can_be_run() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn simulated_results_do_not_depend_on_the_threads() {
-    let [one, two] = [1, 2]
-        .map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));
-    assert_eq!(one, two);
+    for question in ["cassandra --nodes 6 --detect 30s", "etcd-raft --survive 2s", "cascade"] {
+        let [one, five] = [1, 5].map(|threads| result(&format!("{question} --threads {threads}")));
+        assert_eq!(one, five, "{question}");
+    }
 }
 
 #[test]

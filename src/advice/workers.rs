@@ -1,0 +1,47 @@
+//! Simulates trials on all cores, with the results that one core would give.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::analysis::runner::{lock, on_threads};
+use crate::base::error::Error;
+use crate::engine::control::RunControl;
+
+/// The threads that simulate, and what stops them.
+#[derive(Clone, Copy)]
+pub(crate) struct Workers<'a> {
+    pub control: &'a RunControl,
+    pub threads: usize,
+}
+
+impl Workers<'_> {
+    /// The results of the trials numbered from 0 to below `count`, up to the first that `is_last`.
+    /// Later trials that other threads have begun by then are dropped.
+    pub(super) fn until<T: Send>(
+        self,
+        count: usize,
+        trial: impl Fn(usize) -> Result<T, Error> + Sync,
+        is_last: impl Fn(&T) -> bool + Sync,
+    ) -> Result<Vec<T>, Error> {
+        let (next, end) = (AtomicUsize::new(0), AtomicUsize::new(count));
+        let results = Mutex::new(BTreeMap::new());
+        on_threads(self.threads.min(count), || {
+            loop {
+                let number = next.fetch_add(1, Relaxed);
+                if number >= end.load(Relaxed) {
+                    return;
+                }
+                let result = trial(number);
+                if result.as_ref().map_or(true, &is_last) {
+                    end.fetch_min(number + 1, Relaxed);
+                }
+                lock(&results).insert(number, result);
+            }
+        });
+
+        let results = std::mem::take(&mut *lock(&results));
+        results.into_values().take(end.into_inner()).collect()
+    }
+}
