@@ -6,13 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use super::independence::{faults_that_delay_verdicts, independent_members};
 use super::node_fault::NodeFault;
-use super::trials::{Effort, Injection, Run, Trials, one_by_one};
+use super::trials::{Effort, Harm, Injection, Run, Trials, one_by_one};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::history::Status;
-use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::FaultTarget;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::simulation::EngineOutput;
@@ -291,7 +290,7 @@ impl<'a> Trials<'a> {
     ) -> Result<bool, Error> {
         let mut run = self.quiet_run(number);
 
-        let harm: fn(&Outcome) -> u64 = if fault == NodeFault::Start {
+        let harm: Harm = if fault == NodeFault::Start {
             // The crash must last until the restart, which would otherwise interrupt a start.
             self.add_faults(&mut run, fault, role, self.reaction + self.scale.cycle, count);
             let length = length * timer_factor(run.number);
@@ -302,15 +301,18 @@ impl<'a> Trials<'a> {
                 // checks.
                 restart.after += Span::from_seconds(run.random.fraction() * self.scale.cycle);
             }
-            |outcome| outcome.restarts.unwrap_or_default().repeated
+            |outcome| [outcome.restarts.unwrap_or_default().repeated.into(), 0]
         } else {
             self.add_faults(&mut run, fault, role, length, count);
             |outcome| {
-                outcome.false_positives
-                    + outcome.leadership.unwrap_or_default().unnecessary_elections
+                let elections = outcome.leadership.unwrap_or_default().unnecessary_elections;
+                // A node that has restarted is marked down for a moment, too.
+                let wrong_nanos =
+                    if outcome.false_positives > 0 { outcome.false_downtime_nanos } else { 0 };
+                [(outcome.false_positives + elections).into(), wrong_nanos]
             }
         };
-        Ok(self.added_harm(run, harm)? > 0.0)
+        self.adds_harm(run, harm)
     }
 
     /// Gives the fault to nodes that are far apart, each in a phase of its own.

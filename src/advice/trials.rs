@@ -75,6 +75,10 @@ pub(super) struct Run<'a> {
     pub injected: Vec<Injection>,
 }
 
+/// How often a run has done harm, and for how many nanoseconds. The number alone would not do: a
+/// long fault can replace many short false positives by a single one.
+pub(super) type Harm = fn(&Outcome) -> [u128; 2];
+
 /// An effect on one target.
 pub(super) struct Injection {
     /// Counted from the start of the measured time.
@@ -183,19 +187,16 @@ impl<'a> Trials<'a> {
         run.injected.push(injection);
     }
 
-    /// The harm that the injected faults add to a run.
-    pub(super) fn added_harm(
-        &self,
-        mut run: Run<'_>,
-        harm: fn(&Outcome) -> u64,
-    ) -> Result<f64, Error> {
+    /// Whether the injected faults add to any of the kinds of `harm` that a run has without them.
+    pub(super) fn adds_harm(&self, mut run: Run<'_>, harm: Harm) -> Result<bool, Error> {
         let with_faults = harm(&self.simulate(&run)?.outcome);
-        if with_faults == 0 {
-            return Ok(0.0);
+        if with_faults == [0, 0] {
+            return Ok(false);
         }
 
         run.injected.clear();
-        Ok(with_faults as f64 - harm(&self.simulate(&run)?.outcome) as f64)
+        let without = harm(&self.simulate(&run)?.outcome);
+        Ok(with_faults.into_iter().zip(without).any(|(with, without)| with > without))
     }
 
     pub(super) fn simulate(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {

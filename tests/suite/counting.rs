@@ -122,6 +122,9 @@ fn tune_says_first_that_a_cluster_has_false_positives_without_any_fault() {
         let answer = result["answer"].as_str().expect("a text");
         assert!(answer.contains(&format!("had {counted} false positives in 10 min")), "{answer}");
         assert!(!answer.contains("Keep your settings"), "{answer}");
+        for key in ["survives_pause_s", "survives_stall_s", "survives_outage_s"] {
+            assert!(result["current"][key].as_f64().is_some_and(|length| length < 3.0), "{result}");
+        }
     }
 }
 
