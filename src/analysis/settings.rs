@@ -8,7 +8,7 @@ use crate::analysis::search::{boundary, side};
 use crate::analysis::theory::is_overloaded;
 use crate::base::config::{Document, InputFiles};
 use crate::base::error::Error;
-use crate::base::units::numbers::precise_number;
+use crate::base::units::numbers::{precise_number, round_with};
 use crate::base::units::time::Span;
 use crate::model::scenario::{ParameterRole, Scenario};
 use axis::Axis;
@@ -30,6 +30,8 @@ pub(crate) struct Settings {
     pub current: Scenario,
     /// Whether lines have settings of which hbsim or the vendor warns.
     pub allows_warnings: bool,
+    /// Rounds a time that follows from the timeout, such as the longest election timeout.
+    pub round: fn(f64) -> f64,
     pub document: Document,
     /// The same without conditions, whose logs take long to read.
     cluster: Document,
@@ -107,6 +109,7 @@ impl Settings {
         Ok(Settings {
             current,
             allows_warnings: false,
+            round: |seconds| round_with(seconds, 2, f64::ceil),
             document,
             cluster,
             files,
@@ -274,6 +277,7 @@ impl Settings {
                 Span::from_seconds(value),
                 interval.map(Span::from_seconds),
                 axis.is_chosen,
+                self.round,
             );
             assignments.extend(several.unwrap_or_else(|| vec![axis.assignment(value)]));
         }

@@ -70,6 +70,8 @@ impl Variant {
             return Err(Error::invalid(reason).with_help(help));
         }
         settings.follow(DETECTOR_KIND);
+        // Round values would be too far apart to match a detection time.
+        settings.round = |seconds| seconds;
         let timeouts = timeouts_without_warning(&settings).ok_or_else(|| {
             Error::invalid(format!(
                 "runs of {} are too short for the timeouts of {kind}",

@@ -43,13 +43,14 @@ impl Scenario {
     }
 
     /// The values for `--set`, if a key stands for a timeout that needs several. With `is_literal`,
-    /// the margin is only itself.
+    /// the margin is only itself. `round` is applied to the seconds that follow from the timeout.
     pub(crate) fn keys_of_timeout(
         &self,
         key: &str,
         timeout: Span,
         interval: Option<Span>,
         is_literal: bool,
+        round: fn(f64) -> f64,
     ) -> Option<Vec<String>> {
         let counts_misses =
             self.detector.kind.implementation().timeout_key() == TimeoutKey::MissesAndMargin;
@@ -62,7 +63,8 @@ impl Scenario {
             }
             (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
                 let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
-                let [min, max] = [timeout, timeout.scaled(ratio)].map(in_one_unit);
+                let longest = Span::from_seconds(round(timeout.scaled(ratio).seconds()));
+                let [min, max] = [timeout, longest].map(in_one_unit);
                 Some(vec![
                     format!("{ELECTION_TIMEOUT}=[\"{min}\",\"{max}\"]"),
                     format!("detector={{kind=\"timeout\",timeout=\"{max}\"}}"),

@@ -132,6 +132,26 @@ fn the_rule_changes_as_little_as_the_goals_require() {
     }
 }
 
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn recommended_values_are_round() {
+    for question in [
+        "leader --set election_timeout=['3.1s','5.397s'] --survive 6s",
+        "leader --set election_timeout=['3.1s','5.397s'] --detect 4s",
+        "leader --set election_timeout=['2s','2s'] --survive 3.7s",
+        "first --nodes 30 --set interval=1234ms --survive 7.77s",
+        "first --nodes 30 --detect 7.77s",
+        "cassandra --nodes 3 --survive 23.4s",
+        "worker-ttl --nodes 3 --detect 17.3s",
+        "patroni --survive 43.21s",
+    ] {
+        let changes = result(question)["recommendation"]["set"].to_string();
+        let numbers = changes.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
+        let digits = numbers.map(|number| number.replace('.', "").trim_matches('0').len());
+        assert!(matches!(digits.max(), Some(1..=2)), "{question}: {changes}");
+    }
+}
+
 /// Seven questions from public threads.
 #[test]
 #[ignore = "long: run by .ci/all"]
