@@ -6,7 +6,7 @@ mod table;
 
 use super::cascade::CascadeRisk;
 use super::count::Count;
-use super::goals::GoalKind;
+use super::goals::{GoalKind, SurvivalGoal};
 use super::node_fault::NodeFault;
 use super::recommendation::Tuning;
 use super::review::{Breakdown, Review};
@@ -220,26 +220,19 @@ impl Advice {
     /// What the goals ask for: `detect a failure within 30 s (p99) and survive 10 s`.
     fn goals_text(&self) -> String {
         let goals = &self.tuning.goals;
-        let texts = [
-            goals.detection.map(|goal| {
-                format!(
-                    "detect a failure within {} ({})",
-                    format_seconds(goal.limit.seconds()),
-                    goal.label()
-                )
-            }),
-            goals.survival.map(|goal| {
-                format!(
-                    "survive {} of {}",
-                    goal.fault.map_or("faults", noun),
-                    format_seconds(goal.length.seconds())
-                )
-            }),
-            goals
-                .messages
-                .map(|goal| format!("send less than {} a second", counted(goal.per_s, "message"))),
-        ];
-        list_text(&Vec::from_iter(texts.iter().flatten().map(String::as_str)))
+        let mut texts = Vec::new();
+        if let Some(goal) = goals.detection {
+            let limit = format_seconds(goal.limit.seconds());
+            texts.push(format!("detect a failure within {limit} ({})", goal.label()));
+        }
+        if goals.longest_fault().is_some() {
+            let faults = Vec::from_iter(goals.to_survive().map(fault_text));
+            texts.push(format!("survive {}", list_text(&faults)));
+        }
+        if let Some(goal) = goals.messages {
+            texts.push(format!("send less than {} a second", counted(goal.per_s, "message")));
+        }
+        list_text(&texts)
     }
 
     /// What speaks against the chosen setting, or limits what it promises.
@@ -250,6 +243,14 @@ impl Advice {
         warnings
             .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
 
+        if !goals.logged.is_empty() {
+            let faults = Vec::from_iter(goals.logged.iter().copied().map(fault_text));
+            warnings.push(format!(
+                "The logs have {}, so surviving that is a goal, too. Faults that meet can still \
+                 cause false positives.",
+                list_text(&faults)
+            ));
+        }
         if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
             warnings.push("This check cannot see a frozen process.".to_owned());
         }
@@ -432,6 +433,11 @@ fn noun(fault: NodeFault) -> &'static str {
         NodeFault::Outage => "an outage",
         NodeFault::Start => "a start",
     }
+}
+
+/// `a pause of 12 s`
+fn fault_text(goal: SurvivalGoal) -> String {
+    format!("{} of {}", goal.fault.map_or("faults", noun), format_seconds(goal.length.seconds()))
 }
 
 /// The times of a scenario without parameters. Another deadline is part of the timeout.

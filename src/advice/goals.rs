@@ -6,16 +6,19 @@ use super::node_fault::NodeFault;
 use crate::base::config::{closest_match, written_as_text};
 use crate::base::error::printable;
 use crate::base::units::time::Span;
+use crate::model::logs::ReplayKind;
 use crate::model::metrics::{DetectedBy, Statistic};
 use crate::model::scenario::Scenario;
 
 /// All goals. Each can be missing.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
     /// What must cause no false positive.
     pub survival: Option<SurvivalGoal>,
+    /// The longest pause and outage of the logs, as far as `survival` does not cover them.
+    pub logged: Vec<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
     /// The share by which a recommendation should stay away from the goals for times.
@@ -48,18 +51,43 @@ impl Goals {
     /// How many goals there are.
     pub(crate) fn count(&self) -> usize {
         let given = [self.detection.is_some(), self.survival.is_some(), self.messages.is_some()];
-        given.into_iter().filter(|is_given| *is_given).count()
+        given.into_iter().filter(|is_given| *is_given).count() + self.logged.len()
     }
 
     pub(crate) fn margin_for(scenario: &Scenario) -> f64 {
         if scenario.is_measured() { SMALL_MARGIN } else { LARGE_MARGIN }
     }
 
-    /// The length of a fault that must be survived.
+    /// A timeout that a log has already outlasted is no good advice. So with any other goal, the
+    /// longest pause and the longest outage of the logs must be survived.
+    pub(super) fn add_logs_of(&mut self, scenario: &Scenario) {
+        if self.count() == 0 {
+            return;
+        }
+        for (kind, fault) in
+            [(ReplayKind::Pause, NodeFault::Pause), (ReplayKind::Outage, NodeFault::Outage)]
+        {
+            let longest = scenario.faults.iter().filter_map(|one| one.longest_replayed(kind)).max();
+            if let Some(length) = longest.filter(|length| *length > self.length_of(fault)) {
+                self.logged.push(SurvivalGoal { fault: Some(fault), length });
+            }
+        }
+    }
+
+    /// The faults that the user has named, and those of the logs.
+    pub(super) fn to_survive(&self) -> impl Iterator<Item = SurvivalGoal> {
+        self.survival.into_iter().chain(self.logged.iter().copied())
+    }
+
+    /// The length of a fault that must be survived; zero if there is no such goal.
     pub(super) fn length_of(&self, fault: NodeFault) -> Span {
-        self.survival
-            .filter(|goal| goal.faults().contains(&fault))
-            .map_or(Span::ZERO, |goal| goal.length)
+        let about_it = self.to_survive().filter(|goal| goal.faults().contains(&fault));
+        about_it.map(|goal| goal.length).max().unwrap_or_default()
+    }
+
+    /// The length of the longest fault that must be survived.
+    pub(super) fn longest_fault(&self) -> Option<Span> {
+        self.to_survive().map(|goal| goal.length).max()
     }
 
     /// Says which statistic of the detection time is shown.

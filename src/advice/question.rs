@@ -56,6 +56,7 @@ impl Question {
             return Err(Error::invalid(reason).with_help(help));
         }
         goals.margin = Goals::margin_for(&settings.current);
+        goals.add_logs_of(&settings.current);
         for change in set {
             settings.follow(&change.key);
         }
@@ -87,7 +88,7 @@ impl Question {
         runs: u32,
         command_for: impl FnOnce(LongerCount) -> String,
     ) -> Result<Advice, Error> {
-        let mut reviewer = Reviewer::new(&self.settings, self.goals, steps);
+        let mut reviewer = Reviewer::new(&self.settings, &self.goals, steps);
         let tuning = tune(&mut reviewer, &self.unrestricted)?;
         let chosen = &tuning.chosen;
         let scenario = self.settings.with(&chosen.setting.assignments)?;
@@ -143,7 +144,7 @@ impl Question {
         workers: Workers<'_>,
     ) -> Result<Vec<OtherTimeout>, Error> {
         let mut steps = UnstoredSteps(workers);
-        let mut reviewer = Reviewer::new(&self.settings, self.goals, &mut steps);
+        let mut reviewer = Reviewer::new(&self.settings, &self.goals, &mut steps);
         let mut others = Vec::new();
         for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
             // A cluster that does not work can seem fast, and safe from further harm.

@@ -49,7 +49,7 @@ pub(crate) fn tune(
         current: &current,
         limit: goals.detection.map(|goal| goal.limit.seconds()),
     };
-    let is_kept = current.misses(&goals).is_empty() && settings.allows_current();
+    let is_kept = current.misses(goals).is_empty() && settings.allows_current();
     // If not one crash is detected, the cluster lacks something that no timeout gives it.
     let needs_search =
         !is_kept && !matches!(current.breakdown, Some(Breakdown::Undetected(_, 1.0)));
@@ -70,11 +70,11 @@ pub(crate) fn tune(
     // The nearest setting misses no goal by more than the current one does.
     let is_nearer = |other: &&Review| {
         let is_better =
-            |kind: &GoalKind| other.shortfall(*kind, &goals) < current.shortfall(*kind, &goals);
-        current.misses(&goals).iter().any(is_better)
+            |kind: &GoalKind| other.shortfall(*kind, goals) < current.shortfall(*kind, goals);
+        current.misses(goals).iter().any(is_better)
             && GoalKind::ALL.into_iter().all(|kind| {
-                other.shortfall(kind, &goals)
-                    <= current.shortfall(kind, &goals).map(|own| own.max(1.0))
+                other.shortfall(kind, goals)
+                    <= current.shortfall(kind, goals).map(|own| own.max(1.0))
             })
     };
     let nearest = faster.iter().chain(&slower).find(is_nearer).unwrap_or(&current);
@@ -82,9 +82,9 @@ pub(crate) fn tune(
 
     let is_current = chosen.setting.assignments.is_empty();
     let meets_goals =
-        chosen.breakdown.is_none() && chosen.misses(&goals).is_empty() && (is_kept || !is_current);
+        chosen.breakdown.is_none() && chosen.misses(goals).is_empty() && (is_kept || !is_current);
     let current = if is_current { chosen.clone() } else { current };
-    Ok(Tuning { goals, meets_goals, chosen, current, faster, slower, excluded })
+    Ok(Tuning { goals: goals.clone(), meets_goals, chosen, current, faster, slower, excluded })
 }
 
 struct Recommender<'s, 'a, S> {
@@ -158,13 +158,11 @@ impl<S: Steps> Recommender<'_, '_, S> {
             goal.shortfall(self.current.baseline.messages_per_s)
                 * self.current.setting.interval().seconds()
         });
-        let longest = goals
-            .survival
-            .filter(|_| self.limit.is_none())
-            .map_or(0.0, |goal| goal.length.seconds());
+        let longest =
+            goals.longest_fault().filter(|_| self.limit.is_none()).unwrap_or_default().seconds();
         let intervals = settings.intervals.ladder(shortest.max(cheap), longest, cheap);
 
-        let fixed = settings.raised_limits(&goals);
+        let fixed = settings.raised_limits(goals);
         let mut groups = vec![vec![Line::only(fixed.clone())]];
         groups.extend(
             intervals.iter().map(|interval| vec![settings.timeout_line(*interval, &fixed)]),
@@ -186,8 +184,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
     /// The settings of a line that could help.
     fn settings_along(&self, settings: &Settings, line: &Line) -> Vec<Setting> {
         let goals = self.reviewer.goals;
-        let (detection, survival) =
-            (goals.detection.map(|goal| goal.limit), goals.survival.map(|goal| goal.length));
+        let (detection, survival) = (goals.detection.map(|goal| goal.limit), goals.longest_fault());
         let mut all = settings.along(line, detection.max(survival).unwrap_or_default().seconds());
 
         let current = &self.current.setting;
@@ -269,7 +266,7 @@ impl<S: Steps> Recommender<'_, '_, S> {
                     && self
                         .reviewer
                         .review(setting, &[])?
-                        .misses(&self.reviewer.goals)
+                        .misses(self.reviewer.goals)
                         .iter()
                         .all(|kind| *kind == GoalKind::Detection && self.limit.is_none())
                 {

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::fault_table::{Baseline, Detection};
-use super::goals::{GoalKind, Goals};
+use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::node_fault::NodeFault;
 use super::trials::{Effort, Trials};
 use super::workers::Workers;
@@ -57,16 +57,23 @@ pub(crate) struct Review {
 }
 
 impl Review {
-    /// What is survived of all the faults that the goal names.
-    pub(crate) fn survival(&self, goals: &Goals) -> Option<f64> {
-        goals.survival?.faults().iter().map(|fault| self.survived[fault]).reduce(f64::min)
+    /// What is survived of all the faults that a goal names.
+    pub(crate) fn survival(&self, goal: SurvivalGoal) -> f64 {
+        goal.faults().iter().map(|fault| self.survived[fault]).fold(f64::INFINITY, f64::min)
+    }
+
+    /// The factor by which a fault of a goal is longer than what is survived.
+    pub(crate) fn excess_of(&self, goal: SurvivalGoal) -> f64 {
+        goal.length.seconds() / self.survival(goal)
     }
 
     /// The factor by which it misses a goal; `None` without that goal. Up to 1, the goal is met.
     pub(crate) fn shortfall(&self, kind: GoalKind, goals: &Goals) -> Option<f64> {
         let factor = match kind {
             GoalKind::Detection => self.detection.high / goals.detection?.limit.seconds(),
-            GoalKind::Survival => goals.survival?.length.seconds() / self.survival(goals)?,
+            GoalKind::Survival => {
+                goals.to_survive().map(|goal| self.excess_of(goal)).reduce(f64::max)?
+            }
             GoalKind::Messages => goals.messages?.shortfall(self.baseline.messages_per_s),
         };
         Some(if self.breakdown.is_some() { f64::INFINITY } else { factor })
@@ -90,13 +97,13 @@ enum Cell {
 /// Has cells simulated, and remembers them by their setting and their effort.
 pub(crate) struct Reviewer<'a, S> {
     pub(super) settings: &'a Settings,
-    pub(super) goals: Goals,
+    pub(super) goals: &'a Goals,
     steps: &'a mut S,
     cells: BTreeMap<(Vec<String>, Effort, Cell), Box<dyn Any>>,
 }
 
 impl<'a, S: Steps> Reviewer<'a, S> {
-    pub(crate) fn new(settings: &'a Settings, goals: Goals, steps: &'a mut S) -> Self {
+    pub(crate) fn new(settings: &'a Settings, goals: &'a Goals, steps: &'a mut S) -> Self {
         Reviewer { settings, goals, steps, cells: BTreeMap::new() }
     }
 
@@ -120,11 +127,9 @@ impl<'a, S: Steps> Reviewer<'a, S> {
             if further.contains(&fault) && fault != NodeFault::Start {
                 review.detections.insert(fault, self.detection(setting, effort, fault)?);
             }
-            let goal = goals.survival.filter(|goal| goal.faults().contains(&fault));
+            let goal = Some(goals.length_of(fault)).filter(|length| *length > Span::ZERO);
             if goal.is_some() || further.contains(&fault) && fault.is_temporary() {
-                review
-                    .survived
-                    .insert(fault, self.survived(setting, fault, goal.map(|goal| goal.length))?);
+                review.survived.insert(fault, self.survived(setting, fault, goal)?);
             }
         }
         Ok(review)
@@ -199,7 +204,7 @@ impl<'a, S: Steps> Reviewer<'a, S> {
         effort: Effort,
         margin: f64,
     ) -> Result<bool, Error> {
-        if let Some(goal) = self.goals.survival {
+        for goal in self.goals.to_survive() {
             for fault in goal.faults() {
                 if !self.survives(setting, effort, fault, goal.length.scaled(1.0 + margin))? {
                     return Ok(false);

@@ -176,7 +176,10 @@ pub(crate) fn with_monitor_lease(
 fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
     let has_fault = |kind, replayed| {
-        scenario.faults.iter().any(|fault| fault.kind() == kind || fault.replays(replayed))
+        scenario
+            .faults
+            .iter()
+            .any(|fault| fault.kind() == kind || fault.longest_replayed(replayed).is_some())
     };
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,

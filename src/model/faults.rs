@@ -122,10 +122,10 @@ impl FaultConfig {
         }
     }
 
-    /// Whether it replays an event of this kind.
-    pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
-        let FaultConfig::Replay(replay) = self else { return false };
-        replay.events.iter().any(|event| event.kind == kind)
+    /// The length of the longest event of this kind, if it replays any.
+    pub(crate) fn longest_replayed(&self, kind: ReplayKind) -> Option<Span> {
+        let FaultConfig::Replay(replay) = self else { return None };
+        replay.events.iter().filter(|event| event.kind == kind).map(|event| event.r#for).max()
     }
 
     /// When a crash, a hang, a leave or a join occurs.

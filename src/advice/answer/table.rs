@@ -20,38 +20,33 @@ impl Advice {
     pub(super) fn goals_table(&self) -> ReportTable {
         let Tuning { goals, meets_goals, chosen, current, .. } = &self.tuning;
         let mut rows = self.setting_rows();
-        for kind in GoalKind::ALL {
-            let (label, goal, is_shown) = match kind {
-                GoalKind::Detection => (
-                    format!("detection time ({})", goals.detection_or_default().label()),
-                    goals
-                        .detection
-                        .map(|goal| format!("< {}", format_seconds(goal.limit.seconds()))),
-                    self.is_changed(),
-                ),
-                GoalKind::Survival => (
-                    format!(
-                        "survives {} of",
-                        goals.survival.and_then(|goal| goal.fault).map_or("any fault", noun)
-                    ),
-                    goals.survival.map(|goal| format_seconds(goal.length.seconds())),
-                    false,
-                ),
-                GoalKind::Messages => (
-                    "messages".to_owned(),
-                    goals.messages.map(|goal| goal.to_string()),
-                    !self.is_changed() || chosen.setting.interval() != current.setting.interval(),
-                ),
-            };
-            if is_shown || goal.is_some() {
-                let verdict = if chosen.misses(goals).contains(&kind) { "not met" } else { "met" };
-                rows.push([
-                    label,
-                    self.cell(kind, chosen),
-                    goal.map_or(String::new(), |goal| format!("{goal}: {verdict}")),
-                    self.cell(kind, current),
-                ]);
-            }
+        let judged = |goal: Option<String>, is_missed: bool| {
+            let verdict = if is_missed { "not met" } else { "met" };
+            goal.map_or(String::new(), |goal| format!("{goal}: {verdict}"))
+        };
+        let row = |label: String, kind: GoalKind, goal: Option<String>| {
+            let goal = judged(goal, chosen.misses(goals).contains(&kind));
+            [label, self.cell(kind, chosen), goal, self.cell(kind, current)]
+        };
+
+        if self.is_changed() || goals.detection.is_some() {
+            let label = format!("detection time ({})", goals.detection_or_default().label());
+            let limit = goals.detection.map(|goal| format_seconds(goal.limit.seconds()));
+            rows.push(row(label, GoalKind::Detection, limit.map(|limit| format!("< {limit}"))));
+        }
+        for goal in goals.to_survive() {
+            let is_missed = chosen.breakdown.is_some() || chosen.excess_of(goal) > 1.0;
+            rows.push([
+                format!("survives {} of", goal.fault.map_or("any fault", noun)),
+                length_text(chosen.survival(goal)),
+                judged(Some(format_seconds(goal.length.seconds())), is_missed),
+                length_text(current.survival(goal)),
+            ]);
+        }
+        let has_other_interval = chosen.setting.interval() != current.setting.interval();
+        if !self.is_changed() || has_other_interval || goals.messages.is_some() {
+            let limit = goals.messages.map(|goal| goal.to_string());
+            rows.push(row("messages".to_owned(), GoalKind::Messages, limit));
         }
         rows.push(["false positives", &count_text(self.count), "", ""].map(str::to_owned));
 
@@ -146,7 +141,7 @@ impl Advice {
         )
     }
 
-    /// What a setting has of what a goal is about.
+    /// What a setting has of what a goal is about. Of several faults, it is the worst that it misses.
     pub(super) fn cell(&self, kind: GoalKind, review: &Review) -> String {
         let goals = &self.tuning.goals;
         match kind {
@@ -156,7 +151,10 @@ impl Advice {
                 }
                 _ => in_seconds(review.detection.value),
             },
-            GoalKind::Survival => review.survival(goals).map_or(String::new(), length_text),
+            GoalKind::Survival => {
+                let missed = goals.to_survive().filter(|goal| review.excess_of(*goal) > 1.0);
+                length_text(missed.map(|goal| review.survival(goal)).fold(f64::INFINITY, f64::min))
+            }
             GoalKind::Messages if self.is_changed() => {
                 format!("{}/s", short_number(review.baseline.messages_per_s))
             }

@@ -448,10 +448,10 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
         (
             "--ping",
             (1..3600).chain(36_600..40_000).map(reply).collect::<String>(),
-            "the outage of 9.17 h",
+            "an outage of 33,000 s",
         ),
-        ("--ping", (1..3600).map(frozen).collect(), "the pause of 61 s"),
-        ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "the pause of 12 s"),
+        ("--ping", (1..3600).map(frozen).collect(), "a pause of 61 s"),
+        ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "a pause of 12 s"),
     ] {
         fs::write(&file, log).expect("the log can be written");
         let goals = "--detect 10s --over session.timeout.ms=9500";
@@ -461,6 +461,30 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
         ));
         assert_eq!(result["faster"]["misses"], json!(["survival"]), "{result}");
         assert!(result["answer"].as_str().is_some_and(|text| text.contains(cause)), "{result}");
+    }
+}
+
+/// The log has a pause of 12 s.
+#[test]
+fn with_any_goal_the_longest_logged_pause_must_be_survived() {
+    let file = scratch("tune-logged-pause").join("gc.log");
+    let pause =
+        |(second, length)| format!("[{second}.000s][info][gc] GC(1) Pause Full {length}.0ms\n");
+    let log = [(60, 20), (600, 12_000), (3600, 300)].map(pause).concat();
+    fs::write(&file, log).expect("the log can be written");
+
+    for (goal, timeout, is_named) in [
+        ("--seed 1", "6s", false),
+        ("--messages 1000/s", "18s", true),
+        ("--survive outage=5s", "18s", true),
+        ("--survive pause=5s", "18s", true),
+        ("--survive pause=20s", "28s", false),
+    ] {
+        let cluster = "kafka-consumer --nodes 4 --set session.timeout.ms=6000 --in quiet";
+        let result = result(&format!("{cluster} --gc {} {goal}", utf8(&file)));
+        assert_eq!(result["recommendation"]["timeout"], timeout, "{goal}");
+        let answer = result["answer"].as_str().expect("a text");
+        assert_eq!(answer.contains("The logs have a pause of 12 s"), is_named, "{answer}");
     }
 }
 
