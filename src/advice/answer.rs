@@ -251,6 +251,14 @@ impl Advice {
                 list_text(&faults)
             ));
         }
+        let has_limited_nodes = scenario.clients.is_some_and(|clients| clients.capacity.is_some());
+        if scenario.members.capacity.is_some() || has_limited_nodes {
+            warnings.push(
+                "Trials are short, so they cannot see a slow collapse from overload. To look for \
+                 one, add the fault to the scenario and simulate a long run."
+                    .to_owned(),
+            );
+        }
         if *meets_goals && chosen.detections[&NodeFault::Pause].undetected == 1.0 {
             warnings.push("This check cannot see a frozen process.".to_owned());
         }

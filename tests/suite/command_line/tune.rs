@@ -339,6 +339,20 @@ fn the_answer_says_what_it_rests_on() {
     }
 }
 
+/// With a monitor that is nearly overloaded, a short outage took nodes down 19 minutes later.
+#[test]
+fn with_a_capacity_the_answer_says_that_it_cannot_see_a_slow_collapse() {
+    for (capacity, is_stated) in [
+        ("cluster.capacity.per_message=80ms", true),
+        ("clients={rate='10/s',capacity='100/s'}", true),
+        ("clients={rate='10/s'}", false),
+    ] {
+        let result = result(&format!("first --nodes 4 --set faults=[] --set {capacity}"));
+        let answer = result["answer"].as_str().expect("a text");
+        assert_eq!(answer.contains("cannot see a slow collapse"), is_stated, "{answer}");
+    }
+}
+
 #[test]
 fn the_death_of_the_only_monitor_is_a_stated_limit() {
     for (monitors, is_stated) in [(1, true), (3, false)] {
