@@ -16,10 +16,16 @@ use crate::analysis::settings::Settings;
 use crate::analysis::topologies::Simulator;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::Error;
+use crate::base::units::numbers::{short_duration, short_number};
 use crate::model::scenario::{Scenario, full_path};
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
+/// The timeouts of the presets cover up to 600 heartbeats.
+const MANY_HEARTBEATS: f64 = 1000.0;
+/// Beyond them, tables that need more seconds of processor time than this are refused. That is a
+/// minute on two cores.
+const PATIENCE_S: f64 = 120.0;
 
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
@@ -57,6 +63,7 @@ impl Question {
         }
         goals.margin = Goals::margin_for(&settings.current);
         goals.add_logs_of(&settings.current);
+        check_length_of_trials(&settings.current, &goals)?;
         for change in set {
             settings.follow(&change.key);
         }
@@ -163,6 +170,33 @@ impl Question {
         }
         Ok(others)
     }
+}
+
+/// Each trial must wait for the timeout, or for the fault that is to be survived. If that covers very
+/// many heartbeats, the answer would take minutes or hours.
+fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Error> {
+    let scale = scenario.time_scale();
+    let fault = goals.longest_fault().unwrap_or_default().seconds();
+    let wait = scale.longest_timeout.max(fault);
+    let heartbeats = wait / scale.gap;
+    if heartbeats < MANY_HEARTBEATS || Trials::cost_of_table(scenario, wait) < PATIENCE_S {
+        return Ok(());
+    }
+
+    let (what, shorter) = match fault > scale.longest_timeout {
+        true => ("the fault to survive", "fault"),
+        false => ("the time until a verdict", "timeout"),
+    };
+    let reason = format!(
+        "the trials would take too long: {what} is {}, so each must simulate {} heartbeats of \
+         every node",
+        short_duration(wait),
+        short_number(heartbeats.round())
+    );
+    Err(Error::invalid(reason).with_help(format!(
+        "use fewer --nodes, a shorter {shorter} or a longer interval; hbsim run can simulate single \
+         faults of any length"
+    )))
 }
 
 /// For charts. A report can add them to finished results, which are only read.

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::workers::Workers;
+use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
@@ -23,6 +24,8 @@ const HEARTBEATS_TO_REACT: f64 = 4.0;
 const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
 /// After this many reaction times, every timeout has expired. A longer silence changes nothing.
 const REACTIONS_IN_LONGEST_FAULT: f64 = 4.0;
+/// A whole table was measured to take as long as five to seven batches of its longest trials.
+const BATCHES_IN_TABLE: f64 = 6.0;
 
 /// How much is simulated. Each effort has seeds of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,6 +112,14 @@ impl<'a> Trials<'a> {
 
     pub(super) fn longest_fault(&self) -> f64 {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
+    }
+
+    /// A rough estimate of the processor time for a table of faults, if a cluster needs so many
+    /// seconds to react to one.
+    pub(super) fn cost_of_table(scenario: &Scenario, reaction: f64) -> f64 {
+        let duration = Span::from_seconds(REACTIONS_IN_LONGEST_FAULT * reaction);
+        let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).seconds(1, 1);
+        of_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
     }
 
     /// Tries up to `count` new runs, and stops after the first that `is_last`. A trial gets the

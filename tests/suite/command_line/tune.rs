@@ -425,6 +425,11 @@ fn invalid_searches_are_rejected() {
         ("first --survive 0s", "the length must be greater than 0s"),
         ("first --survive freeze=9s", "it can be stall, pause, outage"),
         ("haproxy --detect 9s --keep fall --over fall=2,3", "--keep says that it must not change"),
+        (
+            "docker-healthcheck --nodes 1 --set interval=3s --set timeout=600s --set retries=200",
+            "the time until a verdict is 33.5 h, so each must simulate 40,200 heartbeats",
+        ),
+        ("kafka-consumer --survive outage=1d", "too long: the fault to survive is 24 h"),
         ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
         (
