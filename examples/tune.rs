@@ -1,4 +1,4 @@
-//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --survive 'pause 30s'`.
+//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --survive 'pause 60s'`.
 
 use hbsim::{Error, Request, ScenarioInput, Session};
 
@@ -7,10 +7,11 @@ fn main() -> Result<(), Error> {
     let request = Request::Tune {
         scenario: ScenarioInput::built_in("kafka-consumer")?,
         detect: Some("< 90s".parse()?),
-        survive: Some("pause 30s".parse()?),
+        survive: Some("pause 60s".parse()?),
         messages: None,
         keep: Vec::new(),
         over: Vec::new(),
+        curves: false,
     };
     print!("{}", Session::new().answer(&request)?);
     Ok(())

@@ -9,7 +9,7 @@ use super::count::{Count, LongerCount};
 use super::goals::Goals;
 use super::node_fault::NodeFault;
 use super::recommendation::tune;
-use super::review::{Review, Reviewer, Steps};
+use super::review::{Reviewer, Steps};
 use super::trials::{Effort, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::Settings;
@@ -119,22 +119,13 @@ impl Question {
         })
     }
 
-    /// Tries longer faults and other timeouts, unless the cluster does not work.
-    pub(crate) fn add_charts(
+    /// Tries faults that are longer than the survived ones.
+    pub(crate) fn harm_curves(
         &self,
-        advice: &mut Advice,
+        advice: &Advice,
         workers: Workers<'_>,
-    ) -> Result<(), Error> {
-        let chosen = &advice.tuning.chosen;
-        if chosen.breakdown.is_none() {
-            advice.curves = self.harm_curves(chosen, workers)?;
-            advice.other_timeouts = self.other_timeouts(chosen, workers)?;
-        }
-        Ok(())
-    }
-
-    fn harm_curves(&self, review: &Review, workers: Workers<'_>) -> Result<Vec<HarmCurve>, Error> {
-        let mut curves = Vec::new();
+    ) -> Result<Vec<HarmCurve>, Error> {
+        let (review, mut curves) = (&advice.tuning.chosen, Vec::new());
         for (&fault, &survived) in &review.survived {
             if survived.is_finite() {
                 let scenario = self.settings.worse_case(&review.setting, fault)?;
@@ -145,15 +136,16 @@ impl Question {
         Ok(curves)
     }
 
-    fn other_timeouts(
+    /// Tries shorter and longer timeouts than the chosen one.
+    pub(crate) fn other_timeouts(
         &self,
-        review: &Review,
+        advice: &Advice,
         workers: Workers<'_>,
     ) -> Result<Vec<OtherTimeout>, Error> {
         let mut steps = UnstoredSteps(workers);
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, &mut steps);
         let mut others = Vec::new();
-        for setting in self.settings.around(&review.setting, &OTHER_TIMEOUTS) {
+        for setting in self.settings.around(&advice.tuning.chosen.setting, &OTHER_TIMEOUTS) {
             // A cluster that does not work can seem fast, and safe from further harm.
             if reviewer.breakdown(&setting, Effort::ROUGH)?.is_some() {
                 continue;

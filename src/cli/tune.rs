@@ -59,6 +59,7 @@ pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Statu
             over: over
                 .map(|choice| Assignment::parse("--over", &choice))
                 .collect::<Result<_, _>>()?,
+            curves: false,
         },
         session,
     )?;

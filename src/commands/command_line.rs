@@ -23,7 +23,7 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
         Request::CompareTopologies { scenario: _, topologies, curves: _ } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])
         }
-        Request::Tune { scenario: _, detect, survive, messages, keep, over } => (
+        Request::Tune { scenario: _, detect, survive, messages, keep, over, curves: _ } => (
             "tune",
             vec![
                 option("--keep", keep),

@@ -47,14 +47,14 @@ impl Job {
             Request::CompareTopologies { scenario, topologies, curves } => {
                 Command::Topologies(TopologiesCommand::prepare(scenario, topologies, *curves)?)
             }
-            Request::Tune { scenario, detect, survive, messages, keep, over } => {
+            Request::Tune { scenario, detect, survive, messages, keep, over, curves } => {
                 let goals = Goals {
                     detection: *detect,
                     survival: *survive,
                     messages: *messages,
                     ..Goals::default()
                 };
-                Command::Tune(TuneCommand::prepare(scenario, goals, keep, over)?)
+                Command::Tune(TuneCommand::prepare(scenario, goals, keep, over, *curves)?)
             }
             _ => {
                 return Err(Error::invalid(

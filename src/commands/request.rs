@@ -114,6 +114,7 @@ pub enum Request {
     ///     messages: None,
     ///     keep: Vec::new(),
     ///     over: Vec::new(),
+    ///     curves: false,
     /// })?;
     /// assert!(!report.missed_goal);
     /// # Ok::<(), Error>(())
@@ -133,6 +134,9 @@ pub enum Request {
         /// Only these intervals or timeouts are tried.
         #[serde(default)]
         over: Vec<Assignment>,
+        /// Whether to try other timeouts for the chart of the trade-off. The answer stays the same.
+        #[serde(default)]
+        curves: bool,
     },
     /// How did one wrong opinion come about, or how was one crash detected? By default, this is
     /// about the first wrong opinion, or else the first crash.

@@ -18,6 +18,7 @@ pub(super) struct TuneCommand {
     /// The scenario in the conditions in which it is judged.
     input: ScenarioInput,
     question: Question,
+    with_curves: bool,
 }
 
 impl TuneCommand {
@@ -26,6 +27,7 @@ impl TuneCommand {
         goals: Goals,
         keep: &[String],
         over: &[Assignment],
+        with_curves: bool,
     ) -> Result<TuneCommand, Error> {
         let mut judged = with_own_packet_loss(input)?;
         let scenario = judged.read()?;
@@ -40,7 +42,7 @@ impl TuneCommand {
         let judged = judged.with_full_paths(&document);
         let question =
             Question::new(document, judged.input_files(), &judged.set, goals, keep, over)?;
-        Ok(TuneCommand { input: judged, question })
+        Ok(TuneCommand { input: judged, question, with_curves })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -54,11 +56,16 @@ impl TuneCommand {
         let mut advice = self.question.answer(&mut steps, runs, |count| self.command_for(count))?;
 
         // The charts take longer than the review, so only a report that shows them gets them.
-        if workspace.detail == Detail::Sections {
+        let has_all_charts = workspace.detail == Detail::Sections;
+        if (has_all_charts || self.with_curves) && advice.tuning.chosen.breakdown.is_none() {
             let threads = workspace.session.threads_for_trials(self.question.scenario())?;
             let workers = Workers { control: &workspace.control, threads };
-            let charts = self.question.add_charts(&mut advice, workers);
-            workspace.check_interrupted().and(charts)?;
+            let others = self.question.other_timeouts(&advice, workers);
+            advice.other_timeouts = workspace.check_interrupted().and(others)?;
+            if has_all_charts {
+                let curves = self.question.harm_curves(&advice, workers);
+                advice.curves = workspace.check_interrupted().and(curves)?;
+            }
         }
 
         let report = advice.report();

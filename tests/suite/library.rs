@@ -83,7 +83,7 @@ fn the_example_prints_the_same_bytes_as_hbsim_tune() {
         example.exists(),
         "cargo test builds the examples only without a filter; use cargo build --examples"
     );
-    let command = hbsim(&["tune", "kafka-consumer", "--detect", "< 90s", "--survive", "pause 30s"]);
+    let command = hbsim(&["tune", "kafka-consumer", "--detect", "< 90s", "--survive", "pause 60s"]);
     assert!(command.stdout.starts_with("Use "), "{}", command.stdout);
     assert_eq!(run(&mut Command::new(example)).stdout, command.stdout);
 }

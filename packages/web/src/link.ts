@@ -9,10 +9,10 @@ export type Screen = (typeof SCREENS)[number];
 /** The keys of a link with one value. It is empty where the link has none. */
 const KEYS = [
   ...["figure", "answer", "at", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
-  ...["detect", "false-positives", "per", "survive", "fault", "embed", "engine"],
+  ...["detect", "survive", "fault", "embed", "engine"],
 ] as const;
 const INTEGERS: Key[] = ["nodes", "seed", "engine"];
-const DECIMALS: Key[] = ["t", "detect", "false-positives", "survive"];
+const DECIMALS: Key[] = ["t", "detect", "survive"];
 const MAX_TEXT_BYTES = 1_000_000;
 
 type Key = (typeof KEYS)[number];

@@ -11,7 +11,7 @@ const COMMANDS = {
   sweep: "sweep interval-timeout --replications 2",
   compare: "compare same-heartbeats --nodes 60 --replications 2",
   topologies: "compare gossip --topologies --nodes 30 --replications 4",
-  tune: "tune kafka-consumer --detect '< 40s' --false-positives '< 1/month'",
+  tune: "tune kafka-consumer --detect '< 40s' --survive 20s",
 };
 
 /** The parts of the data of charts that are counted. */

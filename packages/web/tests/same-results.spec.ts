@@ -41,16 +41,16 @@ test("the command of a changed replay gives its digest", async ({ page }) => {
 
 for (const [system, goals, options] of [
   ["kafka-consumer", "", ""],
-  ["kafka-consumer", "detect=40&false-positives=1&per=quarter", "--detect 40s --false-positives 1/quarter"],
-  ["kafka-consumer", "detect=2&false-positives=1&per=year", "--detect 2s --false-positives 1/year"],
-  ["kubernetes-node", "detect=40&false-positives=1", "--detect 40s --false-positives 1/month"],
+  ["kafka-consumer", "detect=40&survive=20", "--detect 40s --survive 20s"],
+  ["kafka-consumer", "detect=2&survive=20", "--detect 2s --survive 20s"],
+  ["kubernetes-node", "detect=40", "--detect 40s"],
   ["kubernetes-liveness", "survive=60", "--survive 60s"],
   ["consul-check", "survive=20&fault=stall&nodes=5", "--survive stall=20s --nodes 5"],
   ["haproxy", "detect=5&nodes=10", "--detect 5s --nodes 10"],
   ["etcd-raft", "survive=3&in=rack", "--survive 3s --in rack"],
-  ["zookeeper-session", "false-positives=1&in=busy", "--false-positives 1/month --in busy"],
+  ["zookeeper-session", "survive=40&in=busy", "--survive 40s --in busy"],
   ["patroni", "detect=20", "--detect 20s"],
-  ["bfd", "false-positives=10&per=day", "--false-positives 10/day"],
+  ["bfd", "in=wan", "--in wan"],
 ]) {
   test(`Tune says the same as hbsim tune ${system} ${options}`, async ({ page }) => {
     const native = JSON.parse(shell(`hbsim tune ${system} ${options} --format json`));

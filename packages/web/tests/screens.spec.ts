@@ -5,7 +5,7 @@ import { expectAccessibleAndNarrow, FIGURES, open, screenshot, show, test, VIEWS
 
 /** Each screen with its link, and the last thing that must be on the first screen. */
 const SCREENS = [
-  ["tune", "#/tune?detect=40&false-positives=1&per=quarter", ".answer"],
+  ["tune", "#/tune?detect=40&survive=20", ".answer"],
   ["explore", "#/explore", ".lanes"],
   ["explore-exercise", "#/explore?scenario=6-split-brain", ".answer"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row"],

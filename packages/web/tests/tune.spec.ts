@@ -9,7 +9,9 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune?in=zone");
   await expect(answer(page)).toContainText("A failed node is detected within 45 s");
-  await expect(page.locator(".chart")).toContainText("other values of session.timeout.ms");
+  await expect(page.locator(".chart")).toContainText("session.timeout.ms=90s");
+  await expect(page.locator(".chart")).toContainText("cut off (outage)");
+  await expect(page.getByRole("row", { name: /^false positives/ })).toContainText("0 (at most 310/day)");
   await page.getByLabel("Detect a crash within").fill("40");
   await expect(answer(page)).toContainText("Use session.timeout.ms=32000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
@@ -18,21 +20,19 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await expect(score(page)).toContainText(/Detection after (29|3[0-2])/);
 });
 
-for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
-  test(`impossible goals offer no configuration, but ${nearest.source} does`, async ({ page }) => {
-    await open(page, "#/tune?detect=10&false-positives=1");
-    await expect(answer(page)).toContainText("No setting");
-    await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
-    const button = page.getByRole("button", { name: nearest });
-    const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
-    await expect(page.getByText("Option: accept")).toContainText(new RegExp(`(of|up to) ${offer}[ /]`));
-    await button.click();
-    await expect(answer(page)).toContainText("meets both goals");
-  });
-}
+test("impossible goals offer no configuration, but the nearest goal does", async ({ page }) => {
+  await open(page, "#/tune?detect=10&survive=30&fault=pause");
+  await expect(answer(page)).toContainText("No setting");
+  await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
+  const button = page.getByRole("button", { name: /^Accept detection/ });
+  const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
+  await expect(page.getByText("Option: accept")).toContainText(new RegExp(`time of ${offer}\\s`));
+  await button.click();
+  await expect(answer(page)).toContainText("meets both goals");
+});
 
 test("a search can be cancelled, and the next one works", async ({ page }) => {
-  await open(page, "#/tune?scenario=memberlist-lan&detect=5&false-positives=1");
+  await open(page, "#/tune?scenario=memberlist-lan&detect=5&survive=20");
   await page.getByRole("button", { name: "Cancel" }).click();
   await expect(page.getByText("Cancelled.")).toBeVisible();
   await page.getByLabel("System").selectOption("bfd");

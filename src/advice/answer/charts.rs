@@ -60,7 +60,7 @@ impl Advice {
 
         let statistic = self.tuning.goals.detection_or_default().label();
         Some(Chart {
-            title: "The trade-off; the other timeouts are estimates from few trials".to_owned(),
+            title: "The trade-off; the other timeouts had only a few trials".to_owned(),
             summary: "The longest harmless pause and outage, against the detection time."
                 .to_owned(),
             drawing: Drawing::Curves {

@@ -53,7 +53,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/save.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "yWT9G+XmWu2GQiu7icPcmwJFh/XMf59T0uWza9jugqI=",
+        checksum: "mqc/nk9EeLTXxh7TA7BhcvSMAKjFthKiJfx3AMwHLwg=",
         licence: "",
     },
 ];

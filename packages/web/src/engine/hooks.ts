@@ -92,24 +92,3 @@ export function useBuiltIn(name: string): Asked<ScenarioInput> {
 export function useMeasured(logs: Logs | null): Asked<Conditions> {
   return useCall(quick, logs && { measure: logs });
 }
-
-/** The answers to several requests, as they arrive. That of a request that fails is `null`. */
-export function useAnswers<Data>(engine: Engine, requests: Request[]): (Answer<Data> | null | undefined)[] {
-  const key = JSON.stringify(requests);
-  const [known, setKnown] = useState<{ key: string; answers: (Answer<Data> | null)[] }>({ key, answers: [] });
-  useEffect(() => {
-    const wanted = new AbortController();
-    const timer = setTimeout(async () => {
-      const answers: (Answer<Data> | null)[] = [];
-      for (const answer of JSON.parse(key) as Request[]) {
-        answers.push(await engine.send<Answer<Data>>({ answer }, wanted.signal).catch(() => null));
-        if (!wanted.signal.aborted) setKnown({ key, answers: [...answers] });
-      }
-    }, SETTLE_MS);
-    return () => {
-      clearTimeout(timer);
-      wanted.abort();
-    };
-  }, [engine, key]);
-  return requests.map((_, index) => (known.key === key ? known.answers[index] : undefined));
-}

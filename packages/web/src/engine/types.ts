@@ -25,7 +25,6 @@ export interface ScenarioInput {
 
 export interface Goals {
   detect?: string;
-  false_positives?: string;
   survive?: string;
 }
 
@@ -35,7 +34,7 @@ export type Request =
   | { replay: { scenario: ScenarioInput; window?: number[] } }
   | { run: { scenario: ScenarioInput } }
   | { sweep: { scenario: ScenarioInput; axes?: Assignment[] } }
-  | { tune: { scenario: ScenarioInput } & Goals }
+  | { tune: { scenario: ScenarioInput; curves?: boolean } & Goals }
   | { why: { scenario: ScenarioInput; wrong_opinion: number } };
 
 export interface Logs {
@@ -76,6 +75,7 @@ export interface Report {
   answer: string;
   setup: string;
   overview: Block[];
+  details: { blocks: Block[] }[];
   footer: string[];
   command: string;
   warnings: string[];
@@ -122,7 +122,7 @@ export interface Description {
   swept: string[];
   faults: number;
   time_s: number;
-  plain_time_s: number;
+  first_cell_time_s: number;
   numbers: Record<string, number>;
   parameters: Parameter[];
 }
@@ -210,29 +210,15 @@ export interface Recording extends Period {
   wrong_opinions: WrongOpinion[];
 }
 
-export interface Bounds {
-  unit: string;
-  value: number | null;
-  low: number | null;
-  high: number | null;
-  offer: number | null;
-}
-
 export interface Setting {
   set: string[];
-  detection: Bounds;
-  /** It is missing unless conditions, logs or a goal ask for it. */
-  false_positives: Bounds | null;
+  /** `offer` is a round goal that the detection time meets. */
+  detection: { offer: number | null };
   misses: string[];
-  /** Why the cluster does not work with it, such as a restart loop. */
-  problem: string | null;
 }
 
 export interface Tuning {
-  current: Setting;
   recommendation: Setting | null;
   best: Setting | null;
-  faster: Setting | null;
   slower: Setting | null;
-  estimated_fault_rates: boolean;
 }

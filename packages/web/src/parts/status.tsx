@@ -60,7 +60,7 @@ export function Result<T>({ asked, children }: { asked: Asked<T>; children: (res
 }
 
 /** Whether what is described may be simulated, and else the question for the visitor. */
-export function usePermission(described: Asked<Answer<Description>>, time: "time_s" | "plain_time_s" = "time_s") {
+export function usePermission(described: Asked<Answer<Description>>, time: "time_s" | "first_cell_time_s" = "time_s") {
   const [allowedSeconds, setAllowedSeconds] = useState(MAX_UNASKED_SECONDS);
   const seconds = (described.fresh?.data[time] ?? 0) * SLOWDOWN;
   const question = seconds > allowedSeconds && (

@@ -11,10 +11,8 @@ export function titleOf({ about }: Pick<BuiltIn, "about">): string {
 }
 
 function goalsOf(link: Link): Goals {
-  const rate = link["false-positives"];
   return {
     detect: link.detect ? `< ${link.detect}s` : undefined,
-    false_positives: rate ? `< ${rate}/${link.per || "month"}` : undefined,
     survive: link.survive ? `${link.fault} ${link.survive}s`.trim() : undefined,
   };
 }

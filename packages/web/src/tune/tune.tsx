@@ -14,7 +14,7 @@ import { Failures, Result, usePermission } from "../parts/status";
 import { LogFields } from "./logs";
 import { markdown } from "./markdown";
 import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
-import { TradeOff, useOtherTimeouts } from "./trade-off";
+import { TradeOff } from "./trade-off";
 
 const NETWORKS = {
   "": "usual",
@@ -31,7 +31,6 @@ const FAULTS = {
   outage: "a network outage",
   start: "a slow start",
 };
-const PERIODS = ["day", "week", "month", "quarter", "year"];
 
 /** The logs are in no link, so they wait here while another screen is open. */
 let keptLogs: Logs = { ping: [], gc: [] };
@@ -53,10 +52,6 @@ export function Tune({ link, change }: LinkProps) {
   const request = builtIn.fresh && conditions !== undefined ? tuneRequest(builtIn.fresh, link, conditions) : undefined;
   const isKnown = request && isPrepared({ answer: request });
   const tuned = useAnswer<Tuning>(slow, isAllowed || isKnown ? request : undefined);
-  // If the answer is sure to have a rate, its chart need not wait for it.
-  const hasRate = link["false-positives"] || conditions || tuned.fresh?.data.current.false_positives;
-  const isWanted = hasRate && isAllowed && !tuned.isCancelled && !tuned.failure;
-  const others = useOtherTimeouts(isWanted ? request?.tune.scenario : undefined, described.fresh?.data, link);
   const timeout = defaults.fresh?.data.parameters.find(({ role }) => role === "timeout")?.name;
   const title = defaults.fresh && [titleOf(defaults.fresh.data), timeout].filter(Boolean).join(": ");
   useTitle(title);
@@ -76,9 +71,9 @@ export function Tune({ link, change }: LinkProps) {
           {({ report, data }) => (
             <>
               <Headline report={report} />
-              <NearestGoals change={change} tuning={data} />
+              <NearestGoal change={change} tuning={data} />
               <Blocks blocks={report.overview} />
-              <TradeOff tuning={data} {...{ others, link }} />
+              {request && tuned.fresh && isAllowed && <TradeOff scenario={request.tune.scenario} tuning={data} />}
               <div class="row">
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
@@ -124,8 +119,8 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
   const titles = (systems ?? [{ name: system, about: system }])
     .map((one) => ({ name: one.name, title: titleOf(one) }))
     .sort((one, other) => one.title.localeCompare(other.title, "en"));
-  const bound = (key: "detect" | "false-positives" | "survive" | "fault" | "nodes" | "in" | "per", otherwise = "") => ({
-    value: link[key] || otherwise,
+  const bound = (key: "detect" | "survive" | "fault" | "nodes" | "in") => ({
+    value: link[key],
     onInput: ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }) =>
       currentTarget.validity.valid && change({ [key]: currentTarget.value }),
   });
@@ -157,14 +152,6 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
       <Field label="Detect a crash within">
         <input {...goal} {...bound("detect")} /> s
       </Field>
-      <Field label="False positives below">
-        <input {...goal} {...bound("false-positives")} />{" "}
-        <select aria-label="Period" {...bound("per", "month")}>
-          {PERIODS.map((period) => (
-            <option value={period}>/ {period}</option>
-          ))}
-        </select>
-      </Field>
       <Field label="Survive a fault of">
         <input {...goal} {...bound("survive")} /> s{" "}
         <select aria-label="Kind of fault" {...bound("fault")}>
@@ -192,22 +179,16 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
   );
 }
 
-/** If no setting meets the goals: buttons for the nearest goals that one does meet. */
-function NearestGoals({ tuning: { best, faster, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
+/** If no setting meets the goals: a button for the nearest detection time with which one does. */
+function NearestGoal({ tuning: { best, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
   const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.offer;
-  const rate = [faster, best].find((one) => one?.misses.join() === "false_positives")?.false_positives;
-  const options: [string, Partial<Link>][] = [];
-  if (detect) options.push([`Accept detection within ${formatDuration(detect, 3)}`, { detect: String(detect) }]);
-  if (rate?.offer)
-    options.push([`Accept ${rate.offer} false positives ${rate.unit}`, { "false-positives": String(rate.offer) }]);
+  if (!detect) return null;
   return (
     <div class="row">
-      {options.length > 0 && <span>The nearest goals:</span>}
-      {options.map(([label, changes]) => (
-        <button type="button" onClick={() => change(changes)}>
-          {label}
-        </button>
-      ))}
+      <span>The nearest goal:</span>
+      <button type="button" onClick={() => change({ detect: String(detect) })}>
+        Accept detection within {formatDuration(detect, 3)}
+      </button>
     </div>
   );
 }

@@ -3,8 +3,7 @@
 /** With more points, error bars would hide them. */
 const MAX_ERROR_BARS = 60;
 
-/** `goal` is an optional box from the origin to its `x` and `y`. */
-function drawPoints({x, y, points, goal}, width, panel) {
+function drawPoints({x, y, points}, width, panel) {
   const all = points.flatMap((point) => {
     // A logarithmic axis has no zero. Draw the upper limit instead, if it is known.
     const shownY = y.logarithmic && !(point.y > 0) && point.y_range ? point.y_range[1] : point.y;
@@ -18,8 +17,6 @@ function drawPoints({x, y, points, goal}, width, panel) {
   const withErrorBars = rows.length > MAX_ERROR_BARS ? [] : rows;
   const xValues = all.flatMap((row) => [row.x, ...(row.x_range ?? [])]);
   const yValues = all.flatMap((row) => [row.y, ...(row.isBound ? [] : (row.y_range ?? []))]);
-  if (goal?.x) xValues.push(goal.x);
-  if (goal?.y) yValues.push(goal.y);
   const height = heightFor(width, 360);
   const fromZero = (axis, values) =>
     !axis.logarithmic && d3.min(values) >= 0 && d3.min(values) < 0.4 * d3.max(values) ? {from: 0} : {};
@@ -54,20 +51,10 @@ function drawPoints({x, y, points, goal}, width, panel) {
   return {
     above: y.label,
     below: x.label,
-    legend: pointsLegend(all, groups, goal),
+    legend: pointsLegend(all, groups),
     chart: createPlot({width, height, x: xScale.plot, y: yScale.plot}, [
       ...axisY(yScale),
       ...axisX(xScale),
-      goal &&
-        Plot.rect([goal], {
-          x1: xScale.domain[0],
-          x2: goal.x ?? xScale.domain[1],
-          y1: yScale.domain[0],
-          y2: goal.y ?? yScale.domain[1],
-          fill: "var(--colour-2)",
-          fillOpacity: 0.12,
-          stroke: "var(--colour-2)",
-        }),
       errorBars(
         withErrorBars.filter((row) => row.x_range),
         xScale,
@@ -127,11 +114,10 @@ function errorBars(rows, xScale, yScale, colourOf, isHorizontal) {
   });
 }
 
-function pointsLegend(rows, groups, goal) {
+function pointsLegend(rows, groups) {
   const entry = (fill, number) => [sample(14, symbolSample(symbol(number), fill)), groups[number] || "other"];
   const entries = groups.length > 1 || groups[0] ? groupColours(groups).map(entry) : [];
   if (rows.some((row) => row.has_problem)) entries.push(problemEntry());
   if (rows.some((row) => row.isBound)) entries.push(upperLimitEntry());
-  if (goal) entries.push([areaSample("none", {stroke: "var(--colour-2)"}), "your goals"]);
   return legend(entries);
 }
