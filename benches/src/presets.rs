@@ -1,5 +1,4 @@
-//! Presets: the processor time for the yearly rate of false positives and for `hbsim tune`, for
-//! every real system.
+//! Presets: the processor time of `hbsim tune` for every real system.
 
 use std::path::Path;
 use std::process::Command;
@@ -22,22 +21,14 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
         .iter()
         .filter_map(|row| row["scenario"].as_str());
     println!("## Presets in `zone`: seconds of processor time\n");
-    println!(
-        "| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer | \
-         `tune --survive` |"
-    );
-    println!("|---|---|---:|---:|---:|---|---:|");
-    let mut times = [const { Vec::new() }; 4];
+    println!("| preset | review | `--detect` | its answer | `--survive` |");
+    println!("|---|---:|---:|---|---:|");
+    let mut times = [const { Vec::new() }; 3];
     for name in names.step_by(if effort.quick { QUICK_STEP } else { 1 }) {
-        let (run_s, rows) =
-            ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1 --quiet"))?;
-        let per_year =
-            |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
-        let [low, rate, high] = ["_low", "", "_high"].map(per_year);
         let (review_s, review) = ask(&hbsim, &format!("tune {name} --threads 1 --quiet"))?;
-        // These goals leave some room, and most presets need other settings for them.
-        let limit = 2.0 * number(&review["current"]["detection"]["value"]);
-        let goals = format!("--detect {limit:.1}s --false-positives 1/month");
+        // Most presets need other settings for these goals.
+        let limit = 0.7 * number(&review["current"]["detection"]["value"]);
+        let goals = format!("--detect {limit:.3}s");
         let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1 --quiet"))?;
         let length = 2.0 * number(&review["current"]["survives_outage_s"]).max(1.0);
         let (survive_s, _) =
@@ -47,24 +38,16 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
             (_, Value::Null) => "no setting",
             _ => "change",
         };
-        let rate = if high < 1.0 {
-            "below 1".to_owned()
-        } else {
-            format!("{rate:.1} ({low:.1} to {high:.1})")
-        };
-        println!(
-            "| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} | \
-             {survive_s:.1} |"
-        );
+        println!("| {name} | {review_s:.1} | {search_s:.1} | {answer} | {survive_s:.1} |");
         times
             .iter_mut()
-            .zip([run_s, review_s, search_s, survive_s])
+            .zip([review_s, search_s, survive_s])
             .for_each(|(times, time)| times.push(time));
     }
-    let [run, review, search, survive] = times.clone().map(median);
-    println!("| median | | {run:.1} | {review:.1} | {search:.1} | | {survive:.1} |");
-    let [run, review, search, survive] = times.map(|times| times.into_iter().fold(0.0, f64::max));
-    println!("| slowest | | {run:.1} | {review:.1} | {search:.1} | | {survive:.1} |");
+    let [review, search, survive] = times.clone().map(median);
+    println!("| median | {review:.1} | {search:.1} | | {survive:.1} |");
+    let [review, search, survive] = times.map(|times| times.into_iter().fold(0.0, f64::max));
+    println!("| slowest | {review:.1} | {search:.1} | | {survive:.1} |");
     Ok(())
 }
 

@@ -53,9 +53,9 @@ PING_LOG = GC_LOG.with_name("ping.log")
         ),
         (
             lambda: hbsim.tune(
-                "kafka-consumer", detect="90s", false_positives="1/month", survive=timedelta(seconds=9), out="out"
+                "kafka-consumer", detect="90s", survive=timedelta(seconds=9), out="out"
             ),
-            "tune kafka-consumer --detect 90s --false-positives 1/month --survive 9s",
+            "tune kafka-consumer --detect 90s --survive 9s",
         ),
         (
             lambda: hbsim.tune("kafka-consumer", nodes=2, survive="stall 7m", out="out"),

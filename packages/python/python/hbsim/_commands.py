@@ -106,7 +106,6 @@ def tune(
     changes: Changes | None = None,
     *,
     detect: str | timedelta | None = None,
-    false_positives: str | None = None,
     survive: str | timedelta | None = None,
     messages: str | None = None,
     keep: str | Iterable[str] | None = None,
@@ -115,7 +114,7 @@ def tune(
 ) -> Results:
     """Reviews the interval and the timeout, and recommends others if they miss a goal.
 
-    hbsim.tune("kafka-consumer", detect="< 90s", false_positives="< 1/month")
+    hbsim.tune("kafka-consumer", detect="< 90s", survive="pause 30s")
 
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
     is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
@@ -123,10 +122,13 @@ def tune(
     `survive` is a duration, or names the fault: "stall 7m" of the application, "pause 30s" of the whole process,
     "outage 10s" of the network, or "start 45s". Cells that were not simulated are empty.
 
+    The chosen setting also has the `false_positives` of one plain run, which measured `simulated_s` seconds. To count
+    rare ones, use `sweep` with a long duration.
+
     `keep` names settings that must not change. `over` limits the search: {"topology.interval": "1s..5s"}.
     """
     arguments = command("tune", [scenario], changes, options, Options)
-    arguments += option("--detect", detect) + option("--false-positives", false_positives)
+    arguments += option("--detect", detect)
     arguments += option("--survive", survive) + option("--messages", messages)
     arguments += option("--keep", keep) + assignments("--over", over)
     return simulate(arguments, options, main_table="settings")
