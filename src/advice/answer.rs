@@ -329,12 +329,12 @@ impl Advice {
     /// What it would take to meet the goals.
     fn options(&self) -> Vec<String> {
         let Tuning { goals, meets_goals, faster, slower, excluded, .. } = &self.tuning;
+        let mut others = Vec::from_iter([faster, slower, excluded].into_iter().flatten());
+        others.retain(|one| !meets_goals && one.breakdown.is_none());
+        others.dedup_by_key(|one| &one.setting.assignments);
+
         let mut options = Vec::new();
-        for other in [faster, slower, excluded]
-            .into_iter()
-            .flatten()
-            .filter(|one| !meets_goals && one.breakdown.is_none())
-        {
+        for other in others {
             let price = Vec::from_iter(other.misses(goals).into_iter().map(|kind| match kind {
                 GoalKind::Detection => {
                     format!("a detection time of {}", short_duration(offer(other)))

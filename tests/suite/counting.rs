@@ -207,8 +207,8 @@ fn tune_keeps_the_packet_loss_of_the_file() {
 fn a_count_of_zero_has_its_upper_limit() {
     let scenario = format!("cluster.nodes = 4\nduration = '61m'\nwarmup = '1m'\n{MONITOR}");
     for (options, row) in [
-        ("", "false positives 0 in 60 min (at most 72/day)"),
-        (" --replications 4", "false positives 0 in 4 h (at most 18/day)"),
+        ("", "false positives in 60 min 0 (at most 72/day)"),
+        (" --replications 4", "false positives in 4 h 0 (at most 18/day)"),
     ] {
         let text = text(&scenario, &format!("tune -{options}"));
         assert!(text.contains(row), "{text}");

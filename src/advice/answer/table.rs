@@ -48,7 +48,8 @@ impl Advice {
             let limit = goals.messages.map(|goal| goal.to_string());
             rows.push(row("messages".to_owned(), GoalKind::Messages, limit));
         }
-        rows.push(["false positives", &count_text(self.count), "", ""].map(str::to_owned));
+        let label = format!("false positives in {}", short_duration(self.count.simulated_s));
+        rows.push([label, count_text(self.count), String::new(), String::new()]);
 
         let (heading, columns) = match (self.is_changed(), meets_goals) {
             (false, _) => ("your settings", if goals.count() == 0 { 2 } else { 3 }),
@@ -180,13 +181,11 @@ pub(super) fn row_name(fault: NodeFault) -> &'static str {
 
 /// A count of zero only means something together with its upper limit.
 fn count_text(Count { false_positives, simulated_s, .. }: Count) -> String {
-    let text =
-        format!("{} in {}", format_number(false_positives.value), short_duration(simulated_s));
     if false_positives.value > 0.0 {
-        return text;
+        return format_number(false_positives.value);
     }
     let per_day = round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
-    format!("{text} (at most {}/day)", format_number(per_day))
+    format!("0 (at most {}/day)", format_number(per_day))
 }
 
 fn length_text(seconds: f64) -> String {

@@ -10,7 +10,7 @@ use crate::program::hbsim_with_input;
 use crate::slice::{is_exhaustive, slice};
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&[&str]; 2] = [&["--detect", "12s"], &["--survive", "6s"]];
+const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--messages", "1000/s"]];
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
@@ -208,6 +208,7 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
         let number = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
         let is_met = match goal {
             ["--detect", "12s"] => number(&review["detection"]["high"]) < 12.0,
+            ["--messages", _] => number(&review["messages_per_s"]) < 900.0,
             _ => [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0),
         };
         assert!(!is_met || review["warnings"] != json!([]), "{goal:?} is met by {review}");
