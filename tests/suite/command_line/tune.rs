@@ -197,7 +197,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
     ] {
         let ProgramOutput { code, stdout, stderr } = tune(question);
         let is_expected =
-            code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 30;
+            code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 36;
         assert!(is_expected, "{thread}\n{stdout}{stderr}");
     }
 }

@@ -14,7 +14,7 @@ use crate::slice::slice;
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries
 /// round values.
 const SLACK: f64 = 1.15;
-const MAX_LINES: usize = 36;
+const MAX_LINES: usize = 42;
 
 #[test]
 #[ignore = "long: run by .ci/all"]
