@@ -133,9 +133,13 @@ def choosing_a_timeout(lesson: SimpleNamespace) -> None:
     expect(7 * 24 * 3600, about=604_800)
     expect(9.9 / 7, about=1.41, within=0.01)
 
-    expect(lesson.chosen.interval_s, about=1)
-    expect(lesson.chosen.timeout_s, about=7.5)
-    expect(1.4 / lesson.chosen.interval_s, about=1.4)
+    counts = lesson.counts.set_index("interval_s")
+    counts["at_least"] = counts.false_positives_per_node_day_low * lesson.NODE_DAYS_PER_WEEK
+    expect(counts.false_positives[1.4], about=0, within=0)
+    expect(counts.at_most[1.4], about=2.1, within=0.01)
+    for interval in (1.9, 2.4):
+        expect(counts.formula[interval], between=(counts.at_least[interval], counts.at_most[interval]))
+        assert counts.at_least[interval] > 1
 
     expect(lesson.calculated, between=(lesson.low, lesson.high))
 
