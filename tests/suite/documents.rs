@@ -63,11 +63,12 @@ const NOT_RUN: [(&str, &str); 16] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 7] = [
+const LONG: [&str; 8] = [
     "hbsim compare cluster.toml",
     "hbsim compare which-topology",
     "hbsim compare systems",
     "hbsim run kubernetes-node --set node-monitor",
+    "hbsim sweep kafka-consumer --nodes",
     "hbsim tune etcd-lease",
     "hbsim tune kafka-consumer --nodes",
     "hbsim tune kubernetes-node",
