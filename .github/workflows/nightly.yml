@@ -1,3 +1,4 @@
+# Tries what .ci/all leaves out: all seeds, the fuzzers and the benchmarks. A failure here blocks nothing.
 name: nightly
 
 on:
@@ -11,16 +12,26 @@ permissions:
 jobs:
   checks:
     runs-on: ubuntu-latest
+    # Each job has this limit for itself.
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments:
+          - ""
+          - --exhaustive advice
+          - --exhaustive generated
+          - --exhaustive measurements fuzz advisories
+          - --exhaustive benchmarks
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update && sudo apt-get install --yes parallel
       # One test mounts a small disk in a namespace of its own.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/all --exhaustive
+      - run: .ci/all ${{ matrix.arguments }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs
+          name: logs-${{ strategy.job-index }}
           path: target/checks

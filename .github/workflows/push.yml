@@ -29,7 +29,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/lint
-      - run: .ci/lint advisories
 
   python:
     runs-on: ubuntu-latest

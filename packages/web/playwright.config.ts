@@ -7,7 +7,10 @@ const LONGEST_WAIT_MS = 300_000;
 
 export default defineConfig({
   testDir: "tests",
-  testMatch: "*.spec.ts",
+  projects: [
+    { name: "playground", testMatch: "*.spec.ts", testIgnore: "site.spec.ts" },
+    { name: "documents", testMatch: "site.spec.ts" },
+  ],
   outputDir: "../../target/web/failures",
   reporter: "list",
   // The page has two threads of its own.

@@ -1,5 +1,5 @@
-//! Some long tests have cases for hours. They run a slice of them, which `HBSIM_SLICE` chooses: a
-//! number, or `all`. `.ci/all` takes the number from the commit, so that each commit tries others.
+//! Some long tests have cases for hours. They run a fixed slice of them, so that the same files always
+//! give the same result. `HBSIM_SLICE` chooses another slice by its number, or `all` cases.
 //!
 //! A slice finds gross errors. It is too small to judge a share such as 5 %.
 
@@ -33,7 +33,7 @@ fn choose<T>(number: u64, size: usize, cases: impl IntoIterator<Item = T>) -> Ve
 }
 
 #[test]
-fn the_slices_of_many_commits_cover_all_cases() {
+fn many_slices_cover_all_cases() {
     let mut chosen: Vec<u32> = (0..100).flat_map(|number| choose(number, 5, 0..40)).collect();
     assert_eq!(chosen.len(), 500);
     chosen.sort_unstable();

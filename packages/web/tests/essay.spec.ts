@@ -1,8 +1,7 @@
 // The essay and its figures in a browser. claims.test.ts checks what they say.
 
-import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
-import { FIGURES, figure, open, PROJECT, shell, show, slide, test } from "./support";
+import { FIGURES, figure, open, shell, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
 
@@ -251,15 +250,4 @@ test("a presenter shows the answer first, and then the next question", async ({ 
   await expect(page.locator(".detection")).toBeVisible();
   await page.keyboard.press("PageDown");
   await expect(figure(page, "interval").locator(".asking")).toBeVisible();
-});
-
-test("each link of the lecture shows a result", async ({ page }) => {
-  const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
-  expect(links.length).toBeGreaterThan(10);
-  for (const link of links) {
-    await page.goto("about:blank");
-    await open(page, link);
-    await expect(page.locator(".slide .fresh, .score.fresh, .fresh .answer").first(), link).toBeVisible();
-    await expect(page.getByRole("alert"), link).toHaveCount(0);
-  }
 });

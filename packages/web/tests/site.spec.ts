@@ -1,10 +1,10 @@
-// The playground and the documents lead to each other.
+// The playground and the documents lead to each other. Only the tests in this file may read a document.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect, test } from "@playwright/test";
-import { PROJECT } from "./support";
+import { expect } from "@playwright/test";
+import { open, PROJECT, test } from "./support";
 
 const SITE = join(PROJECT, "packages/web/dist/site");
 
@@ -39,4 +39,15 @@ test("each document is in the book", () => {
   const summary = readFileSync(join(PROJECT, "packages/web/book/SUMMARY.md"), "utf8");
   const documents = readdirSync(join(PROJECT, "docs"), { recursive: true, encoding: "utf8" });
   expect(documents.filter((file) => file.endsWith(".md") && !summary.includes(`(docs/${file})`))).toEqual([]);
+});
+
+test("each link of the lecture shows a result", async ({ page }) => {
+  const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
+  expect(links.length).toBeGreaterThan(10);
+  for (const link of links) {
+    await page.goto("about:blank");
+    await open(page, link);
+    await expect(page.locator(".slide .fresh, .score.fresh, .fresh .answer").first(), link).toBeVisible();
+    await expect(page.getByRole("alert"), link).toHaveCount(0);
+  }
 });
