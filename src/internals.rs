@@ -12,7 +12,7 @@ pub use crate::answers::formats::{Block, ReportTable, Section};
 pub use crate::base::config::{Document, FileLoader};
 pub use crate::base::statistics::Bounds;
 pub use crate::base::statistics::special::clopper_pearson;
-pub use crate::base::units::numbers::{round_to_two_digits, short_number};
+pub use crate::base::units::numbers::short_number;
 pub use crate::base::units::range::MinMax;
 #[cfg(feature = "cli")]
 pub use crate::cli::storage::StoredResults;

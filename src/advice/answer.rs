@@ -12,7 +12,7 @@ use super::recommendation::Tuning;
 use super::review::{Breakdown, Review};
 use super::trials::Effort;
 use crate::analysis::settings::Setting;
-use crate::answers::formats::{Block, Report, Section};
+use crate::answers::formats::{Block, Remark, Report, Section};
 use crate::answers::rare_faults::RareFault;
 use crate::answers::setup::{evidence_text, list_text};
 use crate::base::units::numbers::{counted, format_seconds, percent, round_with, short_duration};
@@ -87,6 +87,7 @@ impl Advice {
             warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
                 .filter(|notes| notes.len() > 1)
                 .unwrap_or_default(),
+            remarks: vec![Remark::for_data(self.about_count())],
             missed_goal: !meets_goals,
             data: self.data_table(),
             ..Report::default()
@@ -246,8 +247,8 @@ impl Advice {
         if !goals.logged.is_empty() {
             let faults = Vec::from_iter(goals.logged.iter().copied().map(fault_text));
             warnings.push(format!(
-                "The logs have {}, so surviving that is a goal, too. Faults that meet can still \
-                 cause false positives.",
+                "The logs have {}, so surviving that is a goal, too. Two faults in quick \
+                 succession can still cause a false positive.",
                 list_text(&faults)
             ));
         }
@@ -297,7 +298,7 @@ impl Advice {
         let Count { false_positives, runs, simulated_s } = self.count;
         (false_positives.value > 0.0).then(|| {
             format!(
-                "With {} settings, {} had {} in {}.",
+                "Warning: with {} settings, {} had {} in {}.",
                 if self.is_changed() { "the changed" } else { "these" },
                 if runs == 1 { "a plain run" } else { "plain runs" },
                 counted(false_positives.value, "false positive"),
@@ -375,17 +376,22 @@ impl Advice {
                     .survival
                     .is_none_or(|goal| goal.fault != Some(NodeFault::Stall))
         }));
+        limits.push(self.about_count());
+        limits
+    }
 
-        if self.scenario.topology_properties().follows_sample {
-            let sample = "False positives are counted in a sample of the nodes, and scaled up.";
-            limits.push(sample.to_owned());
-        }
+    /// What the count of false positives rests on.
+    fn about_count(&self) -> String {
         let rare = RareFault::all_in(&self.scenario, self.count.runs);
+        let mut text = "False positives are those of the whole cluster".to_owned();
+        if self.scenario.topology_properties().follows_sample {
+            text += ", counted in a sample of the nodes and scaled up";
+        }
         if !rare.is_empty() {
             let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
-            limits.push(format!("The count is too short for {names}."));
+            text += &format!(". The simulated time is too short to contain {names}");
         }
-        limits
+        text + "."
     }
 
     /// The values in which a setting differs from the current one: `session.timeout.ms=38000`,

@@ -6,14 +6,17 @@ use crate::analysis::cost::RunCost;
 use crate::analysis::settings::{Setting, Settings};
 use crate::base::config::Assignment;
 use crate::base::statistics::{Bounds, ENOUGH_RUNS};
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;
 
 /// The durations that a longer count can have.
-const LONG_DURATIONS: [&str; 6] = ["1h", "6h", "1d", "7d", "30d", "90d"];
-/// People wait for about this many seconds of processor time, and have this much memory for a run.
-const PATIENCE_S: f64 = 30.0;
-const SPARE_BYTES: f64 = 5e8;
+const LONG_DURATIONS: [&str; 10] = ["1h", "3h", "6h", "12h", "1d", "3d", "7d", "14d", "30d", "90d"];
+/// The runs of one timeout stay within these limits. Without the fast path, so many messages take
+/// about a minute of processor time.
+const MOST_MESSAGES: f64 = 1e8;
+const MOST_SECONDS: f64 = 30.0;
+const MOST_BYTES: f64 = 5e8;
 
 /// What plain runs of a setting have counted.
 #[derive(Clone, Copy, Debug)]
@@ -53,18 +56,32 @@ impl LongerCount {
     ) -> LongerCount {
         // Fewer runs give no reliable interval.
         let runs = (2 * count.runs).max(ENOUGH_RUNS as u32);
+        let (mut set, mut scenario) = (Vec::new(), scenario.clone());
+        // Crashes at fixed times would only remove nodes from the count, or
+        // keep the cluster busy with elections.
+        let is_example = |fault: &FaultConfig| {
+            matches!(fault, FaultConfig::Crash(_) | FaultConfig::Hang(_))
+                && fault.period().is_none()
+                && !fault.implementation().affects_observers(&scenario.cluster())
+        };
+        let own_faults = scenario.own_faults().len();
+        if own_faults > 0 && scenario.own_faults().iter().all(is_example) {
+            set.push(Assignment::new("faults", "[]"));
+            scenario.faults.drain(..own_faults);
+        }
+
         let mut duration = Assignment::new("duration", scenario.duration);
         for text in LONG_DURATIONS {
             let longer = text.parse().expect("a duration");
             let cost = RunCost::of(&Scenario { duration: longer, ..scenario.clone() });
-            let is_affordable =
-                cost.seconds(runs, 1) < PATIENCE_S && cost.memory_bytes < SPARE_BYTES;
+            let is_affordable = cost.messages * f64::from(runs) < MOST_MESSAGES
+                && cost.seconds(runs, 1) < MOST_SECONDS
+                && cost.memory_bytes < MOST_BYTES;
             if longer > scenario.duration && is_affordable {
                 duration = Assignment::new("duration", text);
             }
         }
 
-        let mut set = Vec::new();
         for assignment in &setting.assignments {
             set.push(Assignment::parse("--set", assignment).expect("it has been applied"));
         }

@@ -175,9 +175,11 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
         return Ok(());
     }
 
-    let (what, shorter) = match fault > scale.longest_timeout {
-        true => ("the fault to survive", "fault"),
-        false => ("the time until a verdict", "timeout"),
+    let is_logged = goals.logged.iter().any(|goal| goal.length.seconds() == wait);
+    let (what, remedy) = match fault > scale.longest_timeout {
+        true if is_logged => ("the longest fault in the logs", "cut it out of the log"),
+        true => ("the fault to survive", "choose a shorter one"),
+        false => ("the time until a verdict", "shorten the timeout"),
     };
     let reason = format!(
         "the trials would take too long: {what} is {}, so each must simulate {} heartbeats of \
@@ -185,10 +187,9 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
         short_duration(wait),
         short_number(heartbeats.round())
     );
-    Err(Error::invalid(reason).with_help(format!(
-        "use fewer --nodes, a shorter {shorter} or a longer interval; hbsim run can simulate single \
-         faults of any length"
-    )))
+    let fewer = if scenario.cluster().members > 1 { ", or try fewer --nodes" } else { "" };
+    let help = format!("{remedy}, or lengthen the interval{fewer}; hbsim run has no such limit");
+    Err(Error::invalid(reason).with_help(help))
 }
 
 /// For charts. A report can add them to finished results, which are only read.

@@ -3,6 +3,7 @@
 
 use super::setup::list_text;
 use crate::base::units::numbers::round_with;
+use crate::base::units::time::Span;
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 
@@ -26,7 +27,7 @@ impl RareFault {
         for (position, fault) in scenario.faults.iter().enumerate() {
             let (per_s, prefix) = match fault {
                 FaultConfig::Replay(log) => (log.rate_of_each_event(&cluster), "each event of "),
-                _ => (fault.long_term_rate(&cluster), ""),
+                _ => (fault.starts_per_s(&cluster), ""),
             };
             let Some(per_s) = per_s else { continue };
 
@@ -57,12 +58,12 @@ pub(super) fn too_short_sentence<'a>(
         needed_s = needed_s.max(fault.needed_s);
     }
 
+    let remedy = match needed_s < Span::LONGEST.seconds() {
+        true => format!("with as many runs, that needs duration={}", round_duration(needed_s)),
+        false => "even the longest duration would need more runs".to_owned(),
+    };
     (!names.is_empty()).then(|| {
-        format!(
-            "The runs are too short for {} to occur a few times; that needs duration={}.",
-            list_text(&names),
-            round_duration(needed_s)
-        )
+        format!("The runs are too short for {} to occur a few times; {remedy}.", list_text(&names))
     })
 }
 
@@ -71,5 +72,6 @@ fn round_duration(seconds: f64) -> String {
     // People write 1h, and not 58m.
     let is_reached = |(_, size): &(&str, f64)| seconds >= 0.9 * size;
     let (unit, size) = UNITS.into_iter().find(is_reached).unwrap_or(UNITS[3]);
-    format!("{}{unit}", round_with((seconds / size).ceil(), 2, f64::ceil))
+    let count = round_with((seconds / size).ceil(), 2, f64::ceil);
+    format!("{}{unit}", count.min(Span::LONGEST.seconds() / size))
 }

@@ -65,11 +65,6 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// The same in another unit.
-    pub fn times(self, factor: f64) -> Bounds {
-        Bounds { low: self.low * factor, value: self.value * factor, high: self.high * factor }
-    }
-
     /// The larger of two unknown values.
     pub(crate) fn max(self, other: Bounds) -> Bounds {
         Bounds {

@@ -96,6 +96,7 @@ fn has_own_world(input: &ScenarioInput, scenario: &Scenario) -> bool {
 
 /// Conditions usually replace the packet loss of a file. But then a timeout would seem safe that is
 /// too short for the user's network. Only pings know better, because they have measured it.
+/// Conditions that lose more packets than the file still replace its loss.
 fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
     let mut kept = input.clone();
     match &input.conditions {
@@ -111,7 +112,10 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
             kept.set.insert(0, Assignment::new(key, &value.kind));
         }
     }
-    Ok(kept)
+
+    let loss_of =
+        |input: &ScenarioInput| Ok::<_, Error>(input.read()?.network.default.packet_loss());
+    Ok(if loss_of(&kept)? >= loss_of(input)? { kept } else { input.clone() })
 }
 
 impl Steps for NumberedSteps<'_> {

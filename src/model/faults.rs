@@ -73,10 +73,13 @@ impl FaultConfig {
         }
     }
 
-    /// How often it starts in the whole cluster, per second, if that stands for the long term.
-    /// Failures at fixed times are only examples, and those without an end occur once.
-    pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        let timing = self.recurring_timing().filter(|timing| timing.duration().is_some())?;
+    /// How often it starts in the whole cluster, per second, if it can start at any time of a long
+    /// run. Failures at fixed times are only examples.
+    pub(crate) fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
+        let timing = self
+            .failure_timing()
+            .filter(|timing| timing.is_random())
+            .or(self.disturbance_timing())?;
         let period = timing.period()?;
         let targets = self.implementation().expected_events(cluster, period)
             / 2.0
@@ -84,8 +87,17 @@ impl FaultConfig {
         Some(if self.hits_all_at_once() { 1.0 } else { targets } / period.seconds())
     }
 
+    /// The same, if that stands for the long term. A fault without an end occurs only once.
+    pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
+        self.recurring_timing()?.duration().and(self.starts_per_s(cluster))
+    }
+
     /// Whether all nodes have it at the same times.
     fn hits_all_at_once(&self) -> bool {
+        // A fault of the network between fixed nodes is one event.
+        let is_shared = |nodes: &Option<Target>, timing: &FaultTiming| {
+            nodes.as_ref().is_none_or(|nodes| nodes.set().is_some() && !timing.is_staggered())
+        };
         let target = match self {
             FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
             FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
@@ -93,6 +105,8 @@ impl FaultConfig {
             FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
             FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
             FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
+            FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => return true,
+            FaultConfig::Degrade(one) if is_shared(&one.nodes, &one.timing) => return true,
             FaultConfig::Partition(partition) => partition.isolate.as_ref(),
             FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
             // A new kind of fault must compile without a line here.

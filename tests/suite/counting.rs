@@ -46,7 +46,7 @@ fn every_command_names_the_faults_for_which_its_runs_are_too_short() {
     let scenario =
         format!("conditions = 'zone'\ncluster.nodes = 100\nreplications = 10\n{MONITOR}");
     let sentence = "The runs are too short for network outages, VM migrations and host updates to \
-        occur a few times; that needs duration=2d.";
+        occur a few times; with as many runs, that needs duration=2d.";
     for command in
         ["run -", "sweep - --sweep timeout=3s,5s", "compare - first", "compare - --topologies pull"]
     {
@@ -68,6 +68,14 @@ fn the_suggested_duration_is_long_enough_for_the_fault() {
         ("kind = 'pause', nodes = 'each', mtbf = '1d', for = '9s'", "the pause", "2h"),
         ("kind = 'pause', nodes = 'm0', mtbf = '1d', for = '9s'", "the pause", "8h"),
         ("kind = 'partition', isolate = 'switch', mtbf = '1d', for = '9s'", "the partition", "8h"),
+        ("kind = 'partition', isolate = 'n0..n2', mtbf = '1d', for = '9s'", "the partition", "8h"),
+        (
+            "kind = 'partition', groups = ['n0', 'm0'], mtbf = '1d', for = '9s'",
+            "the partition",
+            "8h",
+        ),
+        ("kind = 'partition', isolate = 'each', mtbf = '1d'", "the partition", "2h"),
+        ("kind = 'crash', nodes = 'each', mtbf = '1d'", "the crash", "2h"),
         ("kind = 'crash', nodes = 'each', mtbf = '1d', for = '9s'", "the crash", "2h"),
         // Every run has this pause, but far more often than once a day.
         ("kind = 'pause', nodes = 'n0', at = '1m', every = '1d', for = '9s'", "the pause", "1d"),
@@ -87,7 +95,7 @@ fn the_suggested_duration_is_long_enough_for_the_fault() {
         }
 
         let sentence = format!(
-            "too short for {name} in faults.0 to occur a few times; that needs duration={duration}."
+            "too short for {name} in faults.0 to occur a few times; with as many runs, that needs duration={duration}."
         );
         assert!(answer.contains(&sentence), "{fault}: {answer}");
         let longer = text(&scenario, &format!("run - --set duration={duration}"));
@@ -204,6 +212,15 @@ fn tune_keeps_the_packet_loss_of_the_file() {
 }
 
 #[test]
+fn conditions_that_lose_more_packets_than_the_file_replace_its_loss_in_tune() {
+    let scenario = format!("cluster.nodes = 4\nnetwork.loss = 0\n{MONITOR}");
+    let output = hbsim_with_input(&scenario, &["tune", "-", "--in", "wan", "--format", "csv"]);
+    for remark in ["the conditions wan replace network.loss = 0", "too short to contain network"] {
+        assert!(output.stderr.contains(remark), "{}", output.stderr);
+    }
+}
+
+#[test]
 fn a_count_of_zero_has_its_upper_limit() {
     let scenario = format!("cluster.nodes = 4\nduration = '61m'\nwarmup = '1m'\n{MONITOR}");
     for (options, row) in [
@@ -234,12 +251,14 @@ fn the_sweep_that_tune_prints_counts_the_same_setting_for_longer() {
         let command = format!("tune {question} --set duration=1h");
         let result = json("", &command);
         let sweep = result["sweep"].as_str().expect("a command");
+        assert!(sweep.contains("'faults=[]'"), "the crashes are only examples: {sweep}");
 
-        // With the duration and the one run of `tune`, it has the same count and the same timeout.
+        // With the crashes, the duration and the one run of `tune`, it has the same count.
         let duration = sweep.split(' ').find(|word| word.starts_with("duration="));
         let script = sweep
             .replacen("hbsim", "\"$0\"", 1)
             .replace(duration.expect("it has a duration"), "duration=1h")
+            .replace(" --set 'faults=[]'", "")
             .replace("--replications 10", "--replications 1 --format json");
         let output = run(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_hbsim")]));
         let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);

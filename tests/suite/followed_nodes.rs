@@ -58,7 +58,7 @@ fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partn
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
+#[ignore = "very long: run by .ci/all measurements"]
 fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_simulation() {
     const SEEDS: u32 = 20;
     let scenarios = [

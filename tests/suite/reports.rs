@@ -183,7 +183,7 @@ fn report_of_a_search() {
     assert_in_order(
         &page,
         &[
-            "the goal",
+            "Your settings meet the goal",
             "false positives",
             "survived up to",
             "The trade-off",

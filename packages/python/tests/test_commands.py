@@ -52,9 +52,7 @@ PING_LOG = GC_LOG.with_name("ping.log")
             "compare first --topologies pull,swim --nodes 30 --replications 2",
         ),
         (
-            lambda: hbsim.tune(
-                "kafka-consumer", detect="90s", survive=timedelta(seconds=9), out="out"
-            ),
+            lambda: hbsim.tune("kafka-consumer", detect="90s", survive=timedelta(seconds=9), out="out"),
             "tune kafka-consumer --detect 90s --survive 9s",
         ),
         (

@@ -1,7 +1,8 @@
 // The essay and its figures in a browser. claims.test.ts checks what they say.
 
+import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
-import { FIGURES, figure, open, shell, show, slide, test } from "./support";
+import { FIGURES, figure, open, PROJECT, shell, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
 

@@ -121,7 +121,7 @@ fn rate_text(
 }
 
 /// Rounds to two significant digits, which is enough for a margin of error.
-pub fn round_to_two_digits(value: f64) -> f64 {
+pub(crate) fn round_to_two_digits(value: f64) -> f64 {
     format!("{value:.1e}").parse().unwrap_or(value)
 }
 

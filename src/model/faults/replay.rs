@@ -96,7 +96,6 @@ impl Replay {
         (!self.events.is_empty()).then(|| nodes / self.period.seconds())
     }
 
-
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
         if self.nodes.is_leader() {
             table.report(

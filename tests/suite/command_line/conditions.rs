@@ -69,7 +69,7 @@ fn logs_replace_only_what_they_can_measure() {
 
 #[test]
 fn measured_conditions_say_what_they_rest_on() {
-    for (base, about, has_guesses, loss) in [
+    for (base, about, has_estimates, loss) in [
         (&[][..], "as measured in gc.log, with the rare faults of zone", true, 0.0001),
         (&["--in", "wan"], "as measured in gc.log, with the rare faults of wan", true, 0.001),
         (&["--in", "quiet"], "judged by gc.log alone (17.1 min)", false, 0.0001),
@@ -77,7 +77,7 @@ fn measured_conditions_say_what_they_rest_on() {
         let file: toml::Table =
             hbsim_ok(&[&["show"], &LOGS[2..], base].concat()).stdout.parse().expect("TOML");
         assert_eq!(file["about"].as_str(), Some(about));
-        assert_eq!(file["notes"].to_string().contains("are guesses"), has_guesses, "{about}");
+        assert_eq!(file["notes"].to_string().contains("are estimates"), has_estimates, "{about}");
         assert_eq!(file["loss"].as_float(), Some(loss), "{about}");
     }
 }

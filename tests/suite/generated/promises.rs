@@ -10,7 +10,7 @@ use crate::program::hbsim_with_input;
 use crate::slice::{is_exhaustive, slice};
 
 /// Most scenarios get a review, which is the first step of every search, too.
-const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--messages", "1000/s"]];
+const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--messages", "5/s"]];
 /// So many scenarios share these goals. The number has no divisor in common with that of the
 /// topologies.
 const SCENARIOS_PER_GOALS: usize = 11;
@@ -208,7 +208,7 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
         let number = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
         let is_met = match goal {
             ["--detect", "12s"] => number(&review["detection"]["high"]) < 12.0,
-            ["--messages", _] => number(&review["messages_per_s"]) < 900.0,
+            ["--messages", _] => number(&review["messages_per_s"]) < 4.9,
             _ => [PAUSE, STALL, OUTAGE].iter().all(|(name, _)| number(&review[name]) > 6.0),
         };
         assert!(!is_met || review["warnings"] != json!([]), "{goal:?} is met by {review}");
@@ -218,8 +218,8 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
 #[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]
 fn try_promises(generated: &Generated) -> Vec<Promise> {
     let Some(recommendation) = recommendation_for(generated) else { return Vec::new() };
-    let mut promises = recommendation.try_times();
-    promises.push(recommendation.try_count());
+    recommendation.assert_same_count();
+    let promises = recommendation.try_times();
     println!("{promises:?}");
     promises
 }
@@ -365,14 +365,13 @@ impl Recommendation {
     }
 
     /// The false positives are exactly those of the first run of the scenario.
-    fn try_count(&self) -> Promise {
+    fn assert_same_count(&self) {
         let settings = self.json["set"].as_array().expect("a list").iter();
         let scenario = self.generated.with_settings(settings.filter_map(Value::as_str));
         let run = &simulate(&scenario, 1)[0];
 
         let stated = ["false_positives", "simulated_s"].map(|key| self.json[key].as_f64());
         assert_eq!(stated, [run.outcome.false_positives as f64, run.counted_s].map(Some));
-        self.promise(format!("{} false positives", run.outcome.false_positives), true)
     }
 }
 

@@ -25,7 +25,7 @@ fn plain_runs_repeat_each_row_in_many_more_scenarios() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
+#[ignore = "very long: run by .ci/all measurements"]
 #[expect(clippy::print_stdout, reason = "the share is worth knowing if the test passes, too")]
 fn with_100_crashes_95_percent_of_the_timeouts_move_by_less_than_a_tenth_with_another_seed() {
     let moves = for_each_scenario(0..48, Generated::anywhere, |generated| {

@@ -91,7 +91,7 @@ fn memory_does_not_grow_with_the_detections() {
 }
 
 #[test]
-#[ignore = "long: run by .ci/all"]
+#[ignore = "very long: run by .ci/all measurements"]
 fn a_sweep_with_100_000_combinations_needs_less_than_90_mb() {
     let folder = TestFolder::with_scenario("memory-large", TINY);
     for options in ["--dry-run", "--shard 1/1 --out parts", "--out out"] {

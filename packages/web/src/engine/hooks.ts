@@ -1,6 +1,6 @@
 // Asks the engine again whenever a question changes. The last answer stays until the next one arrives.
 
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Engine, isPrepared, quick, slow } from "./engine";
 import type { Answer, Ask, Call, Conditions, Failure, Logs, Request, ScenarioInput } from "./types";
 
