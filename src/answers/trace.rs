@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::ENGINE_REVISION;
-use crate::engine::event_log::{Event, MessageInfo, RecordedEvents, TimedEvent};
+use crate::engine::event_log::{Event, RecordedEvents, TimedEvent};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{DegradedLinks, FaultEffect};
 use crate::model::scenario::Scenario;
@@ -91,7 +91,9 @@ impl Trace<'_> {
         };
         match event {
             Event::Message { message, .. } => {
-                names.extend(self.channel(message).map(|channel| ("channel", channel.into())));
+                names.extend(
+                    self.channel(message.channel).map(|channel| ("channel", channel.into())),
+                );
             }
             Event::OpinionChanged(change) => {
                 names
@@ -111,6 +113,10 @@ impl Trace<'_> {
                 _ => (),
             },
             _ => (),
+        }
+        if let Event::FaultStarted(fault) | Event::FaultEnded(fault) = event {
+            let channel = fault.effect.channel().and_then(|number| self.channel(number));
+            names.extend(channel.map(|channel| ("channel", channel.into())));
         }
         names
     }
@@ -146,10 +152,10 @@ impl Trace<'_> {
         if first == last { first } else { format!("{first}..{last}") }
     }
 
-    /// The name of the channel of a message, if there are several channels.
-    fn channel(&self, message: &MessageInfo) -> Option<&str> {
+    /// The name of a channel, if there are several.
+    fn channel(&self, number: u8) -> Option<&str> {
         let channels = &self.scenario.network.channels;
-        let channel = channels.get(usize::from(message.channel)).filter(|_| channels.len() > 1);
+        let channel = channels.get(usize::from(number)).filter(|_| channels.len() > 1);
         channel.map(|channel| channel.name.as_str())
     }
 }

@@ -373,9 +373,9 @@ fn concerns_pair(
         FaultEffect::Partition(partition) => {
             let mut partitions = Partitions::default();
             partitions.start(fault.id, partition, scenario.cluster(), fault.node);
-            observer.is_some_and(|node| {
-                partitions.blocks(node, subject) || partitions.blocks(subject, node)
-            })
+            let blocks =
+                |from, to| partitions.blocks_channel(partition.channel.unwrap_or(0), from, to);
+            observer.is_some_and(|node| blocks(node, subject) || blocks(subject, node))
         }
         FaultEffect::Degradation(degradation) => match &degradation.links {
             DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => pair.contains(&fault.node),

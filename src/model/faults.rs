@@ -7,6 +7,7 @@
 //!
 //! `docs/internals/architecture.md` contains a complete example.
 
+mod channel;
 mod duration;
 mod experiments;
 mod monitor_lease;
@@ -25,6 +26,7 @@ use crate::engine::protocol::cluster::{Cluster, Region};
 use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
+use channel::Channel;
 pub(crate) use crash::CrashProfile;
 pub(crate) use duration::FaultDuration;
 pub(crate) use monitor_lease::apply_monitor_lease;
@@ -183,6 +185,8 @@ pub(crate) struct FaultReadContext<'a> {
     pub regions: Option<&'a [Region]>,
     /// The members that share their coordinators in a hierarchy.
     pub groups: &'a [(String, Range<u32>)],
+    /// The names of the channels; `None` unless the network has been read without errors.
+    pub channels: Option<&'a [String]>,
     /// Whether the topology elects a leader.
     pub has_leader: bool,
     /// Whether members can leave and join as planned.

@@ -287,7 +287,7 @@ impl Scenario {
             .file_stem()
             .map(|stem| printable(&stem.to_string_lossy()));
         let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
-        let members = table
+        let mut members = table
             .required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
         let count = members.as_ref().map(ClusterConfig::node_count);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
@@ -301,6 +301,11 @@ impl Scenario {
                 TopologyReadContext { has_leaves, timeout, protocol, ..context },
             )
         });
+        if let (Some(members), Some(TopologyConfig::Hierarchical(hierarchy))) =
+            (&mut members, &topology)
+        {
+            members.groups.clone_from(&hierarchy.named_groups);
+        }
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
         let unknown = Cluster {
             monitors: UNKNOWN_NODE_COUNT,
@@ -350,6 +355,7 @@ impl Scenario {
             cluster,
             regions: regions.as_deref(),
             groups: members.as_ref().map_or(&[], |members| &members.groups),
+            channels: None,
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
             allows_leaves: properties
                 .as_ref()
@@ -360,7 +366,7 @@ impl Scenario {
         };
         let (actions, clients) = read_actions_and_clients(table, &context, properties.as_ref());
         let conditions = table.entry("conditions").and_then(|entry| {
-            let context = FaultReadContext { allows_leaves: false, ..context };
+            let context = FaultReadContext { allows_leaves: false, channels: Some(&[]), ..context };
             Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
         });
         let conditions =
@@ -371,6 +377,8 @@ impl Scenario {
             let kind = topology.as_ref().map(TopologyConfig::kind);
             NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
         });
+        let channels = network.as_ref().map(NetworkConfig::channel_names);
+        let context = FaultReadContext { channels: channels.as_deref(), ..context };
         let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
         faults.extend(
             conditions

@@ -48,8 +48,8 @@ pub(crate) struct TopologyReadContext<'a> {
     pub has_interval: bool,
     /// The number of members; `None` if the scenario contains an error there.
     pub members: Option<u32>,
-    /// The regions, or else equal groups of members. Empty if the scenario contains an error there.
-    pub groups: &'a [(String, Range<u32>)],
+    /// The members of each region, if there are regions.
+    pub regions: &'a [(String, Range<u32>)],
     /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has
     /// no messages for it.
     pub has_leaves: bool,
@@ -70,7 +70,7 @@ impl TopologyReadContext<'_> {
             heartbeat_schedule: defaults(&()).expect("no key is required"),
             has_interval: false,
             members,
-            groups: &[],
+            regions: &[],
             has_leaves: false,
             heartbeats_by: NodePart::Process,
             capacity: None,

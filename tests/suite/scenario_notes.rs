@@ -67,6 +67,48 @@ fn a_quorum_of_two_ignores_a_member_that_receives_nothing() {
 }
 
 #[test]
+fn heartbeats_from_a_process_that_is_not_paused_cause_no_false_positives() {
+    let [paused, separate] = [&[][..], &["faults.0.scope=application"]]
+        .map(|sets| measure("gc-pauses", sets, ["false_positives"])[0]);
+    assert!(paused > 100.0 && separate == 0.0, "{paused} and {separate}");
+}
+
+#[test]
+fn two_of_three_channels_outvote_a_broken_one() {
+    let cut = |channel| format!("kind='partition',channel='{channel}'");
+    let lossy = |channel| format!("kind='degrade',loss=1,channel='{channel}'");
+    for (faults, required_channels, false_positives_per_run) in [
+        (vec![cut("front")], 2, 0.0),
+        (vec![lossy("radio")], 2, 0.0),
+        (vec![cut("front")], 3, 100.0),
+        (vec![lossy("radio")], 3, 100.0),
+        (vec![cut("front"), lossy("back")], 2, 100.0),
+        (vec![cut("front"), lossy("back")], 1, 0.0),
+        (vec![cut("front"), lossy("front")], 2, 0.0),
+        (vec![cut("front") + ",isolate='n0..n9'", lossy("back") + ",nodes='n5..n19'"], 2, 5.0),
+    ] {
+        let faults =
+            Vec::from_iter(faults.iter().map(|keys| format!("{{{keys},at='2m',for='30s'}}")));
+        let faults = format!("faults=[{}]", faults.join(","));
+        let required = format!("required_channels={required_channels}");
+        let sets = ["loss=0", "duration=3m", &required, &faults];
+        let [found] = measure("three-channels", &sets, ["false_positives_per_run"]);
+        assert_eq!(found, false_positives_per_run, "{required} {faults}");
+    }
+}
+
+#[test]
+fn more_groups_in_a_hierarchy_move_the_load_from_coordinators_to_the_global_monitor() {
+    // Each of 1,000 nodes and each coordinator sends one message per second.
+    for (groups, at_busiest_node) in [(2, 501.0), (20, 51.0), (500, 500.0)] {
+        let groups = format!("groups={groups}");
+        let sets = ["topology=hierarchical", "interval=1s", "duration=90s", "faults=[]", &groups];
+        let [found] = measure("first", &sets, ["busiest_node_messages_per_s"]);
+        assert!((found / at_busiest_node - 1.0).abs() < 0.02, "{groups}: {found}");
+    }
+}
+
+#[test]
 fn bad_hour_has_wrong_opinions_of_every_cause() {
     let by_cause = [
         "wrong_opinions_partition",

@@ -116,6 +116,9 @@ fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
                 (NodeCondition::Paused, "the application is paused, but the process runs")
             }
         },
+        FaultEffect::Partition(partition) if partition.channel.is_some() => {
+            (NodeCondition::Degraded, "one of its channels is blocked")
+        }
         FaultEffect::Partition(_) => {
             (NodeCondition::Partitioned, "messages from or to other nodes are blocked")
         }

@@ -238,8 +238,11 @@ impl EventDescriber<'_, '_> {
     fn fault(&self, fault: &ActiveFault, starts: bool) -> String {
         let context = self.context;
         let node = fault.node.map(|node| context.name(node)).unwrap_or_default();
+        let channel = fault.effect.channel().map_or(String::new(), |number| {
+            format!(" on {}", context.scenario.network.channels[usize::from(number)].name)
+        });
         let link = format!(
-            "between {} and {}",
+            "between {} and {}{channel}",
             context.observer.map_or("other nodes".to_owned(), |observer| context.name(observer)),
             context.subject()
         );

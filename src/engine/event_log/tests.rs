@@ -41,7 +41,8 @@ fn pause(node: NodeId) -> ActiveFault {
 }
 
 fn partition(id: u64, node: NodeId) -> ActiveFault {
-    let partition = NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both };
+    let partition =
+        NetworkPartition { channel: None, sides: Vec::new(), direction: BlockedDirection::Both };
     fault(id, node, FaultEffect::Partition(Arc::new(partition)))
 }
 

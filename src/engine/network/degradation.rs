@@ -147,7 +147,13 @@ mod tests {
     use super::*;
 
     fn degradation(links: DegradedLinks, loss: f64, latency_factor: f64) -> Arc<Degradation> {
-        Arc::new(Degradation { links, loss, latency_factor, added_latency: Span::ZERO })
+        Arc::new(Degradation {
+            links,
+            loss,
+            latency_factor,
+            added_latency: Span::ZERO,
+            channel: None,
+        })
     }
 
     fn only(node: u32) -> Vec<Range<u32>> {

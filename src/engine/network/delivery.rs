@@ -39,7 +39,8 @@ struct NetworkExtras {
     /// The number of the region of each node; empty without regions.
     regions: Vec<u32>,
     burst_states: BurstStates,
-    degradations: Degradations,
+    /// Those of each channel.
+    degradations: Vec<Degradations>,
 }
 
 /// One attempt to send a message.
@@ -64,7 +65,7 @@ impl<'a> NetworkState<'a> {
             overrides: LinkOverrides::new(&network.overrides),
             regions: regions_by_node(network.regions),
             burst_states: BurstStates::new(streams),
-            degradations: Degradations::default(),
+            degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
         };
         let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
         let sampler = network.default_link.latency.sampler();
@@ -123,7 +124,7 @@ impl<'a> NetworkState<'a> {
     /// an extra feature affects the link.
     pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link(attempt.ends, attempt.channel);
-        let quality = self.extras.degradations.link_quality(attempt.ends);
+        let quality = self.quality(attempt.ends, attempt.channel);
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
         let (mut loss, mut bursts) = (quality.loss(link_model.loss), link_model.bursts);
         if attempt.bytes > self.mtu {
@@ -170,8 +171,7 @@ impl<'a> NetworkState<'a> {
 
     /// The probability that a message or its acknowledgement is lost, without bursts.
     fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8, bytes: u64) -> f64 {
-        let loss =
-            |ends| self.extras.degradations.link_quality(ends).loss(self.link(ends, channel).loss);
+        let loss = |ends| self.quality(ends, channel).loss(self.link(ends, channel).loss);
         let mut outward = loss([from, to]);
         if bytes > self.mtu {
             let packets = packet_count(bytes, self.network.mtu);
@@ -189,7 +189,7 @@ impl<'a> NetworkState<'a> {
         position: u32,
     ) -> Option<StableLink<'a>> {
         let link_model = self.link(ends, 0);
-        let quality = self.extras.degradations.link_quality(ends);
+        let quality = self.quality(ends, 0);
         let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
         link_model.is_stable().then(|| StableLink {
             sampler: link_model.latency.sampler(),
@@ -226,13 +226,19 @@ impl<'a> NetworkState<'a> {
         degradation: &Arc<Degradation>,
         affected: Option<NodeId>,
     ) {
-        self.extras.degradations.start(fault_id, degradation, affected);
+        for (channel, degradations) in (0..).zip(&mut self.extras.degradations) {
+            if degradation.channel.is_none_or(|only| only == channel) {
+                degradations.start(fault_id, degradation, affected);
+            }
+        }
         self.update_is_plain();
     }
 
     /// A degradation ends.
     pub(crate) fn end_degradation(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
-        self.extras.degradations.end(fault_id, affected);
+        for degradations in &mut self.extras.degradations {
+            degradations.end(fault_id, affected);
+        }
         self.update_is_plain();
     }
 
@@ -240,7 +246,13 @@ impl<'a> NetworkState<'a> {
         let Network { default_link, overrides, channels, regions, .. } = self.network;
         let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
         self.is_plain =
-            default_link.is_plain() && is_uniform && self.extras.degradations.is_empty();
+            default_link.is_plain() && is_uniform && self.extras.degradations[0].is_empty();
+    }
+
+    /// What degradations do to a link.
+    #[inline]
+    fn quality(&self, ends: [NodeId; 2], channel: u8) -> LinkQuality {
+        self.extras.degradations[usize::from(channel)].link_quality(ends)
     }
 
     /// The model of a link.

@@ -1,7 +1,6 @@
 //! Network partitions: which nodes cannot reach which.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
@@ -10,6 +9,13 @@ use crate::engine::protocol::{BlockedDirection, FaultId, NetworkPartition};
 /// The active partitions, and those that ended recently.
 #[derive(Default)]
 pub(crate) struct Partitions {
+    of_all_channels: Blocks,
+    of_one_channel: BTreeMap<u8, Blocks>,
+}
+
+/// The partitions that block the same channels.
+#[derive(Default)]
+struct Blocks {
     /// Partitions between groups of nodes.
     active: Vec<ActivePartition>,
     /// The last few partitions of `active` that ended, and when.
@@ -49,14 +55,60 @@ impl Partitions {
     /// Whether no partition is active.
     #[inline]
     pub(in crate::engine) fn is_empty(&self) -> bool {
-        self.active.is_empty() && self.isolated.is_empty()
+        self.of_all_channels.is_empty() && self.of_one_channel.values().all(Blocks::is_empty)
     }
 
     /// A partition starts. If it names no nodes, it isolates `node`.
     pub(crate) fn start(
         &mut self,
         fault_id: FaultId,
-        partition: &Arc<NetworkPartition>,
+        partition: &NetworkPartition,
+        cluster: Cluster,
+        node: Option<NodeId>,
+    ) {
+        let blocks = match partition.channel {
+            Some(channel) => self.of_one_channel.entry(channel).or_default(),
+            None => &mut self.of_all_channels,
+        };
+        blocks.start(fault_id, partition, cluster, node);
+    }
+
+    /// A partition ends.
+    pub(crate) fn end(&mut self, fault_id: FaultId, now: Time) {
+        for blocks in self.of_one_channel.values_mut().chain([&mut self.of_all_channels]) {
+            blocks.end(fault_id, now);
+        }
+    }
+
+    /// Whether a partition of all channels blocks the messages between two nodes.
+    pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+        self.of_all_channels.blocks(from, to)
+    }
+
+    /// Whether any partition blocks their messages on this channel.
+    pub(crate) fn blocks_channel(&self, channel: u8, from: NodeId, to: NodeId) -> bool {
+        self.blocks(from, to)
+            || self.of_one_channel.get(&channel).is_some_and(|blocks| blocks.blocks(from, to))
+    }
+
+    /// Whether messages between two nodes, in either direction and on any channel, are blocked now
+    /// or were at some time after `since`.
+    pub(in crate::engine) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
+        let mut all = self.of_one_channel.values().chain([&self.of_all_channels]);
+        all.any(|blocks| blocks.blocked_since(one, other, since))
+    }
+}
+
+impl Blocks {
+    #[inline]
+    fn is_empty(&self) -> bool {
+        self.active.is_empty() && self.isolated.is_empty()
+    }
+
+    fn start(
+        &mut self,
+        fault_id: FaultId,
+        partition: &NetworkPartition,
         cluster: Cluster,
         node: Option<NodeId>,
     ) {
@@ -75,8 +127,7 @@ impl Partitions {
         self.active.push(ActivePartition { fault_id, direction, sides });
     }
 
-    /// A partition ends.
-    pub(crate) fn end(&mut self, fault_id: FaultId, now: Time) {
+    fn end(&mut self, fault_id: FaultId, now: Time) {
         if let Some((node, direction)) = self.isolated.remove(&fault_id) {
             let isolation = &mut self.isolations[node.index()];
             isolation.update(direction, |count| *count -= 1);
@@ -92,17 +143,14 @@ impl Partitions {
         }
     }
 
-    /// Whether messages between two nodes are blocked.
-    pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+    fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         let isolation =
             |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
         from != to && (isolation(from).outward > 0 || isolation(to).inward > 0)
             || self.active.iter().any(|partition| partition.blocks(from, to))
     }
 
-    /// Whether messages between two nodes, in either direction, are blocked now or were at some
-    /// time after `since`.
-    pub(in crate::engine) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
+    fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
         let directions = [(one, other), (other, one)];
         let isolation_ended =
             |node: NodeId| self.isolations.get(node.index()).and_then(|isolation| isolation.ended);
@@ -142,6 +190,8 @@ impl NodeIsolation {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::*;
 
     /// The blocked links among five nodes, as pairs of sender and receiver.
@@ -156,7 +206,7 @@ mod tests {
         let cluster = Cluster::monitored(4, 1);
         partitions.start(
             FaultId::Planned(1),
-            &Arc::new(NetworkPartition { sides, direction }),
+            &Arc::new(NetworkPartition { sides, direction, channel: None }),
             cluster,
             node.map(NodeId),
         );
@@ -192,6 +242,7 @@ mod tests {
             Arc::new(NetworkPartition {
                 sides: vec![vec![node..node + 1]],
                 direction: BlockedDirection::Out,
+                channel: None,
             })
         };
         for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
@@ -218,9 +269,13 @@ mod tests {
         let one_side = Arc::new(NetworkPartition {
             sides: vec![std::iter::once(0..2).collect()],
             direction: BlockedDirection::Out,
+            channel: None,
         });
-        let isolation =
-            Arc::new(NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both });
+        let isolation = Arc::new(NetworkPartition {
+            sides: Vec::new(),
+            direction: BlockedDirection::Both,
+            channel: None,
+        });
         partitions.start(FaultId::Planned(1), &one_side, Cluster::monitored(4, 1), None);
         partitions.start(
             FaultId::Planned(2),

@@ -131,11 +131,21 @@ impl FaultEffect {
         )
     }
 
+    /// The only channel that it affects, if it leaves the others alone.
+    pub(crate) fn channel(&self) -> Option<u8> {
+        match self {
+            FaultEffect::Partition(partition) => partition.channel,
+            FaultEffect::Degradation(degradation) => degradation.channel,
+            _ => None,
+        }
+    }
+
     /// A node is cut off from all others.
     pub(crate) fn outage() -> FaultEffect {
         FaultEffect::Partition(Arc::new(NetworkPartition {
             sides: Vec::new(),
             direction: BlockedDirection::Both,
+            channel: None,
         }))
     }
 }
@@ -186,6 +196,9 @@ pub struct NetworkPartition {
     pub sides: Vec<Vec<Range<u32>>>,
     /// What is blocked, seen from the first side.
     pub direction: BlockedDirection,
+    /// The only channel that is blocked. `None` stands for all.
+    #[serde(skip)]
+    pub channel: Option<u8>,
 }
 
 impl NetworkPartition {
@@ -232,6 +245,9 @@ pub struct Degradation {
     /// The time that is added to their latency.
     #[serde(skip)]
     pub added_latency: Span,
+    /// The only channel that is affected. `None` stands for all.
+    #[serde(skip)]
+    pub channel: Option<u8>,
 }
 
 /// A selection of links.

@@ -312,7 +312,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     ) {
         let state = &mut self.state;
         let [from, to] = state.sender_and_receiver(&in_flight);
-        if state.partitions().blocks(from, to) {
+        if state.partitions().blocks_channel(channel, from, to) {
             state.log_message(channel, &in_flight, MessageStep::Blocked);
             state.drop_at_partition(&in_flight);
         } else {
@@ -527,7 +527,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 (FaultEffect::Pause(pause), Some(node)) => {
                     scorer.record(node, Status::Paused(pause.scope), begins, self.now)
                 }
-                (FaultEffect::Partition(partition), _) => {
+                // Clients do not use the channels of the heartbeats.
+                (FaultEffect::Partition(partition), _) if partition.channel.is_none() => {
                     for node in partition.cut_off(node) {
                         scorer.record(node, Status::CutOff, begins, self.now);
                     }

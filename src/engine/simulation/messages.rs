@@ -120,7 +120,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 continue;
             }
 
-            if self.partitions().blocks(from, to) {
+            if self.partitions().blocks_channel(channel, from, to) {
                 self.log_message(channel, &in_flight, MessageStep::Blocked);
                 self.drop_at_partition(&in_flight);
                 continue;

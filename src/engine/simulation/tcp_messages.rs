@@ -114,7 +114,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             return;
         }
         let ([from, to], ends) = self.ends_of(id, direction);
-        if self.partitions().blocks(ends[0], ends[1]) {
+        if self.partitions().blocks_channel(channel, ends[0], ends[1]) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
         let previous_attempts = first.map_or(1, |segment| segment.attempts);
@@ -257,7 +257,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         loses_acknowledgement: bool,
     ) {
         let (_, [from, to]) = self.ends_of(id, direction);
-        if self.partitions().blocks(from, to) {
+        let channel = self.transit.tcp_connections.get(id).key.channel;
+        if self.partitions().blocks_channel(channel, from, to) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
         let [sender, (receiver, generation)] =
@@ -269,7 +270,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Arrived);
         if self.has_crashed(sender) {
             self.give_up_if_stalled(id, direction);
-        } else if self.partitions().blocks(to, from) {
+        } else if self.partitions().blocks_channel(channel, to, from) {
             self.miss_acknowledgement(id, direction, DropReason::Blocked);
         } else if loses_acknowledgement {
             self.miss_acknowledgement(id, direction, DropReason::Lost);

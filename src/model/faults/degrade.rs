@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::timing::fault_events;
-use super::{FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{TableReader, default, optional, required};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::Cluster;
@@ -19,6 +19,9 @@ crate::table! {
         pub(super) nodes: Option<Target> = optional().such_as("n3"),
         /// The affected links in one direction.
         pub(super) links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
+        /// The only one of the network's channels that is affected. Without `nodes` and `links`,
+        /// all of its links are.
+        channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.
         loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
         /// The factor by which the latency grows.
@@ -26,7 +29,7 @@ crate::table! {
         #[serde(flatten)]
         pub(super) timing: FaultTiming,
     }
-    one_of [nodes] or [links];
+    one_of [nodes] or [links] or [channel] or [nodes channel] or [links channel];
     one_of [loss] or [latency_factor] or [loss latency_factor];
     check Degrade::check;
 }
@@ -64,13 +67,17 @@ impl Fault for Degrade {
                 let links = DegradedLinks::Between(from.ranges(), to.ranges());
                 (links, self.timing.network_occurrences(context))
             }
-            (None, None) => return Vec::new(),
+            (None, None) => {
+                let everybody = std::iter::once(0..context.cluster.nodes()).collect();
+                (DegradedLinks::ToAndFrom(everybody), self.timing.network_occurrences(context))
+            }
         };
         let degradation = Degradation {
             links,
             loss: self.loss,
             latency_factor: self.latency_factor,
             added_latency: Span::ZERO,
+            channel: self.channel.as_ref().map(|channel| channel.number),
         };
         fault_events(occurrences, &FaultEffect::Degradation(Arc::new(degradation)))
     }
@@ -78,7 +85,7 @@ impl Fault for Degrade {
     /// An upper limit, which assumes that each node is affected separately.
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
-        2.0 * nodes * self.timing.expected_occurrences(duration)
+        2.0 * nodes.max(1.0) * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {

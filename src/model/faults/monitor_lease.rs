@@ -65,6 +65,7 @@ pub(crate) fn apply_monitor_lease(
 /// The node that nobody hears from during this fault.
 fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
     match (target, effect) {
+        _ if effect.channel().is_some() => None,
         (FaultTarget::Node(node), FaultEffect::Partition(_)) => Some(node),
         (FaultTarget::Network, FaultEffect::Partition(partition)) => match &partition.sides[..] {
             [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => {

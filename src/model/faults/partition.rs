@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::selector::example_of_groups;
 use super::timing::fault_events;
-use super::{FaultReadContext, FaultTiming, NodeSet, Target};
+use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
@@ -32,10 +32,13 @@ crate::table! {
         /// Which direction is blocked, as seen from the isolated nodes or from the first of two
         /// groups.
         direction: BlockedDirection = default(BlockedDirection::Both),
+        /// The only one of the network's channels that is blocked. Without `groups` and `isolate`,
+        /// the whole channel is down.
+        channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         #[serde(flatten)]
         pub(super) timing: FaultTiming,
     }
-    one_of [groups] or [isolate];
+    one_of [groups] or [isolate] or [channel] or [groups channel] or [isolate channel];
     check Partition::check;
 }
 
@@ -49,6 +52,9 @@ impl Keyword for BlockedDirection {}
 impl Partition {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let groups = self.groups().len();
+        if groups == 0 {
+            self.isolate.get_or_insert_with(Target::all_at_once);
+        }
         if self.direction != BlockedDirection::Both && groups > 2 {
             let reason = format!(
                 "directions \"in\" and \"out\" need exactly two groups, but there are {groups}"
@@ -110,6 +116,7 @@ impl Partition {
         2 * largest <= members
             && self.direction == BlockedDirection::Both
             && !self.timing.is_staggered()
+            && self.channel.is_none()
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
@@ -203,6 +210,7 @@ impl Fault for Partition {
             &FaultEffect::Partition(Arc::new(NetworkPartition {
                 sides,
                 direction: self.direction,
+                channel: self.channel.as_ref().map(|channel| channel.number),
             })),
         )
     }

@@ -73,16 +73,26 @@ impl ReplayEvent {
             ReplayKind::Loss => {
                 let (links, loss) =
                     (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
-                let degradation =
-                    Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
+                let degradation = Degradation {
+                    links,
+                    loss,
+                    latency_factor: 1.0,
+                    added_latency: Span::ZERO,
+                    channel: None,
+                };
                 (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
             }
             ReplayKind::Latency => {
                 let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
                 let added_latency = self.latency.unwrap_or_default();
-                let degradation =
-                    Degradation { links, loss: 0.0, latency_factor: 1.0, added_latency };
+                let degradation = Degradation {
+                    links,
+                    loss: 0.0,
+                    latency_factor: 1.0,
+                    added_latency,
+                    channel: None,
+                };
                 (FaultTarget::Network, FaultEffect::Degradation(Arc::new(degradation)))
             }
         }

@@ -120,6 +120,10 @@ impl Target {
         Target { names: vec!["leader".to_owned()], selection: Selection::Leader }
     }
 
+    pub(super) fn all_at_once() -> Target {
+        Target { names: vec!["switch".to_owned()], selection: Selection::AllAtOnce }
+    }
+
     pub(super) fn member(member: NodeId) -> Target {
         Target::node(member, format!("n{}", member.0))
     }

@@ -79,34 +79,34 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
             "kind = 'partition'\ngroups = ['region:eu', ['n4..n5', 'n7', 'm1']]",
             "Network",
             "Partition(NetworkPartition { sides: [[0..4, 10..11], [4..6, 7..8, 11..12]], \
-             direction: Both })",
+             direction: Both, channel: None })",
         ),
         (
             "kind = 'partition'\ngroups = ['n0', 'n1', 'monitors']",
             "Network",
-            "Partition(NetworkPartition { sides: [[0..1], [1..2], [10..12]], direction: Both })",
+            "Partition(NetworkPartition { sides: [[0..1], [1..2], [10..12]], direction: Both, channel: None })",
         ),
         (
             "kind = 'partition'\ngroups = ['n0', 'm0']\ndirection = 'out'",
             "Network",
-            "Partition(NetworkPartition { sides: [[0..1], [10..11]], direction: Out })",
+            "Partition(NetworkPartition { sides: [[0..1], [10..11]], direction: Out, channel: None })",
         ),
         (
             "kind = 'partition'\nisolate = 'region:us'\ndirection = 'in'",
             "Network",
-            "Partition(NetworkPartition { sides: [[4..10, 11..12]], direction: In })",
+            "Partition(NetworkPartition { sides: [[4..10, 11..12]], direction: In, channel: None })",
         ),
         (
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
             "Degradation(Degradation { links: ToAndFrom([4..10, 11..12]), loss: 0.2, \
-             latency_factor: 1.0, added_latency: Span(0) })",
+             latency_factor: 1.0, added_latency: Span(0), channel: None })",
         ),
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",
             "Network",
             "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, \
-             latency_factor: 0.5, added_latency: Span(0) })",
+             latency_factor: 0.5, added_latency: Span(0), channel: None })",
         ),
     ] {
         let plan = plan_of(&format!("{keys}\nat = '2m'\nfor = '30s'"));
@@ -128,12 +128,12 @@ fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
     for (keys, effect) in [
         (
             "kind = 'partition'\nisolate",
-            "Partition(NetworkPartition { sides: [], direction: Both })",
+            "Partition(NetworkPartition { sides: [], direction: Both, channel: None })",
         ),
         (
             "kind = 'degrade'\nloss = 0.5\nnodes",
             "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0, \
-             added_latency: Span(0) })",
+             added_latency: Span(0), channel: None })",
         ),
     ] {
         let each =
@@ -155,7 +155,7 @@ fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
     );
     let starts = starts(&plan(&elected, 0));
     let [(_, _, FaultTarget::Leader, effect)] = &starts[..] else { panic!("{starts:?}") };
-    assert_eq!(effect, "Partition(NetworkPartition { sides: [], direction: Both })");
+    assert_eq!(effect, "Partition(NetworkPartition { sides: [], direction: Both, channel: None })");
 }
 
 #[test]

@@ -39,10 +39,9 @@ crate::table! {
         pub heartbeats_by: NodePart = default(NodePart::Process),
         /// How fast each machine processes messages.
         pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
-        /// The members that share their coordinators in a hierarchy.
+        /// The members that share their coordinators. Only a hierarchy has any.
         #[serde(skip)]
-        pub groups: Vec<(String, Range<u32>)>
-            => nodes.map_or(regions.clone(), regions::equal_groups),
+        pub groups: Vec<(String, Range<u32>)> => Vec::new(),
     }
     one_of [nodes] or [regions];
     check ClusterConfig::check;
@@ -87,12 +86,12 @@ impl ClusterConfig {
     }
 
     pub(super) fn coordinators_per_group(&self, cluster: Cluster) -> u32 {
-        cluster.coordinators / self.groups.len() as u32
+        cluster.coordinators / self.groups.len().max(1) as u32
     }
 
     pub(super) fn for_topology(&self) -> TopologyReadContext<'_> {
         TopologyReadContext {
-            groups: &self.groups,
+            regions: &self.regions,
             heartbeats_by: self.heartbeats_by,
             capacity: self.capacity,
             ..TopologyReadContext::of(Some(self.node_count()))

@@ -289,6 +289,10 @@ impl NetworkConfig {
         }
     }
 
+    pub(super) fn channel_names(&self) -> Vec<String> {
+        self.channels.iter().map(|channel| channel.name.clone()).collect()
+    }
+
     /// How nodes use their TCP connections.
     pub(crate) fn connections(&self) -> ConnectionPolicy {
         let kernel = ConnectionPolicy::KERNEL;

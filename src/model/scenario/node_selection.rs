@@ -23,6 +23,7 @@ impl Scenario {
             cluster,
             regions,
             groups: &self.members.groups,
+            channels: None,
             has_leader,
             allows_leaves: false,
             has_one_host: false,

@@ -100,14 +100,6 @@ pub(super) fn is_name(name: &str) -> bool {
 /// The same as a regular expression for the JSON schema.
 pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 
-/// Divides a cluster without regions among the coordinators of a hierarchy. With √N groups, a
-/// coordinator has about as much to do as the global monitor.
-pub(super) fn equal_groups(members: u32) -> Vec<(String, Range<u32>)> {
-    let count = libm::sqrt(members.into()).round() as u32;
-    let start = |group: u32| group * (members / count) + group.min(members % count);
-    (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
-}
-
 pub(super) fn serialize_regions<S: Serializer>(
     regions: &[(String, Range<u32>)],
     serializer: S,

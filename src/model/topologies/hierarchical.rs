@@ -34,6 +34,10 @@ crate::table! {
     pub struct Hierarchical(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// The number of equal groups that a cluster without regions is divided into. Each group
+        /// takes the place of a region.
+        groups: Option<u32> = optional().at_least(1).such_as("4")
+            .or("the square root of the number of nodes"),
         /// The number of coordinators per region: one is active, the others are standbys.
         coordinators: u32 = default(1).between(1, 100),
         /// When a standby takes over; `None` with one coordinator per region.
@@ -60,12 +64,16 @@ crate::table! {
         #[serde(skip)]
         report_schedule: HeartbeatSchedule
             => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
-        /// The members of each region. Without regions, equal groups take their place.
+        /// The regions or the groups, with their names.
         #[serde(skip)]
-        regions: Vec<Range<u32>> => match context.groups {
-            [] => std::iter::once(0..context.members.unwrap_or(1)).collect(),
-            regions => regions.iter().map(|(_, members)| members.clone()).collect(),
+        pub named_groups: Vec<(String, Range<u32>)> => match context.regions {
+            [] => equal_groups(context.members.unwrap_or(1), groups),
+            regions => regions.to_vec(),
         },
+        /// The members of each of them.
+        #[serde(skip)]
+        regions: Vec<Range<u32>>
+            => named_groups.iter().map(|(_, members)| members.clone()).collect(),
     }
     check Hierarchical::check;
 }
@@ -137,8 +145,29 @@ pub(crate) enum Timer {
 /// The names of the kinds of messages. That of a leave comes last.
 const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
 
+/// Divides a cluster without regions among the coordinators. With the usual √N groups, a coordinator
+/// has about as much to do as the global monitor.
+fn equal_groups(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
+    let count = count.unwrap_or(libm::sqrt(members.into()).round() as u32).min(members);
+    let start = |group: u32| group * (members / count) + group.min(members % count);
+    (0..count).map(|group| (group.to_string(), start(group)..start(group + 1))).collect()
+}
+
 impl Hierarchical {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+    fn check(&mut self, table: &TableReader<'_>, context: &TopologyReadContext<'_>) {
+        if let Some((groups, members)) = self.groups.zip(context.members) {
+            if !context.regions.is_empty() {
+                let reason = "`groups` has no effect, because each region is one group";
+                table.report(
+                    "groups",
+                    reason,
+                    "delete groups, or write cluster.nodes instead of regions",
+                );
+            } else if groups > members {
+                let reason = format!("{groups} groups are more than the {members} nodes");
+                table.report("groups", reason, format!("write groups = {members} or fewer"));
+            }
+        }
         let (globals, quorum) = (self.globals, self.quorum.size);
         if quorum > globals {
             let reason = format!("{globals} global monitor(s) cannot reach a quorum of {quorum}");

@@ -418,7 +418,15 @@ impl Generated {
         }
         // They need no random number, so that all other choices of a seed stay.
         let probes = "actions.restart = { startup_misses = 3, startup_interval = '1s' }";
-        generated.changed(&[], probes).filter(|_| seed % 4 == 3).unwrap_or(generated)
+        let broken_channel = "faults = [\
+            { kind = 'partition', channel = 'a', at = '40s', for = '20s' }, \
+            { kind = 'degrade', channel = 'b', nodes = 'n1', loss = 0.6, at = '50s', for = '40s' }]";
+        for (keys, period) in [(probes, 4), (broken_channel, 2), ("topology.groups = 2", 5)] {
+            if seed % period == period - 1 {
+                generated = generated.changed(&[], keys).unwrap_or(generated);
+            }
+        }
+        generated
     }
 
     /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of

@@ -137,6 +137,7 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
             }
             NodeIsolated(node, until) => {
                 let partition = Arc::new(NetworkPartition {
+                    channel: None,
                     sides: Vec::new(),
                     direction: BlockedDirection::Both,
                 });

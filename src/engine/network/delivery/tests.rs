@@ -98,6 +98,7 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
     network.overrides.push(exception);
     let mut network_state = network_state(&network);
     let degradation = Degradation {
+        channel: None,
         links: DegradedLinks::ToAndFrom(one(3)),
         loss: 1.0,
         latency_factor: 2.0,
@@ -128,6 +129,7 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
     let mut network_state = network_state(&network);
     assert_eq!(network_state.channels(), 1);
     let degradation = Degradation {
+        channel: None,
         links: DegradedLinks::ToAndFrom(Vec::new()),
         loss: 0.5,
         latency_factor: 1.0,
@@ -181,6 +183,7 @@ fn all_kinds_of_loss_are_independent() {
     let mut network_state = network_state(&network);
     let degradation = |loss| {
         Arc::new(Degradation {
+            channel: None,
             links: DegradedLinks::ToAndFrom(Vec::new()),
             loss,
             latency_factor: 1.0,
@@ -204,6 +207,7 @@ fn degradation_multiplies_latency() {
     let network = Network::uniform(LinkModel::lossless(&distribution));
     let mut network_state = network_state(&network);
     let degradation = Degradation {
+        channel: None,
         links: DegradedLinks::ToAndFrom(Vec::new()),
         loss: 0.0,
         latency_factor: 2.5,

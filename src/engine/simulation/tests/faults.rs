@@ -170,6 +170,7 @@ fn a_paused_application_delays_only_messages_that_need_it() {
 fn a_partition_blocks_messages_that_are_sent_or_arrive_while_it_lasts() {
     let partition = |direction| {
         FaultEffect::Partition(Arc::new(NetworkPartition {
+            channel: None,
             sides: vec![vec![N0..N0 + 1]],
             direction,
         }))

@@ -16,7 +16,7 @@ fn config(keys: &str) -> Hierarchical {
     let config = read_table(document.root(), "topology", &diagnostics, |table| {
         let heartbeat_schedule = HeartbeatSchedule::read(table, &()).expect("it is valid");
         let plain = TopologyReadContext::of(Some(MEMBERS));
-        let context = TopologyReadContext { heartbeat_schedule, groups: &regions, ..plain };
+        let context = TopologyReadContext { heartbeat_schedule, regions: &regions, ..plain };
         Hierarchical::read(table, &context)
     });
     let errors: Vec<String> =
