@@ -45,7 +45,7 @@ use printing::{Status, print_to_stderr};
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
 #[derive(Debug, Parser)]
-#[command(name = "hbsim", version, after_help = EXIT_CODES)]
+#[command(name = "hbsim", version, after_help = EXIT_CODES, disable_help_subcommand = true)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -87,6 +87,8 @@ enum Command {
     /// Print a JSON schema, shell completions or the manual
     #[command(subcommand)]
     Generate(generate::GeneratedFile),
+    /// Explain a command, or a key of a scenario
+    Help(help::HelpArguments),
     /// Simulate a part of the sweep on standard input
     #[command(hide = true)]
     Shard(Box<shard::ShardArguments>),
@@ -147,6 +149,7 @@ fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {
         Command::List(arguments) => list::list(arguments),
         Command::New(arguments) => new::new(arguments),
         Command::Why(arguments) => why::why(arguments, session),
+        Command::Help(arguments) => help::help(arguments, program()),
         Command::Generate(file) => generate::generate(file, program()),
     }
 }

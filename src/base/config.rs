@@ -9,6 +9,7 @@ mod added_kind;
 mod assignment;
 mod declaration;
 mod document;
+mod example;
 mod families;
 pub(crate) mod formula;
 mod inline;
@@ -22,11 +23,10 @@ mod values;
 
 pub(crate) use added_kind::AddedKind;
 pub use assignment::Assignment;
-#[cfg(test)]
-pub(crate) use declaration::KeyDeclaration;
 pub(crate) use declaration::table;
 pub(crate) use declaration::{
-    DefaultValue, Key, NotAKey, Table, TableDeclaration, default, keys_of, optional, required,
+    DefaultValue, Key, KeyDeclaration, NotAKey, Table, TableDeclaration, default, keys_of,
+    optional, required,
 };
 pub use document::Document;
 pub(crate) use document::{TableEntry, Value, ValueKind, parse_path};
@@ -36,7 +36,9 @@ pub use loader::FileLoader;
 pub use loader::InputFile;
 pub(crate) use loader::{FileError, InputFiles};
 pub(crate) use spelling::closest_match;
-pub(crate) use table_reader::{TableReader, ValuePosition, defaults, read_document, read_table};
+pub(crate) use table_reader::{
+    TableReader, ValuePosition, defaults, read_document, read_table, without_item_numbers,
+};
 pub(crate) use text_value::written_as_text;
 pub(crate) use value_type::ValueType;
 pub(crate) use values::{FromValue, Keyword, MAX_COUNT};

@@ -8,7 +8,9 @@ use std::{fmt, io};
 use serde::Serialize;
 
 pub use diagnostic::Diagnostic;
-pub(crate) use diagnostic::{Diagnostics, SourceFile, SourceLocation, printable};
+pub(crate) use diagnostic::{
+    Diagnostics, Misfit, MisfitCause, SourceFile, SourceLocation, printable,
+};
 
 /// Why a request has no answer.
 ///
@@ -62,6 +64,11 @@ impl Error {
     /// Everything that is wrong, in the order of the input.
     pub fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
+    }
+
+    /// The keys that do not fit the rest of their scenario.
+    pub(crate) fn misfits(&self) -> impl Iterator<Item = &Misfit> {
+        self.diagnostics.iter().filter_map(|diagnostic| diagnostic.misfit.as_ref())
     }
 
     pub(crate) fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {

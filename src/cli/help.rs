@@ -1,15 +1,19 @@
-//! `hbsim --help`: examples, and the commands and their options in groups.
+//! `hbsim help`: examples, the commands and their options in groups, and the keys of scenarios.
 
 use std::fmt::Write;
 
-use clap::Command;
+use clap::{Args, Command};
+
+use super::printing::{Status, print};
+use crate::base::error::Error;
+use crate::commands::explain_name;
 
 /// The commands by purpose. The everyday ones come first.
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["run", "sweep", "tune", "compare", "play"]),
     ("Find or write a scenario", &["list", "new", "show", "check"]),
     ("Understand a result", &["why", "explain", "report"]),
-    ("Other commands", &["merge", "generate"]),
+    ("Other commands", &["merge", "generate", "help"]),
 ];
 
 /// The options that are not needed every day, by purpose. All others come first, under "Options".
@@ -24,8 +28,26 @@ const OPTION_GROUPS: [(&str, &[&str]); 6] = [
 ];
 
 const EXAMPLES: &str = "  hbsim run first
-  hbsim sweep first --sweep topology.interval=1s,2s,5s --format csv
+  hbsim sweep first --sweep interval=1s,2s --sweep timeout=5s,10s
   hbsim tune etcd-raft";
+
+#[derive(Debug, Args)]
+pub(super) struct HelpArguments {
+    /// A command such as sweep, a key such as probation, a table such as detector, or a kind such
+    /// as phi
+    #[arg(value_name = "COMMAND|KEY")]
+    words: Vec<String>,
+}
+
+pub(super) fn help(arguments: &HelpArguments, mut program: Command) -> Result<Status, Error> {
+    // Only then do the commands know their whole names, such as `hbsim generate schema`.
+    program.build();
+    let mut words = arguments.words.iter();
+    match words.try_fold(&mut program, |command, word| command.find_subcommand_mut(word)) {
+        Some(command) => print(command.render_long_help()),
+        None => print(explain_name(&arguments.words.join("."))?.to_text(true)),
+    }
+}
 
 /// Puts the options of a command under their headings.
 pub(super) fn with_grouped_options(mut command: Command) -> Command {
@@ -57,7 +79,7 @@ pub(super) fn with_grouped_commands(program: Command) -> Command {
     let template = format!(
         "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{header}Examples:{header:#}\n{EXAMPLES}\n\n\
          {groups}{header}Options:{header:#}\n{{options}}\n\n\
-         hbsim COMMAND --help shows the options of a command.{{after-help}}"
+         hbsim help COMMAND shows its options, and hbsim help KEY explains a key.{{after-help}}"
     );
     program.help_template(template)
 }

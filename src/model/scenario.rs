@@ -5,6 +5,7 @@ mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
+pub(crate) mod keys;
 mod kinds;
 #[cfg(test)]
 mod manual_tests;
@@ -187,7 +188,10 @@ impl Scenario {
                     .for_each(|settings| settings.note_given(original));
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
-            _ => Err(document.error(diagnostics)),
+            _ => {
+                diagnostics.revise_after(0, |error| keys::explain_unknown_key(error, document));
+                Err(document.error(diagnostics))
+            }
         }
     }
 
@@ -327,7 +331,7 @@ impl Scenario {
             Some(topology) if topology.own_timeout().is_some() => {
                 if table.entry("detector").is_some() {
                     let reason = format!("{} has its own failure detector", topology.kind());
-                    table.report("detector", reason, "delete [detector]");
+                    table.report_unused("detector", reason, "delete [detector]");
                 }
                 Some(DetectorConfig::disabled())
             }
@@ -587,7 +591,7 @@ fn read_actions_and_clients(
         actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
     {
         let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
-        table.report(
+        table.report_unused(
             &format!("actions.{action}"),
             format!("`{action}` has no effect without clients"),
             help,
@@ -734,7 +738,7 @@ impl VerdictConfig {
         {
             let reason =
                 format!("`{key}` has no effect: the topology has its own failure detector");
-            table.report(key, reason, "delete it");
+            table.report_unused(key, reason, "delete it");
         }
     }
 }

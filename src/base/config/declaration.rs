@@ -190,6 +190,8 @@ pub(crate) struct KeyDeclaration {
     pub default: DefaultValue,
     /// The key without which it has no effect.
     pub needs: Option<&'static str>,
+    /// A value that says more than one that follows from its default or its type.
+    pub(super) own_example: Option<&'static str>,
 }
 
 /// What stands for a missing key.
@@ -230,12 +232,6 @@ impl TableDeclaration {
         found.map_or(Vec::new(), |(_, table)| table.all_keys())
     }
 
-    /// The kinds that have a key of this name.
-    pub(super) fn kinds_with(&self, name: &str) -> Vec<&'static str> {
-        let kinds = self.all_kinds().iter().map(|(kind, _)| *kind);
-        kinds.filter(|kind| self.keys_of_kind(kind).iter().any(|key| key.name == name)).collect()
-    }
-
     /// A table without keys.
     pub(crate) fn new(name: &'static str, about: &'static str) -> TableDeclaration {
         let (keys, parts, kinds, key_sets) = Default::default();
@@ -256,7 +252,14 @@ impl TableDeclaration {
         value_type: ValueType,
         default: DefaultValue,
     ) -> TableDeclaration {
-        self.keys.push(KeyDeclaration { name, about, value_type, default, needs: None });
+        self.keys.push(KeyDeclaration {
+            name,
+            about,
+            value_type,
+            default,
+            needs: None,
+            own_example: None,
+        });
         self
     }
 }
@@ -332,7 +335,7 @@ impl<T> Key<T> {
         self.at_least(min).at_most(max)
     }
 
-    /// An example for error messages, as for [`required`].
+    /// An example for errors and for `hbsim help`, as for [`required`].
     pub(crate) fn such_as(self, example: &'static str) -> Key<T> {
         Key { example: Some(example), ..self }
     }
@@ -366,19 +369,27 @@ impl<T> Key<T> {
     ) where
         T: FromValue<C> + Serialize,
     {
+        table.keys.push(self.into_declaration(name, about));
+    }
+
+    fn into_declaration<C>(self, name: &'static str, about: &'static str) -> KeyDeclaration
+    where
+        T: FromValue<C> + Serialize,
+    {
         let default = match (self.default_text, self.default.map(serde_json::to_value)) {
             (Some(text), _) => DefaultValue::Computed(text),
             (None, None) => DefaultValue::Required,
             (None, Some(Ok(value))) if !value.is_null() => DefaultValue::Value(value),
             (None, Some(_)) => DefaultValue::None,
         };
-        table.keys.push(KeyDeclaration {
+        KeyDeclaration {
             name: name.trim_start_matches("r#"),
             about: about.trim(),
             value_type: T::value_type().with_bounds(self.bounds),
             default,
             needs: self.needs,
-        });
+            own_example: self.example,
+        }
     }
 
     /// Reads the key. `None` if it is invalid, or missing and required.
@@ -390,7 +401,7 @@ impl<T> Key<T> {
         context: &C,
     ) -> Option<T>
     where
-        T: FromValue<C>,
+        T: FromValue<C> + Serialize,
     {
         let name = name.trim_start_matches("r#");
         table.add_key(name, &self);
@@ -399,7 +410,14 @@ impl<T> Key<T> {
                 report_without_effect(table, name, other);
                 None
             }
-            (Some(value), _) => table.position(name).within(self.bounds).read(value, context),
+            (Some(value), _) => {
+                let earlier_errors = table.diagnostics().count();
+                let read = table.position(name).within(self.bounds).read(value, context);
+                if read.is_none() {
+                    show_example(&self.into_declaration(name, about), table, earlier_errors);
+                }
+                read
+            }
             (None, _) if self.default.is_none() => {
                 table.report_missing(name, self.example.unwrap_or_default(), about.trim());
                 None
@@ -409,9 +427,16 @@ impl<T> Key<T> {
     }
 }
 
+/// Gives the latest errors a valid value as their help, unless they have better help.
+fn show_example(key: &KeyDeclaration, table: &TableReader<'_>, earlier_errors: usize) {
+    table.diagnostics().revise_after(earlier_errors, |error| {
+        error.help.get_or_insert_with(|| format!("for example, write {}", key.example()));
+    });
+}
+
 fn report_without_effect(table: &TableReader<'_>, name: &'static str, needed: &'static str) {
     let help = format!("write {} too, or leave {name} out", table.assignment(needed));
-    table.report(name, format!("`{name}` has no effect without `{needed}`"), help);
+    table.report_unused(name, format!("`{name}` has no effect without `{needed}`"), help);
 }
 
 /// The keys of another table, which are written in the same table.

@@ -262,7 +262,11 @@ fn insert_at(
 }
 
 fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
-    let ValueKind::Table(entries) = &mut at.kind else { return None };
+    let entries = match &mut at.kind {
+        ValueKind::Table(entries) => entries,
+        ValueKind::List(items) => return remove_in_list(items, path),
+        _ => return None,
+    };
     let Some((step, rest)) = path.split_once('.') else { return entries.remove(path) };
     let inner = &mut entries.get_mut(step)?.value;
     let removed = remove_at(inner, rest)?;
@@ -270,6 +274,15 @@ fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
         entries.remove(step);
     }
     Some(removed)
+}
+
+fn remove_in_list(items: &mut Vec<Value>, path: &str) -> Option<TableEntry> {
+    if let Some((index, rest)) = path.split_once('.') {
+        return remove_at(items.get_mut(index.parse::<usize>().ok()?)?, rest);
+    }
+    let position = path.parse().ok().filter(|index| *index < items.len())?;
+    let value = items.remove(position);
+    Some(TableEntry { key: value.origin.clone(), position, value })
 }
 
 /// Help for common syntax errors whose message does not say what to write.

@@ -100,8 +100,6 @@ macro_rules! kinds {
                 table: &mut $crate::base::config::TableReader<'_>,
                 context: &$context,
             ) -> Option<Self> {
-                table.all_kinds =
-                    Some(<Self as $crate::base::config::Table<$context>>::declaration);
                 match table.kind($what, &[$($kind),+])? {
                     $($kind => $crate::base::config::Table::read(table, context)
                         .map(Self::$member),)+

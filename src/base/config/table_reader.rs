@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::TableDeclaration;
 use super::declaration::{Key, KeySets, Table};
 use super::document::{Document, TableEntry, Value, ValueKind};
+use super::example::as_toml;
 use super::spelling::closest_match;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
-use crate::base::error::{Diagnostic, Diagnostics, SourceLocation, printable};
+use crate::base::error::{Diagnostics, Misfit, MisfitCause, SourceLocation, printable};
 
 /// A table that is being read. Read all keys before you return early, so that all errors are
 /// reported at once.
@@ -28,8 +28,6 @@ pub(crate) struct TableReader<'a> {
     /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
     /// not known.
     ignores_unknown_keys: bool,
-    /// Declares the keys of all kinds, if the table has a `kind`.
-    pub all_kinds: Option<fn() -> TableDeclaration>,
     /// Further values of `kind`.
     pub added_kinds: Vec<&'static str>,
 }
@@ -55,7 +53,6 @@ pub(crate) struct ValuePosition<'a> {
     table: &'a str,
     key: &'a str,
     pub(super) bounds: Bounds,
-    example: Option<&'static str>,
     diagnostics: &'a Diagnostics,
 }
 
@@ -77,7 +74,16 @@ pub(crate) fn read_table<'a, T>(
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
-    read_titled(value, (path, format!("[{path}]")), diagnostics, read)
+    read_titled(value, (path, title_of(path)), diagnostics, read)
+}
+
+fn title_of(path: &str) -> String {
+    format!("[{}]", without_item_numbers(path))
+}
+
+/// `faults.for` for `faults.0.for`.
+pub(crate) fn without_item_numbers(path: &str) -> String {
+    Vec::from_iter(path.split('.').filter(|step| step.parse::<usize>().is_err())).join(".")
 }
 
 fn read_titled<'a, T>(
@@ -101,10 +107,12 @@ fn open_table<'a>(
     let ValueKind::Table(entries) = &value.kind else {
         let reason = format!("{title} must be a table, found {}", value.kind.describe());
         let help = match value.kind {
-            ValueKind::List(_) => "only one such table is possible: write single brackets",
-            _ => "write a table: { key = value, … }",
+            ValueKind::List(_) => {
+                "only one such table is possible: write single brackets".to_owned()
+            }
+            _ => format!("write {title} and below it its keys; hbsim help {path} lists them"),
         };
-        diagnostics.add(&value.origin, reason, Some(help.to_owned()));
+        diagnostics.add(&value.origin, reason, Some(help));
         return None;
     };
     Some(TableReader {
@@ -117,7 +125,6 @@ fn open_table<'a>(
         keys: Vec::new(),
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
-        all_kinds: None,
         added_kinds: Vec::new(),
     })
 }
@@ -254,9 +261,11 @@ impl<'a> TableReader<'a> {
             self.diagnostics.add(&value.origin, reason, Some(help));
             return Vec::new();
         };
-        let read_item =
-            |item| read_titled(item, (key, format!("[[{key}]]")), self.diagnostics, &mut read);
-        items.iter().filter_map(read_item).collect()
+        let read_item = |(number, item)| {
+            let names = (&*format!("{key}.{number}"), format!("[[{key}]]"));
+            read_titled(item, names, self.diagnostics, &mut read)
+        };
+        items.iter().enumerate().filter_map(read_item).collect()
     }
 
     /// Reports that a key is missing. `about` says what it is.
@@ -302,23 +311,28 @@ impl<'a> TableReader<'a> {
         self.keys.iter().find(|known| known.name == key)?.example
     }
 
-    /// Reports an error in the value of `key`, or in the table if the key is missing. `key` can be
-    /// a path such as `channels.0.name`.
+    /// Reports that the value of `key` contradicts other keys. If the key is missing, the error is
+    /// in the table. `key` can be a path such as `channels.0.name`.
     pub(crate) fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
-        let mut steps = key.split('.').map(str::to_owned);
-        let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
-        let origin = value.map_or(self.origin, |value| &value.origin);
-        self.report_misfit(key, origin, reason.into(), help.into());
+        let misfit = self.position(key).misfit(MisfitCause::Conflict);
+        self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
     }
 
-    fn report_misfit(&self, key: &str, origin: &SourceLocation, reason: String, help: String) {
-        let misfit = Some(format!("{}.{key}", self.path));
-        self.diagnostics.push(Diagnostic {
-            location: origin.clone(),
-            reason,
-            help: Some(help),
-            misfit,
-        });
+    /// Reports that `key` would have no effect, because of other keys.
+    pub(crate) fn report_unused(
+        &self,
+        key: &str,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+    ) {
+        let misfit = self.position(key).misfit(MisfitCause::Unused);
+        self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
+    }
+
+    fn origin_of(&self, key: &str) -> &SourceLocation {
+        let mut steps = key.split('.').map(str::to_owned);
+        let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
+        value.map_or(self.origin, |value| &value.origin)
     }
 
     /// All errors so far, for code that reads values without a `TableReader`.
@@ -328,8 +342,7 @@ impl<'a> TableReader<'a> {
 
     /// The position of the value of `key`.
     pub(crate) fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
-        let (table, example, diagnostics) = (&self.path, self.example(key), self.diagnostics);
-        ValuePosition { table, key, bounds: UNBOUNDED, example, diagnostics }
+        ValuePosition { table: &self.path, key, bounds: UNBOUNDED, diagnostics: self.diagnostics }
     }
 
     /// Reports the keys that are missing, and those that were not read. If one is probably the
@@ -342,51 +355,54 @@ impl<'a> TableReader<'a> {
         };
         let unknown =
             self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
-        let mut suggestions = Vec::new();
-        let mut errors = Vec::new();
-        for (key, entry) in unknown.take(MAX_UNKNOWN_KEYS) {
-            let suggestion = self.suggestion(key);
-            suggestions.extend(suggestion);
-            let kinds = self.all_kinds.map_or(Vec::new(), |declare| declare().kinds_with(key));
-            let help = match suggestion {
-                None if !kinds.is_empty() => format!(
-                    "delete it, or set {}.kind to \"{}\"",
-                    self.path,
-                    kinds.join("\" or \"")
-                ),
-                Some(suggestion) => format!("did you mean `{suggestion}`?"),
-                None if self.keys.is_empty() => "it has no keys".to_owned(),
-                None => {
-                    let mut names: Vec<&str> = self.keys.iter().map(|known| known.name).collect();
-                    names.sort_unstable();
-                    format!("its keys are {}", names.join(", "))
-                }
-            };
-            errors.push((
-                key,
-                &entry.key,
-                format!("`{}` is not a key of {}", printable(key), self.title),
-                help,
-            ));
-        }
+        let unknown = Vec::from_iter(unknown.take(MAX_UNKNOWN_KEYS));
+
+        let suggestions =
+            Vec::from_iter(unknown.iter().filter_map(|(key, _)| self.suggestion(key)));
         for MissingKeys { names, reason, help } in &self.missing_keys {
             if !names.iter().any(|name| suggestions.contains(name)) {
                 self.diagnostics.add(self.origin, reason, Some(help.clone()));
             }
         }
-        for (key, origin, reason, help) in errors {
-            self.report_misfit(key, origin, reason, help);
+        for (key, entry) in unknown {
+            self.report_unknown_key(key, &entry.key);
         }
+    }
+
+    fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
+        let reason = format!("`{}` is not a key of {}", printable(key), self.title);
+        let suggestion = self.suggestion(key);
+        let help = match suggestion {
+            Some(suggestion) => format!("did you mean `{suggestion}`?"),
+            None if self.keys.is_empty() => "it has no keys".to_owned(),
+            None => {
+                let mut names: Vec<&str> = self.keys.iter().map(|known| known.name).collect();
+                names.sort_unstable();
+                format!("its keys are {}", names.join(", "))
+            }
+        };
+
+        // Then it does not matter that another table has a key of this name.
+        let is_needed = |name| self.missing_keys.iter().any(|keys| keys.names.contains(&name));
+        if self.misnamed(key).is_some() || suggestion.is_some_and(is_needed) {
+            return self.diagnostics.add(origin, reason, Some(help));
+        }
+        let misfit = self.position(key).misfit(MisfitCause::Unknown);
+        self.diagnostics.add_misfit(origin, reason, help, misfit);
     }
 
     /// The valid key that `key` is probably meant to be. Keys that are missing from the table are
     /// preferred.
     fn suggestion(&self, key: &str) -> Option<&'static str> {
-        let misnamed =
-            self.keys.iter().find(|known| known.wrong_name == Some(key) && !self.has(known.name));
         let names = || self.keys.iter().map(|known| known.name);
         let closest = || closest_match(key, names().filter(|name| !self.has(name)));
-        misnamed.map(|known| known.name).or_else(closest).or_else(|| closest_match(key, names()))
+        self.misnamed(key).or_else(closest).or_else(|| closest_match(key, names()))
+    }
+
+    /// The missing key that people often call by this name.
+    fn misnamed(&self, key: &str) -> Option<&'static str> {
+        let is_meant = |known: &&KnownKey| known.wrong_name == Some(key) && !self.has(known.name);
+        self.keys.iter().find(is_meant).map(|known| known.name)
     }
 }
 
@@ -395,11 +411,7 @@ const MAX_UNKNOWN_KEYS: usize = 1000;
 
 /// A key with an example of its value.
 fn assignment(key: &str, example: Option<&str>) -> String {
-    let Some(example) = example else { return key.to_owned() };
-    match Value::from_argument(example, &SourceLocation::Document) {
-        Ok(value) => format!("{key} = {}", value.kind),
-        Err(_) => format!("{key} = {example}"),
-    }
+    example.map_or(key.to_owned(), |example| format!("{key} = {}", as_toml(example)))
 }
 
 impl<'a> ValuePosition<'a> {
@@ -433,12 +445,24 @@ impl<'a> ValuePosition<'a> {
     where
         'a: 'v,
     {
-        let path = if self.table.is_empty() {
-            self.key.to_owned()
-        } else {
-            format!("{}.{}", self.table, self.key)
-        };
-        read_table(value, &path, self.diagnostics, read)
+        match value.kind {
+            ValueKind::Table(_) => read_table(value, &self.path(), self.diagnostics, read),
+            _ => {
+                let (title, found) = (title_of(&self.path()), value.kind.describe());
+                self.report(value, format!("{title} must be a table, found {found}"))
+            }
+        }
+    }
+
+    fn path(&self) -> String {
+        match self.table {
+            "" => self.key.to_owned(),
+            table => format!("{table}.{}", self.key),
+        }
+    }
+
+    fn misfit(&self, cause: MisfitCause) -> Misfit {
+        Misfit { path: self.path(), cause }
     }
 
     /// Reads a string that must be one of `words`. `what` describes them in the error message.
@@ -464,14 +488,25 @@ impl<'a> ValuePosition<'a> {
     /// Reports that a value has another type than this one. Returns `None`.
     pub(crate) fn mismatch<T>(&self, value: &Value, expected: ValueType) -> Option<T> {
         let expected = expected.with_bounds(self.bounds);
-        let example = || Some(format!("write {}", assignment(self.key, Some(self.example?))));
-        let help = expected.help(self.key, &value.kind).or_else(example);
+        let help = expected.correction(self.key, &value.kind);
         let reason = format!("expected {expected}, found {}", value.kind.describe());
         self.diagnostics.add(&value.origin, reason, help);
         None
     }
 
-    /// Reports an error in `value`. Returns `None`.
+    /// Reports that `value` could be right in another scenario. Returns `None`.
+    pub(crate) fn report_misfit<T>(
+        &self,
+        value: &Value,
+        cause: MisfitCause,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+    ) -> Option<T> {
+        self.diagnostics.add_misfit(&value.origin, reason, help, self.misfit(cause));
+        None
+    }
+
+    /// Reports an error in `value`. Its help will be the example of the key. Returns `None`.
     pub(crate) fn report<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
         self.diagnostics.add(&value.origin, reason, None);
         None

@@ -1,7 +1,7 @@
 //! What a key can be, for error messages, the JSON schema and the manual.
 
 use std::fmt::{self, Display, Formatter};
-use std::ops::Bound;
+use std::ops::{Bound, RangeBounds};
 
 use super::declaration::TableDeclaration;
 use super::document::ValueKind;
@@ -101,28 +101,22 @@ impl ValueType {
         }
     }
 
-    /// What to write instead of `found` as the value of `key`.
-    pub(super) fn help(&self, key: &str, found: &ValueKind) -> Option<String> {
+    /// What to write instead of `found` as the value of `key`, if it is clear what was meant.
+    pub(super) fn correction(&self, key: &str, found: &ValueKind) -> Option<String> {
         Some(match (self, found) {
-            (ValueType::Duration(_), ValueKind::Integer(Some(number @ 0..))) => {
+            (ValueType::Duration(_), ValueKind::Integer(Some(number @ 1..))) => {
                 format!("write {key} = \"{number}s\" or {key} = \"{number}ms\"")
             }
-            (ValueType::Duration(_), ValueKind::Text(_)) => return None,
-            (ValueType::Duration(_), _) => {
-                format!("write a number with a unit in quotes: {key} = \"250ms\"")
-            }
-            (ValueType::Rate, ValueKind::Integer(Some(number @ 0..))) => {
+            (ValueType::Rate, ValueKind::Integer(Some(number @ 1..))) => {
                 format!("write {key} = \"{number}/s\" or {key} = \"{number}/m\"")
-            }
-            (ValueType::Rate, _) => {
-                format!("write a number per unit of time in quotes: {key} = \"6/m\"")
             }
             (ValueType::Number(bounds), _) if is_share(*bounds) && found.percent().is_some() => {
                 let percent = found.percent()?;
                 format!("write {key} = {} for {percent} %", percent / 100.0)
             }
-            (ValueType::Number(_), _) => {
-                format!("write {key} = {}", found.number_with_unit(&["", "ppm", "x"])?)
+            (ValueType::Number(bounds), _) => {
+                let number = found.number_with_unit(&["", "ppm", "x"]);
+                format!("write {key} = {}", number.filter(|number| bounds.contains(number))?)
             }
             (ValueType::Boolean, _) => {
                 format!("write {key} = true or {key} = false, without quotes")

@@ -50,8 +50,30 @@ pub struct Diagnostic {
     pub reason: String,
     /// What to write instead.
     pub help: Option<String>,
-    /// The path of a key that does not fit its table or other keys, if that is what is wrong.
-    pub(crate) misfit: Option<String>,
+    /// `None` if the value itself is wrong.
+    pub(crate) misfit: Option<Misfit>,
+}
+
+/// A key that does not fit the rest of its scenario. Sweeps and changes of a kind can often go on
+/// without it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Misfit {
+    /// Such as `topology.quorum`.
+    pub path: String,
+    pub cause: MisfitCause,
+}
+
+/// Why a key does not fit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MisfitCause {
+    /// Its table never has such a key.
+    Unknown,
+    /// It would have no effect, such as the threshold of phi beside a fixed timeout.
+    Unused,
+    /// Its value contradicts another one, such as a quorum of 3 with one monitor.
+    Conflict,
+    /// This value in it names something that the topology lacks, such as `"m0"` in gossip.
+    Absent(String),
 }
 
 /// All errors found so far, in the order in which they were found.
@@ -85,8 +107,28 @@ impl Diagnostics {
         });
     }
 
-    /// Adds a complete error.
-    pub(crate) fn push(&self, diagnostic: Diagnostic) {
+    /// Adds an error about a key that does not fit.
+    pub(crate) fn add_misfit(
+        &self,
+        origin: &SourceLocation,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+        misfit: Misfit,
+    ) {
+        self.push(Diagnostic {
+            location: origin.clone(),
+            reason: reason.into(),
+            help: Some(help.into()),
+            misfit: Some(misfit),
+        });
+    }
+
+    /// Lets a caller that knows more improve the errors after the first `count`.
+    pub(crate) fn revise_after(&self, count: usize, revise: impl FnMut(&mut Diagnostic)) {
+        self.found.borrow_mut().iter_mut().skip(count).for_each(revise);
+    }
+
+    fn push(&self, diagnostic: Diagnostic) {
         if self.count() < MAX_COUNTED {
             self.found.borrow_mut().push(diagnostic);
         }

@@ -122,7 +122,11 @@ impl Clients {
         if self.backlog.is_some() && self.capacity.is_none() {
             let reason =
                 "`backlog` has no effect, because a node serves any number of requests at once";
-            table.report("backlog", reason, "write a capacity such as \"50/s\", or delete backlog");
+            table.report_unused(
+                "backlog",
+                reason,
+                "write a capacity such as \"50/s\", or delete backlog",
+            );
         } else if self.backlog.is_some() && self.breaker.is_some() {
             table.report(
                 "backlog",
@@ -159,7 +163,7 @@ impl Clients {
             if is_set {
                 let reason =
                     format!("`{key}` has no effect, because requests cannot go to other nodes");
-                table.report(
+                table.report_unused(
                     key,
                     reason,
                     format!("delete {key}, or use all nodes and the action remove"),
@@ -169,7 +173,7 @@ impl Clients {
         if self.needs_majority && self.fencing_tokens {
             let reason = "`fencing_tokens` has no effect, because an old leader has no majority \
                 for its writes";
-            table.report("fencing_tokens", reason, "delete fencing_tokens");
+            table.report_unused("fencing_tokens", reason, "delete fencing_tokens");
         }
         if self.async_replication && self.fencing_tokens {
             let reason = "fencing tokens need shared storage, but with async_replication each \
@@ -193,12 +197,12 @@ impl Clients {
                     "delete {key}; or use the topology \"leader\" or \"lease\", or the action \
                      fail_over"
                 );
-                table.report(key, format!("`{key}` has no effect without a leader"), help);
+                table.report_unused(key, format!("`{key}` has no effect without a leader"), help);
             }
         }
         if self.learn_after > Span::ZERO && self.actions.remove.is_none() {
             let reason = "`learn_after` has no effect, because no node is taken out of service";
-            table.report(
+            table.report_unused(
                 "learn_after",
                 reason,
                 "write remove = {} in [actions], or delete learn_after",
@@ -206,7 +210,7 @@ impl Clients {
         }
         if self.retries > 0 && self.members == 1 {
             let reason = "`retries` has no effect, because there is no other node";
-            table.report("retries", reason, "use at least two nodes, or delete retries");
+            table.report_unused("retries", reason, "use at least two nodes, or delete retries");
         }
         let needed = self.rate.per_second() / f64::from(self.members);
         if self.capacity.is_some_and(|capacity| capacity.per_second() < needed) {

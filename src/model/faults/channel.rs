@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::FaultReadContext;
-use crate::base::config::{FromValue, Value, ValuePosition, ValueType};
-use crate::base::error::printable;
+use crate::base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType};
+use crate::base::error::{MisfitCause, printable};
 
 /// One of the `[[network.channels]]`.
 #[derive(Clone, Debug, Serialize)]
@@ -25,20 +25,19 @@ impl FromValue<FaultReadContext<'_>> for Channel {
         position: &ValuePosition<'_>,
         context: &FaultReadContext<'_>,
     ) -> Option<Channel> {
-        let name: String = position.read(value, context)?;
         let channels = context.channels?;
-        if let Some(number) = channels.iter().position(|known| *known == name) {
-            return Some(Channel { name, number: number as u8 });
+        let is_named = |name: &String| matches!(&value.kind, ValueKind::Text(text) if text == name);
+        if let Some(number) = channels.iter().position(is_named) {
+            return Some(Channel { name: channels[number].clone(), number: number as u8 });
         }
 
-        let help = match channels {
-            [] => "add [[network.channels]] with this name, or delete channel".to_owned(),
-            names => format!("write channel = \"{}\"", names.join("\" or \"")),
-        };
-        position.report_with_help(
-            value,
-            format!("there is no channel `{}`", printable(&name)),
-            help,
-        )
+        let written = value.kind.to_string();
+        let reason = format!("there is no channel {}", printable(&written));
+        if channels.is_empty() {
+            let help = "add [[network.channels]] with this name, or delete channel";
+            return position.report_misfit(value, MisfitCause::Absent(written), reason, help);
+        }
+        let help = format!("write channel = \"{}\"", channels.join("\" or \""));
+        position.report_with_help(value, reason, help)
     }
 }

@@ -8,6 +8,7 @@ use serde::{Serialize, Serializer};
 
 use super::FaultReadContext;
 use crate::base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match};
+use crate::base::error::MisfitCause::{self, Absent, Conflict};
 use crate::base::error::printable;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultContext, FaultTarget};
@@ -340,7 +341,7 @@ fn parse_selector(
         "leader" => {
             let help =
                 format!("{}, or use a topology with a leader: kind = \"leader\"", advice.example());
-            position.report_with_help(value, "this topology has no leader", help)
+            position.report_misfit(value, absent(value), "this topology has no leader", help)
         }
         name => {
             if let Some(share) = name.strip_prefix("random:") {
@@ -398,8 +399,9 @@ fn random(
             format!("`random:{share}` is neither a number nor a percentage"),
             "write \"random:5\" or \"random:2%\"",
         ),
-        Some(count) if count > members => position.report_with_help(
+        Some(count) if count > members => position.report_misfit(
             value,
+            Conflict,
             format!("{count} nodes are more than the {members} in the cluster"),
             format!(
                 "use a cluster of at least {count} nodes, or choose fewer for this fault, such \
@@ -441,11 +443,13 @@ fn observer_range(
     if !range.is_empty() {
         return Some(range);
     }
-    position.report_with_help(
-        value,
-        format!("this topology has no {name}"),
-        available_observers(advice),
-    )
+    let reason = format!("this topology has no {name}");
+    position.report_misfit(value, absent(value), reason, available_observers(advice))
+}
+
+/// The cause of an error in a selector whose role the topology lacks.
+fn absent(selector: &Value) -> MisfitCause {
+    Absent(selector.kind.to_string())
 }
 
 /// Help for an unknown monitor: the roles that exist.
@@ -481,20 +485,23 @@ fn node(
         .into_iter()
         .find(|role| letter == role.name_prefix().to_string());
     let range = role.map_or(0..0, |role| advice.context.cluster.range(role));
+    let reason = || format!("there is no node `{name}`");
     match number {
         Some(number) if number < range.end - range.start => Some(NodeId(range.start + number)),
         Some(_) if !range.is_empty() => {
             let last = format!("the last one is {letter}{}", range.end - range.start - 1);
-            position.report_with_help(value, format!("there is no node `{name}`"), last)
+            position.report_misfit(value, Conflict, reason(), last)
+        }
+        Some(_) if role.is_some() => {
+            position.report_misfit(value, absent(value), reason(), available_observers(advice))
         }
         _ => {
             let help = match advice.closest(name) {
                 _ if name.bytes().all(|b| b.is_ascii_digit()) => format!("did you mean n{name}?"),
-                _ if number.is_some() && role.is_some() => available_observers(advice),
                 Some(closest) => format!("did you mean \"{closest}\"?"),
                 None => advice.help(),
             };
-            position.report_with_help(value, format!("there is no node `{name}`"), help)
+            position.report_with_help(value, reason(), help)
         }
     }
 }
@@ -526,8 +533,9 @@ fn coordinator(
             };
             let (reason, last) =
                 (format!("there is no coordinator `{name}`"), each.saturating_sub(1));
-            position.report_with_help(
+            position.report_misfit(
                 value,
+                Conflict,
                 reason,
                 format!("the last one of {region} is c-{region}-{last}"),
             )

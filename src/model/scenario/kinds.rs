@@ -9,13 +9,14 @@ use super::{Scenario, own_protocol, parameters};
 use crate::base::config::{
     Assignment, DefaultValue, Document, InputFiles, Table, TableDeclaration, ValueKind,
 };
-use crate::base::error::{Diagnostic, Error};
+use crate::base::error::Error;
 use crate::base::units::time::Span;
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming, rounded_up};
 use crate::model::topologies::TopologyConfig;
 
 pub(crate) const TOPOLOGY_KIND: &str = "topology.kind";
 pub(crate) const DETECTOR_KIND: &str = "detector.kind";
+pub(super) const TIMEOUT_KEY: &str = "detector.timeout";
 
 /// The tables with keys that can depend on a kind. An error in one can cause false errors in the
 /// later ones. Nodes and faults never change.
@@ -70,7 +71,8 @@ pub(crate) fn change_kinds(
     tried: &TriedKinds,
 ) -> Result<KindChange, Error> {
     let sets_kind = document.is_given(TOPOLOGY_KIND) || document.is_given(DETECTOR_KIND);
-    if !sets_kind && tried.topologies.is_empty() && tried.detectors.is_empty() {
+    let tries_kinds = !tried.topologies.is_empty() || !tried.detectors.is_empty();
+    if !sets_kind && !tries_kinds && !needs_timeout_detector(&document) {
         return Ok(KindChange::of(document));
     }
 
@@ -86,10 +88,26 @@ pub(crate) fn change_kinds(
         } else {
             DETECTOR_KIND
         });
-    if let Some((kind, text)) = kind.zip(change.text()) {
+    if needs_timeout_detector(&document) && !request.changes(TOPOLOGY_KIND) {
+        change.document.notes.push(format!(
+            "the detector \"{}\" has no timeout, so it was changed to a fixed timeout",
+            document.text_at(DETECTOR_KIND).unwrap_or_default()
+        ));
+    } else if let Some((kind, text)) = kind.zip(change.text()) {
         change.document.notes.push(format!("for {kind}: {text}"));
     }
     Ok(change)
+}
+
+/// Whether a timeout is given, but no detector, and that of the file has none.
+fn needs_timeout_detector(document: &Document) -> bool {
+    let lacks_timeout = |kind| DETECTORS.keys_of_kind(kind).iter().all(|key| key.name != "timeout");
+    // With another detector, a preset would no longer be its real system.
+    let is_real_system = document.at("parameters").is_some() && !document.is_given(TOPOLOGY_KIND);
+    document.is_given(TIMEOUT_KEY)
+        && !document.is_given(DETECTOR_KIND)
+        && !is_real_system
+        && document.text_at(DETECTOR_KIND).is_some_and(lacks_timeout)
 }
 
 /// The scenario with all changes that fit the kinds of the file. It is an error if the file has a
@@ -136,7 +154,7 @@ fn first_misfit(
 ) -> Option<String> {
     let error = Scenario::read(document, files.clone()).err()?;
     for table in DEPENDENT_TABLES {
-        for path in error.diagnostics().iter().filter_map(|one| one.misfit.as_deref()) {
+        for path in error.misfits().map(|misfit| misfit.path.as_str()) {
             let is_in_table = path.rsplit_once('.').is_some_and(|(parent, _)| parent == table);
             if is_in_table && path != TOPOLOGY_KIND && document.at(path).is_some() && may_drop(path)
             {
@@ -149,10 +167,9 @@ fn first_misfit(
 
 /// Whether the topology takes no `[detector]` at all, as a protocol of the user's own may do.
 fn refuses_detector(document: &Document, files: &InputFiles) -> bool {
-    let is_refusal = |one: &Diagnostic| one.misfit.as_deref() == Some(".detector");
     own_protocol(document).is_some()
         && Scenario::read(document, files.clone())
-            .is_err_and(|error| error.diagnostics().iter().any(is_refusal))
+            .is_err_and(|error| error.misfits().any(|misfit| misfit.path == "detector"))
 }
 
 fn set(document: &mut Document, path: &str, value: impl ToString) {
@@ -165,23 +182,12 @@ impl Request<'_> {
         self.document.text_at(kind) != self.file.text_at(kind)
     }
 
-    /// Whether topologies get a timeout that the detector of the file does not have. SWIM always
-    /// takes it, so the others must, too.
-    fn needs_timeout_detector(&self) -> bool {
-        let lacks_timeout =
-            |kind| DETECTORS.keys_of_kind(kind).iter().all(|key| key.name != "timeout");
-        self.document.is_given(TOPOLOGY_KIND)
-            && self.document.is_given("detector.timeout")
-            && !self.document.is_given(DETECTOR_KIND)
-            && self.document.text_at(DETECTOR_KIND).is_some_and(lacks_timeout)
-    }
-
     /// Drops and chooses keys until they fit. `is_spare` says whether a given key may be dropped.
     fn fit(&self, is_spare: &dyn Fn(&str) -> bool) -> Result<KindChange, Error> {
         let mut change = KindChange::of(self.document.clone());
         // An option that replaces a whole table says all that the user wants there.
         let has_new_detector = self.changes(DETECTOR_KIND) && !self.document.is_given("detector")
-            || self.needs_timeout_detector();
+            || needs_timeout_detector(self.document);
         if self.changes(TOPOLOGY_KIND) || has_new_detector {
             change.document = parameters::resolve(self.document)?.into_owned();
             if OF_REAL_SYSTEM.map(|key| change.document.remove(key).is_some()).contains(&true) {
@@ -191,7 +197,7 @@ impl Request<'_> {
         if self.changes(TOPOLOGY_KIND) && !self.document.is_given("topology") {
             self.complete_topology(&mut change);
         }
-        if self.needs_timeout_detector() {
+        if needs_timeout_detector(self.document) {
             change.choose(DETECTOR_KIND, "timeout");
         }
 
@@ -247,6 +253,10 @@ impl Request<'_> {
         // The wait for a confirmation has a key of its own.
         let confirmation = own.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let timeout = rounded_up(Span::from_seconds(own.time_scale().timeout - confirmation));
+        // The detector of the file may not have taken it.
+        let given =
+            self.document.text_at(TIMEOUT_KEY).filter(|_| needs_timeout_detector(self.document));
+        let timeout = given.and_then(|text| text.parse().ok()).unwrap_or(timeout);
         Some((interval, timeout.max(interval)))
     }
 

@@ -144,7 +144,7 @@ impl NetworkConfig {
     fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         let reject = |key: &str, setting: &str, instead: &str| {
             if table.has(key) {
-                table.report(
+                table.report_unused(
                     key,
                     format!("`{key}` has no effect with {setting}"),
                     format!(
@@ -193,7 +193,7 @@ impl NetworkConfig {
         let has_connections = self.default.transport() != Transport::Udp && !has_channels;
         let help = "delete on_disconnect";
         if has_channels {
-            table.report(
+            table.report_unused(
                 "on_disconnect",
                 "`on_disconnect` has no effect with [[network.channels]]",
                 help,
@@ -201,7 +201,7 @@ impl NetworkConfig {
         } else if !has_connections {
             let reason =
                 "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
-            table.report(
+            table.report_unused(
                 "on_disconnect",
                 reason,
                 "write transport = \"tcp\", or delete on_disconnect",
@@ -213,7 +213,7 @@ impl NetworkConfig {
                 "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to \
                  watched nodes"
             );
-            table.report("on_disconnect", reason, help);
+            table.report_unused("on_disconnect", reason, help);
         } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
             && context.topology.is_some_and(|(_, topology)| !topology.probes_on_demand)
         {
@@ -364,7 +364,8 @@ impl<C> FromValue<C> for ChannelName {
         let name: String = position.read(value, context)?;
         if !is_name(&name) {
             let reason = format!("`{}` is not a valid channel name", printable(&name));
-            return position.report_with_help(value, reason, "use letters, digits, - and _");
+            let help = "use letters, digits, - and _, as in name = \"eth-1\"";
+            return position.report_with_help(value, reason, help);
         }
         Some(ChannelName(name))
     }

@@ -2,19 +2,22 @@
 //! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
 
 use super::cluster_size::{NODES_KEY, set_cluster_size};
-use super::{Scenario, own_protocol};
-use crate::base::config::{Document, TableDeclaration, Value, ValueKind};
-use crate::base::error::SourceLocation;
+use super::keys::ALL_KEYS;
+use super::kinds::TIMEOUT_KEY;
+use super::{TOPOLOGY_KIND, own_protocol};
+use crate::base::config::{Document, Value, ValueKind};
+use crate::base::error::{SourceLocation, printable};
 
-/// Every scenario has the keys of these tables, even if it does not write them. Those of other
-/// tables need their table.
+/// Every scenario has the keys of these tables, even if it does not write them.
 const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
+const OPTIONAL_TABLES: [&str; 3] = ["detector", "actions", "clients"];
 
 /// A word in the place of one of these tables is its kind.
 const WITH_KINDS: [&str; 2] = ["topology", "detector"];
-/// The keys whose short names also work for a real system.
-const SAME_IN_ALL_SYSTEMS: [&str; 5] =
-    ["cluster.nodes", "topology.interval", "detector.timeout", "network.loss", "network.latency"];
+
+/// Their names always mean these keys, although clients have a timeout, too, and faults have nodes.
+const MAIN_KEYS: [&str; 5] =
+    [NODES_KEY, "topology.interval", TIMEOUT_KEY, "network.loss", "network.latency"];
 
 /// The path that `topology=gossip` stands for. Any other stays as it is.
 pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
@@ -41,59 +44,150 @@ pub(crate) fn set_key(
 }
 
 /// The path for which a key of the command line or of a sweep stands. Any other than a short name
-/// stays as it is. The error says why a short name is ambiguous.
+/// stays as it is. The error says what to write instead of a name that is ambiguous or misleading.
 pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String> {
-    let (scenario, root) = (Scenario::declaration(), document.root());
-    let tables = scenario.all_keys();
-    let settings = settings_of_system(root);
-    let is_path = tables.iter().any(|table| key.split('.').next() == Some(table.name));
-    if is_path || settings.iter().any(|setting| setting.name == key) {
+    let settings = settings_of_system(document.root());
+    // The rest of `latency.p99` follows wherever `latency` is.
+    let (name, rest) = key.split_at(key.find('.').unwrap_or(key.len()));
+    if settings.iter().any(|setting| setting.name == key) {
         return Ok(key.to_owned());
     }
-    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&key)) {
+    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&name)) {
         return Ok(format!("topology.{key}"));
     }
-    let mut paths: Vec<String> = tables
-        .iter()
-        .filter(|table| match root.get(&[table.name.to_owned()]) {
-            Some(written @ Value { kind: ValueKind::Table(_), .. }) => table
-                .value_type
-                .table()
-                .is_some_and(|keys| has_key(&keys, text_at(written, "kind"), key)),
-            _ => {
-                USUAL_TABLES.contains(&table.name)
-                    && table.value_type.table().is_some_and(|keys| has_key(&keys, None, key))
-            }
-        })
-        .map(|table| format!("{}.{key}", table.name))
-        .collect();
-    // A real system can mean something else by the name of an inner key, as HAProxy by `retries`.
-    paths.retain(|path| settings.is_empty() || SAME_IN_ALL_SYSTEMS.contains(&path.as_str()));
-    let mut paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
+    if let Some(path) = MAIN_KEYS.iter().find(|path| path.ends_with(&format!(".{name}"))) {
+        return own_name_of(name, document).map_or(Ok(format!("{path}{rest}")), Err);
+    }
+
+    let mut paths = in_named_faults(document, name, rest);
+    if paths.is_empty() && declares("", None, name) {
+        return Ok(key.to_owned());
+    }
+    if paths.is_empty() {
+        paths = match settings.is_empty() {
+            true => in_tables(document, name).into_iter().map(|path| path + rest).collect(),
+            // A real system can mean something else by the name of an inner key, as HAProxy does by
+            // `retries`.
+            false => other_spellings(&settings, key),
+        };
+    }
     // It may be meant for a kind that another option sets. For a real system, a later error lists
     // its own settings.
     if paths.is_empty() && (settings.is_empty() || document.at("detector").is_none()) {
-        for table in tables.iter().filter(|table| WITH_KINDS.contains(&table.name)) {
-            if table.value_type.table().is_some_and(|keys| has_key(&keys, None, key)) {
-                paths.push(format!("{}.{key}", table.name));
-            }
-        }
-    }
-    if paths.is_empty() && document.added_kinds.iter().any(|kind| kind.keys.contains(&key)) {
-        paths.push(format!("topology.{key}"));
+        paths = in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect();
     }
     match &paths[..] {
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
-        _ => Err(format!("`{key}` is ambiguous: write {}", paths.join(" or "))),
+        _ => Err(format!("`{}` is ambiguous: write {}", printable(key), paths.join(" or "))),
     }
 }
 
+/// What to write instead of `interval` or `timeout`, if the scenario has its own name for that.
+fn own_name_of(name: &str, document: &Document) -> Option<String> {
+    let mut parameters = items_at(document.root(), "parameters");
+    if let Some(parameter) = parameters.find(|one| text_at(one, "role") == Some(name)) {
+        let own_name = printable(text_at(parameter, "name")?);
+        return Some(format!("this system has its own setting for the {name}: write {own_name}"));
+    }
+    (name == "timeout" && document.text_at(TOPOLOGY_KIND) == Some("leader")).then(|| {
+        "an election decides when a leader is dead: write election_timeout instead of timeout"
+            .to_owned()
+    })
+}
+
+/// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
+fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
+    let Some(key) = rest.split('.').nth(1) else { return Vec::new() };
+    let faults = tables_of(document).filter(|table| {
+        table.declared_as == "faults" && (name == "faults" || table.kind() == Some(name))
+    });
+    let (written, others): (Vec<_>, Vec<_>) = faults.partition(|fault| fault.writes(key));
+    let faults = if written.is_empty() { others } else { written };
+    let faults = faults.iter().filter(|fault| fault.accepts(key));
+    faults.map(|fault| format!("{}{rest}", fault.path)).collect()
+}
+
+/// The paths of the keys with this name in the tables of a scenario.
+fn in_tables(document: &Document, name: &str) -> Vec<String> {
+    let tables = Vec::from_iter(tables_of(document).filter(|table| table.accepts(name)));
+    // All faults accept the keys for their times, but the one that has such a key is meant.
+    let is_likely = |table: &DocumentTable<'_>| table.declared_as != "faults" || table.writes(name);
+    let has_likely = tables.iter().any(is_likely);
+    let tables = tables.iter().filter(|table| !has_likely || is_likely(table));
+    let mut paths = Vec::from_iter(tables.map(|table| format!("{}.{name}", table.path)));
+
+    if paths.is_empty() {
+        for table in tables_of(document) {
+            table.value.iter().for_each(|value| find_written(value, &table.path, name, &mut paths));
+        }
+    }
+    paths
+}
+
+/// Adds the paths of the keys with this name at any depth, such as the `p99` of a latency.
+fn find_written(value: &Value, path: &str, name: &str, paths: &mut Vec<String>) {
+    let ValueKind::Table(entries) = &value.kind else { return };
+    for (key, entry) in entries {
+        let path = format!("{path}.{key}");
+        find_written(&entry.value, &path, name, paths);
+        paths.extend((key == name).then_some(path));
+    }
+}
+
+/// The tables that have a key of this name with any of their kinds.
+fn in_other_kinds(document: &Document, name: &str) -> impl Iterator<Item = &'static str> {
+    let is_added = document.added_kinds.iter().any(|kind| kind.keys.contains(&name));
+    WITH_KINDS
+        .into_iter()
+        .filter(move |table| declares(table, None, name) || is_added && *table == "topology")
+}
+
 /// Without a `kind`, the keys of all kinds count.
-fn has_key(table: &TableDeclaration, kind: Option<&str>, key: &str) -> bool {
-    let kinds = table.all_kinds().iter().filter(|(name, _)| kind.is_none_or(|kind| kind == *name));
-    let mut keys = table.all_keys().into_iter().chain(kinds.flat_map(|(_, keys)| keys.all_keys()));
-    keys.any(|declared| declared.name == key) || key == "kind" && !table.all_kinds().is_empty()
+fn declares(table: &str, kind: Option<&str>, name: &str) -> bool {
+    let is_of_kind = |declared: Option<&str>| kind.zip(declared).is_none_or(|(a, b)| a == b);
+    ALL_KEYS
+        .iter()
+        .any(|key| key.table == table && key.declaration.name == name && is_of_kind(key.kind))
+}
+
+/// A table whose keys have short names.
+struct DocumentTable<'a> {
+    /// Such as `faults.0`.
+    path: String,
+    /// Such as `faults`.
+    declared_as: &'static str,
+    /// `None` if it only has defaults.
+    value: Option<&'a Value>,
+}
+
+fn tables_of(document: &Document) -> impl Iterator<Item = DocumentTable<'_>> {
+    let main = USUAL_TABLES.into_iter().chain(OPTIONAL_TABLES).filter_map(|name| {
+        let value = document.at(name);
+        let table = DocumentTable { path: name.to_owned(), declared_as: name, value };
+        (value.is_some() || USUAL_TABLES.contains(&name)).then_some(table)
+    });
+    let faults =
+        items_at(document.root(), "faults").enumerate().map(|(number, fault)| DocumentTable {
+            path: format!("faults.{number}"),
+            declared_as: "faults",
+            value: Some(fault),
+        });
+    main.chain(faults)
+}
+
+impl DocumentTable<'_> {
+    fn kind(&self) -> Option<&str> {
+        text_at(self.value?, "kind")
+    }
+
+    fn writes(&self, name: &str) -> bool {
+        self.value.is_some_and(|value| value.get(&[name.to_owned()]).is_some())
+    }
+
+    fn accepts(&self, name: &str) -> bool {
+        name == "kind" && self.writes(name) || declares(self.declared_as, self.kind(), name)
+    }
 }
 
 /// A setting of a real system.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::axis::SweepAxis;
-use super::reading::argument_setting;
+use super::reading::{argument_setting, expand_short_name};
 use crate::base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
 use crate::base::error::{Diagnostics, SourceLocation, printable};
 
@@ -35,7 +35,7 @@ pub(super) fn read_sweep_cases(
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
-    let cases = read_cases(entry, diagnostics);
+    let cases = read_cases(entry, document, diagnostics);
     if let Some((first, others)) = cases.split_first() {
         let in_all = |steps: &[String]| others.iter().all(|case| case.sets(steps));
         report_useless_arguments(
@@ -48,7 +48,11 @@ pub(super) fn read_sweep_cases(
 }
 
 /// Reads `cases`, a table with one table for each case, in the order of the file.
-fn read_cases(entry: &TableEntry, diagnostics: &Diagnostics) -> Vec<NamedCase> {
+fn read_cases(
+    entry: &TableEntry,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Vec<NamedCase> {
     let example = || Some(EXAMPLE.to_owned());
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!(
@@ -64,18 +68,24 @@ fn read_cases(entry: &TableEntry, diagnostics: &Diagnostics) -> Vec<NamedCase> {
     let mut named: Vec<(&String, &TableEntry)> = entries.iter().collect();
     // The keys of a table are sorted by name, so the order of the file is restored here.
     named.sort_by_key(|(_, entry)| entry.position);
-    let read = |(name, entry): (&String, &TableEntry)| read_case(name, entry, diagnostics);
+    let read =
+        |(name, entry): (&String, &TableEntry)| read_case(name, entry, document, diagnostics);
     named.into_iter().filter_map(read).collect()
 }
 
-fn read_case(name: &str, entry: &TableEntry, diagnostics: &Diagnostics) -> Option<NamedCase> {
+fn read_case(
+    name: &str,
+    entry: &TableEntry,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Option<NamedCase> {
     if name.trim().is_empty() || name.contains(char::is_control) {
         let help = "use a short name, such as \"GC pauses\"";
         diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
         return None;
     }
     let what = format!("the case `{}`", printable(name));
-    let settings = read_settings(entry, &what, diagnostics)?;
+    let settings = read_settings(entry, &what, document, diagnostics)?;
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }
 
@@ -83,6 +93,7 @@ fn read_case(name: &str, entry: &TableEntry, diagnostics: &Diagnostics) -> Optio
 fn read_settings(
     entry: &TableEntry,
     what: &str,
+    document: &Document,
     diagnostics: &Diagnostics,
 ) -> Option<Vec<PathSetting>> {
     let ValueKind::Table(entries) = &entry.value.kind else {
@@ -92,6 +103,9 @@ fn read_settings(
     };
     let mut settings = Vec::new();
     collect_settings(entries, &[], &mut settings, diagnostics);
+    settings.retain_mut(|PathSetting { steps, key, value }| {
+        expand_short_name(steps, value, key, document, diagnostics)
+    });
     report_duplicates(&settings, &format!("in {what}"), diagnostics);
     Some(settings)
 }

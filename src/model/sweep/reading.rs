@@ -61,6 +61,16 @@ pub(super) fn extract_sweep(
         let value = Value { kind: ValueKind::Text(argument.clone()), origin };
         read_filters(&value, &mut filters, diagnostics);
     }
+    for path in filters.iter_mut().flat_map(|filter| &mut filter.paths) {
+        // Any other word may be a text that lacks its quotes, which has an error of its own.
+        let full = full_path(document, &path.steps.join(".")).and_then(|full| parse_path(&full));
+        let exists = |full: &Vec<String>| {
+            raw_axes.iter().any(|axis| axis.steps == *full) || document.root().get(full).is_some()
+        };
+        if let Some(full) = full.ok().filter(exists) {
+            path.steps = full;
+        }
+    }
     let case = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]);
     if let Some(RawAxis { key, value, .. }) = case.map(|case| raw_axes.remove(case)) {
         named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
@@ -248,15 +258,28 @@ pub(super) fn argument_setting(value: &Value) -> Option<&str> {
     }
 }
 
+/// Turns a key with this value into its full path. Returns false after it has reported an error.
+pub(super) fn expand_short_name(
+    steps: &mut Vec<String>,
+    value: &Value,
+    origin: &SourceLocation,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> bool {
+    match full_path(document, &steps.join(".")).and_then(|path| parse_path(&path)) {
+        Ok(path) => *steps = with_kind(path, value),
+        Err(reason) => {
+            diagnostics.add(origin, reason, None);
+            return false;
+        }
+    }
+    true
+}
+
 impl RawAxis {
-    /// Returns false after it has reported that the name is ambiguous.
     fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
-        let steps = full_path(document, &self.steps.join(".")).and_then(|path| parse_path(&path));
         let first = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
-        steps
-            .map(|steps| self.steps = with_kind(steps, first))
-            .map_err(|reason| diagnostics.add(&self.key, reason, None))
-            .is_ok()
+        expand_short_name(&mut self.steps, first, &self.key, document, diagnostics)
     }
 
     /// Parses the values. Reports an error if there are none, too many, or duplicates.

@@ -132,7 +132,7 @@ impl Centralized {
                 "`ack_timeout` has no effect, because the next heartbeat does not wait for a reply";
             let help =
                 "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
-            table.report("ack_timeout", reason, help);
+            table.report_unused("ack_timeout", reason, help);
         }
 
         if self.expiry_is_final && !self.acknowledge {

@@ -158,7 +158,7 @@ impl Hierarchical {
         if let Some((groups, members)) = self.groups.zip(context.members) {
             if !context.regions.is_empty() {
                 let reason = "`groups` has no effect, because each region is one group";
-                table.report(
+                table.report_unused(
                     "groups",
                     reason,
                     "delete groups, or write cluster.nodes instead of regions",

@@ -25,7 +25,9 @@ use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, MAX_ENTRY_BYTES, Predictable,
     TopologyModel, TopologyReadContext, TrafficPattern,
 };
-use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::config::{
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
@@ -44,8 +46,9 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule
             => context.schedule_with_default_interval(Span::from_millis(50)),
         /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must
-        /// exceed `interval`.
-        election_timeout: MinMax<Span> = default(DEFAULT_ELECTION_TIMEOUT).above(0),
+        /// exceed `interval`. A single duration is the minimum, and the maximum is twice as long.
+        election_timeout: MinMax<Span> = default(ElectionTimeout(DEFAULT_ELECTION_TIMEOUT)).above(0)
+            => election_timeout.0,
         /// Whether a node asks for votes before it starts a new term.
         pub pre_vote: bool = default(false),
         /// Whether a leader steps down if no majority replies within the minimum timeout.
@@ -135,6 +138,28 @@ pub(crate) enum Timer {
     ElectionDelay(u32),
 }
 
+/// A range, or its minimum. A sweep needs single values.
+#[derive(Serialize)]
+struct ElectionTimeout(MinMax<Span>);
+
+impl<C> FromValue<C> for ElectionTimeout {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![
+            <MinMax<Span> as FromValue>::value_type(),
+            <Span as FromValue>::value_type(),
+        ])
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Self> {
+        if let ValueKind::List(_) = value.kind {
+            return position.read(value, context).map(ElectionTimeout);
+        }
+        let min: Span = position.read(value, context)?;
+        // As in Raft.
+        Some(ElectionTimeout(MinMax { min, max: min.times(2).min(Span::LONGEST) }))
+    }
+}
+
 impl Leader {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let (MinMax { min, max }, interval) =
@@ -182,7 +207,11 @@ impl Leader {
         {
             let reason =
                 "`catch_up` has no effect, because a leader sends one heartbeat after a pause";
-            table.report("catch_up", reason, "remove catch_up, or write heartbeats = \"all\"");
+            table.report_unused(
+                "catch_up",
+                reason,
+                "remove catch_up, or write heartbeats = \"all\"",
+            );
         }
     }
 }

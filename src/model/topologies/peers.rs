@@ -132,11 +132,11 @@ impl Peers {
         }
         if self.observer_choice.is_none() && table.has("observer_choice") {
             let reason = "`observer_choice` has no effect if all members watch each other";
-            table.report("observer_choice", reason, "remove observer_choice");
+            table.report_unused("observer_choice", reason, "remove observer_choice");
         }
         if self.probe_timeout.is_none() && table.has("probe_timeout") {
             let help = "write direction = \"pull\", or remove probe_timeout";
-            table.report(
+            table.report_unused(
                 "probe_timeout",
                 "`probe_timeout` has no effect with direction = \"push\"",
                 help,

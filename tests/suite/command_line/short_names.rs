@@ -1,5 +1,7 @@
 //! `interval` stands for `topology.interval`.
 
+use hbsim::{Request, ScenarioInput, Session};
+
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim, hbsim_ok, shows};
 
@@ -10,6 +12,15 @@ fn a_short_name_does_the_same_as_its_path() {
         ("run first --nodes 30", "--set", "misses", "detector.misses", "5"),
         ("run first --nodes 30", "--set", "loss", "network.loss", "0.2"),
         ("run first", "--set", "nodes", "cluster.nodes", "30"),
+        ("run game --set clients.rate=1/s", "--set", "timeout", "detector.timeout", "9s"),
+        ("run gc-pauses --nodes 9", "--set", "for", "faults.0.for", "3s"),
+        ("run gc-pauses --nodes 9", "--set", "for.mean", "faults.0.for.mean", "3s"),
+        ("run gc-pauses --nodes 9", "--set", "mean", "faults.0.for.mean", "3s"),
+        ("run gc-pauses --nodes 9", "--set", "scope", "faults.0.scope", "application"),
+        ("run gc-pauses --nodes 9", "--set", "pause.nodes", "faults.0.nodes", "n3"),
+        ("run gc-pauses --nodes 9", "--set", "faults.mtbf", "faults.0.mtbf", "1m"),
+        ("run hierarchical", "--set", "between_regions.loss", "network.between_regions.loss", "1"),
+        ("sweep one-way", "--sweep", "partition.direction", "faults.0.direction", "in,out"),
         ("run swim --nodes 30", "--set", "suspicion_mult", "topology.suspicion_mult", "2"),
         ("sweep first --nodes 30", "--sweep", "interval", "topology.interval", "1s,2s"),
         ("sweep first", "--sweep", "nodes", "cluster.nodes", "30,40"),
@@ -29,6 +40,10 @@ fn a_natural_guess_does_the_same_as_what_it_stands_for() {
         ("run first --set ?", "latency=90ms", "latency={kind='constant',value='90ms'}"),
         ("run first --set ?", "loss=5%", "loss=0.05"),
         ("run first --set latency={kind='normal',mean='9ms',?='2ms'}", "stddev", "deviation"),
+        ("run first --set ?", "timeout=9s", "detector={kind='timeout',timeout='9s'}"),
+        ("run leader --set ?", "election_timeout=1s", "election_timeout=['1s','2s']"),
+        ("sweep first --set sweep.cases.a={'?'='2s'}", "interval", "topology.interval"),
+        ("sweep first --sweep interval=1s,2s,3s --where ?>1s", "interval", "topology.interval"),
         ("run first --set ?", "topology=pull", "topology.kind=pull"),
         ("run first --set ?", "regions={a=1,b=2}", "cluster={regions={a=1,b=2}}"),
         ("sweep first --sweep ?", "loss=0.7%,5%", "loss=0.007,0.05"),
@@ -55,11 +70,13 @@ fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_
     for (line, words) in [
         ("run first --set kind=pull", "write topology.kind or detector.kind"),
         ("sweep first --sweep kind=pull,peers", "write topology.kind or detector.kind"),
-        ("sweep first --sweep timeout=3s,4s", "set detector.kind to \"timeout\""),
-        (
-            "run game --set clients.rate=1/s --set timeout=9s",
-            "write detector.timeout or clients.timeout",
-        ),
+        ("run first --set detector=phi --set timeout=3s", "set detector.kind to \"timeout\""),
+        ("sweep kafka-consumer --sweep timeout=9s,20s", "write session.timeout.ms"),
+        ("run kafka-consumer --set interval=1s", "write heartbeat.interval.ms"),
+        ("sweep leader --sweep timeout=1s,2s", "write election_timeout"),
+        ("run one-way --set direction=in", "write topology.direction or faults.0.direction"),
+        ("run first --set timout=9s", "did you mean `timeout`?"),
+        ("run first --set retries=2", "it belongs in [clients]"),
     ] {
         let output = hbsim(&line.split(' ').collect::<Vec<_>>());
         assert!(
@@ -68,6 +85,62 @@ fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_
             output.stderr
         );
     }
+}
+
+#[test]
+fn the_output_says_when_a_timeout_has_changed_the_detector() {
+    let output = hbsim_ok(&["run", "first", "--nodes", "30", "--set", "timeout=9s"]);
+    assert!(output.stderr.contains("\"misses\" has no timeout, so it was changed to a fixed"));
+    assert!(output.stdout.contains("after 9 s of silence"), "{}", output.stdout);
+}
+
+#[test]
+fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
+    let session = Session::new();
+    let list =
+        CsvTable::parse(&session.answer(&Request::ListBuiltIn).expect("a list").to_csv(false));
+    let scenarios = Vec::from_iter(list.rows().filter(|row| row.text("kind") == "scenario"));
+    assert!(scenarios.len() > 50, "{}", scenarios.len());
+
+    for name in scenarios.iter().map(|row| row.text("name")) {
+        let scenario = ScenarioInput::built_in(name).expect("it is built in");
+        let form = session.answer(&Request::Describe { scenario, axes: Vec::new() }).expect(name);
+        let form: serde_json::Value = serde_json::from_str(&form.to_json()).expect("JSON");
+        let own = |key: &str| form["numbers"][key].as_f64();
+        let interval = own("topology.interval").expect("an interval");
+        let timeout = own("detector.timeout").unwrap_or(4.0 * interval);
+
+        let is_leader =
+            form["resolved"].as_str().is_some_and(|text| text.contains("election_timeout"));
+        let timeout_key = if is_leader { "election_timeout" } else { "timeout" };
+        let [intervals, timeouts] = [("interval", interval), (timeout_key, timeout)]
+            .map(|(key, seconds)| format!("{key}={:.0}us,{:.0}us", 1e6 * seconds, 1.1e6 * seconds));
+        let plan =
+            hbsim_ok(&["sweep", name, "--sweep", &intervals, "--sweep", &timeouts, "--dry-run"]);
+        assert!(plan.stdout.contains("\n4 cells in "), "{name}: {}", plan.stdout);
+    }
+}
+
+#[test]
+fn help_explains_keys_tables_kinds_and_commands() {
+    for (name, words) in [
+        (
+            "probation",
+            &["verdict.probation", "a duration", "\"0s\"", "[verdict]", "probation = "][..],
+        ),
+        ("timeout", &["detector.timeout", "clients.timeout", "detector.kind = \"timeout\""]),
+        ("faults.0.for", &["How long the fault lasts.", "end of the run", "[[faults]]"]),
+        ("pause.scope", &["\"application\"", "kind = \"pause\""]),
+        ("detector", &["kind = \"phi\"", "kind = \"misses\""]),
+        ("phi", &["threshold"]),
+        ("confirm", &["verdict.confirm_after"]),
+        ("sweep", &["Usage: hbsim sweep", "--where"]),
+    ] {
+        let text = hbsim_ok(&["help", name]).stdout;
+        assert!(words.iter().all(|words| text.contains(words)), "{name}:\n{text}");
+    }
+    let misspelt = hbsim(&["help", "probaton"]);
+    assert!(misspelt.code == Some(2) && misspelt.stderr.contains("did you mean `probation`?"));
 }
 
 #[test]

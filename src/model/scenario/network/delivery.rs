@@ -64,7 +64,7 @@ impl DeliveryConfig {
         if table.has("rto") && !is_tcp {
             let reason =
                 "`rto` has no effect with transport = \"udp\", which never sends a message again";
-            table.report("rto", reason, "write transport = \"tcp\", or delete rto");
+            table.report_unused("rto", reason, "write transport = \"tcp\", or delete rto");
         }
     }
 

@@ -83,7 +83,7 @@ impl Failover {
     pub(in crate::model::topologies) fn reject(table: &TableReader<'_>, reason: &str, help: &str) {
         for key in ["takeover_timeout", "election_delay"] {
             if table.has(key) {
-                table.report(key, format!("`{key}` has no effect {reason}"), help);
+                table.report_unused(key, format!("`{key}` has no effect {reason}"), help);
             }
         }
     }

@@ -23,6 +23,7 @@ crate::table! {
         pub schedule: IntervalMode = default(IntervalMode::FixedRate),
         /// Random change of each interval: `[-0.1, 0.1]` is up to 10 % shorter or longer.
         pub jitter: Option<MinMax> = optional::<MinMax>().above(-1).below(1)
+            .such_as("[-0.1, 0.1]")
             => jitter.filter(|bounds| *bounds != MinMax::default()),
         /// How many missed heartbeats a node sends after a pause.
         pub catch_up: MissedTimers = default(MissedTimers::One),
