@@ -32,6 +32,7 @@ mod tests;
 mod timeline;
 mod topologies;
 mod trace;
+pub(crate) mod uncertainty;
 mod why;
 
 pub(crate) use alternatives::Alternative;
@@ -43,7 +44,7 @@ pub(crate) use explain::Explanation;
 pub use metric_columns::Summary;
 pub(crate) use portable_scenario::write_scenario;
 pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_report};
-pub(crate) use problem::TOO_LARGE;
+pub(crate) use problem::{TOO_LARGE, impossible_text};
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use run::files::RunFiles;

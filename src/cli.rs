@@ -41,7 +41,7 @@ use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::base::error::{Error, ErrorKind, panic_message};
 use crate::commands::Session;
-use printing::{Status, print_to_stderr};
+use printing::{Status, print_error};
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
 #[derive(Debug, Parser)]
@@ -107,7 +107,7 @@ pub fn main(session: Session) -> ExitCode {
     ExitCode::from(match result.unwrap_or_else(|panic| Err(internal_error(panic.as_ref()))) {
         Ok(Status::Success) => 0,
         Ok(Status::MissedGoal) => 1,
-        Err(error) => print_error(&error),
+        Err(error) => fail(&error),
     })
 }
 
@@ -155,14 +155,14 @@ fn run_command(command: &Command, session: &Session) -> Result<Status, Error> {
 }
 
 /// Prints an error and returns its exit code.
-fn print_error(error: &Error) -> u8 {
+fn fail(error: &Error) -> u8 {
     let (start, code) = match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::MessageTooLarge => ("error: ", 2),
         ErrorKind::System => ("error: ", 3),
         ErrorKind::Incomplete => ("incomplete: ", 4),
         ErrorKind::Interrupted => ("", 130),
     };
-    print_to_stderr(format_args!("{start}{error}"));
+    print_error(start, error);
     code
 }
 

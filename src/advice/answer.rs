@@ -15,7 +15,9 @@ use crate::analysis::settings::Setting;
 use crate::answers::formats::{Block, Remark, Report, Section};
 use crate::answers::rare_faults::RareFault;
 use crate::answers::setup::{evidence_text, list_text};
-use crate::base::units::numbers::{counted, format_seconds, percent, round_with, short_duration};
+use crate::base::units::numbers::{
+    counted, format_number, format_seconds, percent, round_with, short_duration,
+};
 use crate::model::detectors::in_one_unit;
 use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
@@ -23,6 +25,7 @@ pub(crate) use charts::{HarmCurve, OtherTimeout};
 
 /// As many as the tables have.
 const DIGITS_OF_TIMES: i32 = 3;
+const SECONDS_PER_DAY: f64 = 86_400.0;
 const HOW_TO_ADD_GOALS: &str = "For advice, add a goal such as --detect 30s or --survive 10s.";
 
 /// The result of a search, and what else was tried with the chosen setting.
@@ -386,6 +389,15 @@ impl Advice {
         let mut text = "False positives are those of the whole cluster".to_owned();
         if self.scenario.topology_properties().follows_sample {
             text += ", counted in a sample of the nodes and scaled up";
+        }
+        let Count { false_positives, simulated_s, .. } = self.count;
+        if false_positives.value == 0.0 {
+            let per_day =
+                round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
+            text += &format!(
+                ". This count of 0 has an upper limit of {} a day",
+                format_number(per_day)
+            );
         }
         if !rare.is_empty() {
             let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));

@@ -14,6 +14,6 @@ pub(crate) use execute::{Runner, lock, on_threads};
 pub use journal::{Journal, encode_block};
 pub(crate) use journal::{JournalHeader, RunId};
 pub(crate) use memory::available_memory;
-pub(crate) use plan::{Plan, WorkUnit};
+pub(crate) use plan::{Plan, Row, WorkUnit};
 pub use plausibility::is_plausible;
 pub(crate) use shard::Shard;

@@ -89,8 +89,6 @@ impl ComparedSetting {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     Matched,
-    /// It is too slow, but `run` warns of every shorter timeout.
-    Fastest,
     /// No timeout matches, as with rare checks, or if closed connections reveal a crash.
     Nearest,
 }
@@ -224,13 +222,7 @@ impl Goal {
         })?;
 
         let (result, changes) = found.result;
-        let fit = if found.is_within_tolerance {
-            Fit::Matched
-        } else if found.timeout == search.timeouts[0] && median(&result) > goal {
-            Fit::Fastest
-        } else {
-            Fit::Nearest
-        };
+        let fit = if found.is_within_tolerance { Fit::Matched } else { Fit::Nearest };
         Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_dead_node: None })
     }
 }

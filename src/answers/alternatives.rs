@@ -1,7 +1,7 @@
 //! Several results side by side: the settings of a sweep, or the rows of a comparison.
 //!
-//! Nothing is ranked or selected. `columns` says which metrics are shown, `keys` what tells the
-//! rows apart, and `tables` and `charts` show them in the order in which they were asked for.
+//! Nothing is ranked or judged. `columns` says which metrics are shown, `keys` what tells the rows
+//! apart, and `tables` and `charts` show them in the order in which they were asked for.
 
 mod charts;
 pub(super) mod columns;
@@ -9,7 +9,6 @@ mod keys;
 mod tables;
 
 pub(super) use keys::Key;
-pub(super) use tables::Style;
 
 use super::Summary;
 use super::formats::{Block, Remark, Report};
@@ -17,158 +16,149 @@ use super::problem::{PROBLEMS, Problem};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
 use crate::base::statistics::Estimate;
-use crate::base::units::numbers::{counted, sort_by_number};
-use crate::model::metrics::{Metric, MetricFormula};
+use crate::base::units::numbers::counted;
+use crate::engine::protocol::Authority;
+use crate::model::metrics::Metric;
 use crate::model::scenario::Scenario;
-use columns::{Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES};
+use columns::Column;
 
-/// A setting with the part of its summary that is shown. A sweep keeps thousands of them.
+/// A setting with its results.
+#[derive(Default)]
 pub(crate) struct Alternative {
-    /// Its value of each key.
+    /// Its value of each key; empty for a key that does not apply.
     pub(super) labels: Vec<String>,
+    /// Why it could not be simulated.
+    impossible: Option<String>,
     topology: &'static str,
+    is_by_majority: bool,
     /// Its network and faults in words.
     conditions: String,
     runs: u32,
+    /// The measured time of one run, added up over the nodes.
+    node_seconds: f64,
     rare_faults: Box<[RareFault]>,
     problem: Option<&'static Problem>,
-    estimates: Box<[(Metric, Estimate)]>,
+    note: Option<String>,
+    estimates: Vec<(Metric, Estimate)>,
 }
 
 impl Alternative {
     pub(crate) fn new(labels: Vec<String>, scenario: &Scenario, summary: &Summary) -> Alternative {
         let mut estimates = Vec::new();
-        for metric in columns::shown_metrics() {
-            // Sums are shown per run, because rows can have different numbers of runs.
-            let runs = if matches!(metric.formula(), MetricFormula::Sum(_)) {
-                summary.replications
-            } else {
-                1
-            };
-            estimates.extend(
-                summary.estimate(metric).map(|all| (metric, all.scaled(1.0 / f64::from(runs)))),
-            );
+        for metric in Metric::ALL.iter().copied() {
+            // Totals are shown per run, because rows can have different numbers of runs.
+            let runs = if metric.formula().is_total() { summary.replications } else { 1 };
+            let estimate = summary.shown(metric).map(|all| all.scaled(1.0 / f64::from(runs)));
+            estimates.extend(estimate.map(|estimate| (metric, estimate)));
         }
+        let measured = scenario.duration - scenario.warmup;
         Alternative {
             labels,
+            impossible: None,
             topology: scenario.topology.kind(),
+            is_by_majority: scenario.topology_properties().authority == Authority::Majority,
             conditions: conditions_text(scenario),
             runs: summary.replications,
+            node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone().into(),
             problem: summary.problem,
-            estimates: estimates.into(),
+            note: summary.note.clone(),
+            estimates,
         }
+    }
+
+    /// A combination whose values contradict each other.
+    pub(crate) fn impossible(labels: Vec<String>, reason: &str) -> Alternative {
+        Alternative { labels, impossible: Some(reason.to_owned()), ..Alternative::default() }
+    }
+
+    /// A sweep keeps thousands of alternatives. Those that no table has only need what charts draw.
+    pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Metric]) {
+        if row >= tables::MAX_ROWS {
+            let is_drawn = |metric| charts::COLUMNS.iter().any(|column| column.metric == metric);
+            self.estimates.retain(|(metric, _)| chosen.contains(metric) || is_drawn(*metric));
+            self.estimates.shrink_to_fit();
+        }
+    }
+
+    /// A table of these metrics, with this one row.
+    pub(super) fn alone(self, chosen: &[Metric]) -> Vec<Block> {
+        let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
+        let notes = table.reading_aids(&table.main_columns()).join(" ");
+        table.main_tables().into_iter().chain([Block::Note(notes)]).collect()
     }
 
     pub(super) fn estimate(&self, metric: Metric) -> Option<Estimate> {
         self.estimates.iter().find(|(kept, _)| *kept == metric).map(|(_, estimate)| *estimate)
     }
 
-    /// The value of a metric, if it is above zero.
-    pub(super) fn positive(&self, metric: Metric) -> Option<f64> {
-        Some(self.estimate(metric)?.value).filter(|value| *value > 0.0)
+    fn value(&self, metric: Metric) -> Option<f64> {
+        self.estimate(metric).map(|estimate| estimate.value)
+    }
+
+    fn has(&self, metric: Metric) -> bool {
+        self.value(metric).is_some_and(|value| value > 0.0)
     }
 }
 
 /// At least one alternative, and the keys that tell them apart.
-pub(super) struct Alternatives {
+pub(super) struct Alternatives<'a> {
     /// What a sentence calls a row.
     pub(super) noun: &'static str,
     pub(super) keys: Vec<Key>,
     pub(super) all: Vec<Alternative>,
+    /// The metrics that the user has asked for. They replace the usual columns and charts.
+    pub(super) chosen: &'a [Metric],
 }
 
-impl Alternatives {
-    /// The answer, the table and the charts.
-    pub(super) fn report(&self) -> Report {
+impl Alternatives<'_> {
+    /// The table and the charts. The answer begins with `subject`, which says what the rows are.
+    pub(super) fn report(&self, subject: String) -> Report {
         let mut overview = self.main_tables();
-        overview.extend(
-            self.notes(&["± is half of the 95 % interval, and < its upper limit.".to_owned()]),
-        );
+        overview.extend(self.notes(&[]));
         overview.extend(self.charts().into_iter().chain(self.grid()).map(Block::Chart));
+
+        let sentences =
+            [self.impossible_sentence(), self.marks_sentence(), self.too_short_sentence()];
         Report {
             question: "How fast, how often wrong, at what cost?".to_owned(),
-            answer: Vec::from_iter([self.answer()].into_iter().chain(self.too_short_sentence()))
+            answer: Vec::from_iter([subject].into_iter().chain(sentences.into_iter().flatten()))
                 .join(" "),
             overview,
-            details: self.details(),
+            details: vec![self.details()],
             remarks: self.remarks(),
             ..Report::default()
         }
     }
 
-    /// Two sentences: what does not work, and the range of the other results.
-    fn answer(&self) -> String {
-        let detection = self
-            .range(DETECTION)
-            .map(|range| format!("a crash is detected after {range} on average"));
-        let false_positives = self.false_positives();
-        let wrong = match self.range(false_positives).as_deref() {
-            None => return self.problems_sentence().unwrap_or_default(),
-            Some("0") => "no false positives were seen".to_owned(),
-            Some(range) => format!("there are {range} {}", false_positives.label()),
-        };
-        let results = Vec::from_iter(detection.into_iter().chain([wrong]));
-
-        let failed = self
-            .common(&FAILED_REQUESTS)
-            .and_then(|failed| Some((self.range(failed)?, failed.label())));
-        match (self.problems_sentence(), failed) {
-            (Some(problems), _) => format!("{problems} Otherwise, {}.", results.join(", and ")),
-            (None, Some((range, failed))) => {
-                format!("Clients have {range} {failed}. {}.", capitalised(&results.join(", and ")))
-            }
-            (None, None) => {
-                Vec::from_iter(results.iter().map(|result| capitalised(result) + ".")).join(" ")
-            }
-        }
+    fn impossible_sentence(&self) -> Option<String> {
+        let count = self.all.iter().filter(|one| one.impossible.is_some()).count();
+        (count > 0).then(|| format!("{} impossible.", count_with_verb(count)))
     }
 
-    fn problems_sentence(&self) -> Option<String> {
+    fn marks_sentence(&self) -> Option<String> {
         let count = self.all.iter().filter(|one| one.problem.is_some()).count();
         let marks = Vec::from_iter(self.problems().map(|problem| problem.mark)).join(", ");
-        let verb = if count == 1 { "does" } else { "do" };
-        (count > 0).then(|| {
-            format!(
-                "{count} of {} {verb} not work ({marks}).",
-                counted(self.all.len() as f64, self.noun)
-            )
-        })
+        (count > 0).then(|| format!("{} marked: {marks}.", count_with_verb(count)))
     }
 
     fn problems(&self) -> impl Iterator<Item = &'static Problem> {
-        PROBLEMS.iter().filter(|problem| self.all.iter().any(|one| one.mark() == problem.mark))
+        let occurs = |problem: &&Problem| {
+            self.all.iter().any(|one| one.problem.is_some_and(|own| own.mark == problem.mark))
+        };
+        PROBLEMS.iter().filter(occurs)
     }
 
-    /// All except those whose messages are too large.
-    fn simulated(&self) -> impl Iterator<Item = &Alternative> {
+    /// All except those that are impossible, or whose messages are too large.
+    fn simulated(&self) -> impl Iterator<Item = &Alternative> + Clone {
         self.all.iter().filter(|one| one.runs > 0)
-    }
-
-    fn working(&self) -> impl Iterator<Item = &Alternative> {
-        self.all.iter().filter(|one| one.problem.is_none())
-    }
-
-    /// The lowest and the highest value of the alternatives that work.
-    fn range(&self, column: Column) -> Option<String> {
-        let estimates = self.working().filter_map(|one| one.estimate(column.metric));
-        let mut values = Vec::from_iter(estimates.map(|estimate| estimate.value));
-        sort_by_number(&mut values, |value| *value);
-        Some(range_text([*values.first()?, *values.last()?].map(column.format)))
     }
 
     /// What was simulated, and how to read the table.
     pub(super) fn notes(&self, further: &[String]) -> Vec<Block> {
-        let runs = || self.simulated().map(|one| one.runs);
-        let [fewest, most] = [runs().min(), runs().max()].map(Option::unwrap_or_default);
-        let conditions = match self.all.iter().all(|one| one.conditions == self.all[0].conditions) {
-            true => &self.all[0].conditions,
-            false => "under different conditions",
-        };
-        let each = range_text([fewest, most].map(|runs| counted(runs.into(), "run")));
-        let mut notes = Vec::from_iter((most > 0).then(|| format!("{each} each, {conditions}.")));
-
+        let mut notes = Vec::from_iter(self.runs_sentence());
         notes.extend_from_slice(further);
+        notes.extend(self.reading_aids(&self.main_columns()));
         notes.extend(
             self.problems()
                 .map(|problem| format!("{}: {}.", capitalised(problem.mark), problem.meaning)),
@@ -180,10 +170,23 @@ impl Alternatives {
                     .to_owned(),
             );
         }
+        let fewest_runs = self.simulated().map(|one| one.runs).min();
         [Block::Note(notes.join(" "))]
             .into_iter()
-            .chain(runs().min().and_then(few_runs_note))
+            .chain(fewest_runs.and_then(few_runs_note))
             .collect()
+    }
+
+    fn runs_sentence(&self) -> Option<String> {
+        let runs = self.simulated().map(|one| one.runs);
+        let each = [runs.clone().min()?, runs.max()?].map(|runs| counted(runs.into(), "run"));
+        let conditions = &self.simulated().next()?.conditions;
+        Some(match self.simulated().all(|one| one.conditions == *conditions) {
+            true => format!("{} each, {conditions}.", range_text(each)),
+            false => {
+                format!("{} each; the rows differ in their kinds of faults.", range_text(each))
+            }
+        })
     }
 
     /// Names the faults for which the runs of any alternative are too short.
@@ -198,12 +201,7 @@ impl Alternatives {
     }
 
     pub(super) fn has_any(&self, metric: Metric) -> bool {
-        self.all.iter().any(|one| one.positive(metric).is_some())
-    }
-
-    /// The false positives in the best unit that all alternatives have.
-    pub(super) fn false_positives(&self) -> Column {
-        self.common(&FALSE_POSITIVES).expect("every run has a number of false positives")
+        self.all.iter().any(|one| one.has(metric))
     }
 
     /// The first of these columns that all alternatives have.
@@ -213,6 +211,10 @@ impl Alternatives {
             .copied()
             .find(|column| self.simulated().all(|one| one.estimate(column.metric).is_some()))
     }
+}
+
+fn count_with_verb(count: usize) -> String {
+    format!("{count} of them {}", if count == 1 { "is" } else { "are" })
 }
 
 fn capitalised(text: &str) -> String {

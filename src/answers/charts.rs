@@ -1,8 +1,7 @@
-//! Shared parts of all report pages: axes, and estimates as text or as error bars.
+//! Shared parts of all report pages: axes, and estimates as curves or as error bars.
 
 use crate::answers::formats::chart::{AxisUnit, BandPoint, Curve, ErrorBar, NumberAxis};
 use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::numbers::round_to_two_digits;
 use crate::base::units::range::MinMax;
 
 /// An axis of numbers.
@@ -97,66 +96,6 @@ pub(in crate::answers) fn upper_bound(estimate: Estimate) -> f64 {
         .map(|interval| interval.high)
         .filter(|high| high.is_finite())
         .unwrap_or(estimate.value)
-}
-
-/// An estimate with its 95 % interval, in one line.
-pub(in crate::answers) fn format_estimate(
-    estimate: Estimate,
-    format: impl Fn(f64) -> String,
-) -> String {
-    match estimate.interval {
-        Some(Interval { high, .. }) if is_bound(estimate) => {
-            format!("none seen; at most {}", format(high))
-        }
-        Some(Interval { low, high }) if format(low) == format(high) => format(estimate.value),
-        Some(Interval { low, high }) if high.is_infinite() => {
-            format!("{} ({} … no upper limit)", format(estimate.value), format(low))
-        }
-        Some(Interval { low, high }) => {
-            format!("{} ({} … {})", format(estimate.value), format(low), format(high))
-        }
-        None => format(estimate.value),
-    }
-}
-
-/// The 95 % interval alone; empty if there is none.
-pub(in crate::answers) fn interval_text(
-    estimate: Estimate,
-    format: impl Fn(f64) -> String,
-) -> String {
-    match estimate.interval.filter(|interval| interval.low.is_finite()) {
-        Some(Interval { low, high }) if high.is_infinite() => format!("at least {}", format(low)),
-        Some(Interval { high, .. }) if is_bound(estimate) => {
-            format!("at most {}", format(round_to_two_digits(high)))
-        }
-        Some(Interval { low, high }) if low == high => "the same in all runs".to_owned(),
-        Some(Interval { low, high }) if format(low) == format(high) => {
-            "nearly the same in all runs".to_owned()
-        }
-        Some(Interval { low, high }) => format!("{} … {}", format(low), format(high)),
-        None => String::new(),
-    }
-}
-
-/// A value with half the width of its 95 % interval: `12.6 s ±0.7 %`.
-pub(in crate::answers) fn with_margin(estimate: Estimate, format: fn(f64) -> String) -> String {
-    let percent =
-        estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
-    match percent.filter(|percent| percent.is_finite() && *percent >= 0.05) {
-        Some(100.0..) => format!("{} (uncertain)", format(estimate.value)),
-        Some(percent) => {
-            format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0))
-        }
-        None => format(estimate.value),
-    }
-}
-
-/// A value, or `<0.25` for the upper limit if no event was seen.
-pub(in crate::answers) fn value_or_limit(estimate: Estimate, format: fn(f64) -> String) -> String {
-    match is_bound(estimate) {
-        true => format!("<{}", format(round_to_two_digits(upper_bound(estimate)))),
-        false => format(estimate.value),
-    }
 }
 
 /// Whether two values differ by enough to matter: by more than 2 %.

@@ -1,6 +1,6 @@
 //! Failed requests and their causes in words.
 
-use crate::base::units::numbers::short_number;
+use crate::base::units::numbers::{format_number, short_number};
 use crate::model::clients::FailureCause;
 use crate::model::metrics::Metric;
 
@@ -66,4 +66,14 @@ pub(super) fn request_count(count: f64) -> String {
         999_500.0.. => format!("{} million", short_number(count / 1e6)),
         _ => short_number(count),
     }
+}
+
+/// A share close to one, with two digits after its nines: `99.9954 %`.
+pub(super) fn availability_text(share: f64) -> String {
+    let missing = 100.0 * (1.0 - share);
+    if missing >= 1.0 || missing == 0.0 {
+        return format!("{} %", format_number((1000.0 * share).floor() / 10.0));
+    }
+    let decimals = (1.0 - libm::log10(missing).floor()).min(10.0) as usize;
+    format!("{:.decimals$} %", 100.0 * share)
 }

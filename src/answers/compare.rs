@@ -6,10 +6,11 @@ use super::{Summary, conditions_notes};
 use crate::analysis::cell::CellResult;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
+use crate::model::metrics::Metric;
 
 /// The report of at least one scenario.
-pub(crate) fn comparison_report(results: &[CellResult]) -> Report {
-    let mut data = Summary::empty_table(&[]);
+pub(crate) fn comparison_report(results: &[CellResult], chosen: &[Metric]) -> Report {
+    let mut data = Summary::empty_table(&[], chosen);
     let (mut all, mut digests, mut digest) = (Vec::new(), Vec::new(), Digest::default());
     for CellResult { scenario, records } in results {
         let summary = Summary::of(scenario, records);
@@ -19,8 +20,9 @@ pub(crate) fn comparison_report(results: &[CellResult]) -> Report {
         digest.add_digest(summary.digest);
     }
 
-    let mut report =
-        Alternatives { noun: "scenario", keys: vec![Key::new("scenario", 0, &all)], all }.report();
+    let subject = format!("The comparison has {}.", counted(all.len() as f64, "scenario"));
+    let keys = vec![Key::new("scenario", 0, &all)];
+    let mut report = Alternatives { noun: "scenario", keys, all, chosen }.report(subject);
     let crashes = remark_on_crashes(results);
     report.overview.push(Block::Note(crashes.text.clone()));
     report.overview.extend(conditions_notes(&results[0].scenario));

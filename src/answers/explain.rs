@@ -4,9 +4,9 @@
 use serde::Serialize;
 
 use super::Summary;
-use super::charts::interval_text;
 use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
+use super::uncertainty::with_interval;
 use crate::analysis::theory::{
     ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
 };
@@ -351,10 +351,10 @@ fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String
         Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
             if value.is_finite() =>
         {
-            let interval = interval_text(Estimate { value, interval }, |value| {
+            let simulated = with_interval(Estimate { value, interval }, |value| {
                 format_value(claim.unit, value)
             });
-            format!("{formula}; simulated (95 %): {interval}")
+            format!("{formula}; simulated: {simulated}")
         }
         _ => formula,
     }

@@ -6,15 +6,18 @@ pub(crate) mod chart;
 mod chart_json;
 mod csv_and_json;
 mod html;
+mod screen;
 #[cfg(test)]
 mod tests;
 mod text;
 mod text_chart;
+mod text_table;
 
 pub(crate) use csv_and_json::{
     DataColumn, DataFormat, DataTable, DataWriter, Presence, column_name, serialize_precisely,
 };
-pub(crate) use text::{WIDTH, push_wrapped, wrap_text};
+pub(crate) use screen::{Screen, WIDTH};
+pub(crate) use text::{push_wrapped, wrap_text};
 
 use std::{fmt, io};
 
@@ -65,7 +68,27 @@ pub struct Report {
 impl Report {
     /// The answer and the main figures as text, and with `all` also the details.
     pub fn to_text(&self, all: bool) -> String {
-        text::to_text(self, all)
+        text::to_text(self, all, Screen::FILE)
+    }
+
+    /// What the command line prints: the text, and without `all` a line on how to see more.
+    pub(crate) fn on_screen(&self, screen: Screen, all: bool) -> String {
+        let text = text::to_text(self, all, screen);
+        let has_keys =
+            |block: &Block| matches!(block, Block::Table(table) if table.key_columns > 0);
+        // The details may not have been computed. If they were, they may consist of charts that
+        // only HTML shows.
+        let has_all_text = || !self.details.is_empty() && text::to_text(self, true, screen) == text;
+        let more = if all || self.command.is_empty() {
+            ""
+        } else if self.overview.first().is_some_and(has_keys) {
+            "More metrics with --all or --show NAME,NAME; charts with --report FILE.html.\n"
+        } else if has_all_text() {
+            "Charts with --report FILE.html.\n"
+        } else {
+            "More with --all, charts with --report FILE.html.\n"
+        };
+        text + &screen.paint(screen::FAINT, more)
     }
 
     /// A page with all details and charts that works offline.
@@ -112,16 +135,7 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = self.to_text(false);
-        // The details may not have been computed. If they were, they may consist of charts that
-        // only HTML shows.
-        let has_all_text = !self.details.is_empty() && self.to_text(true) == text;
-        let more = match (self.command.is_empty(), has_all_text) {
-            (true, _) => "",
-            (false, true) => "Charts with --report FILE.html.\n",
-            (false, false) => "More with --all, charts with --report FILE.html.\n",
-        };
-        write!(f, "{text}{more}")
+        f.write_str(&self.on_screen(Screen::FILE, false))
     }
 }
 
@@ -189,8 +203,11 @@ pub enum Block {
 pub struct ReportTable {
     /// The columns.
     pub columns: Vec<TableColumn>,
-    /// The rows. Each has one text for each column.
+    /// The rows. Each has one text for each column, or ends early with a sentence that takes the
+    /// place of the others.
     pub rows: Vec<Vec<String>>,
+    /// How many of the first columns tell the rows apart.
+    pub key_columns: usize,
     /// Whether HTML hides the table until the reader opens it.
     pub collapsed: bool,
     /// Whether the last column has sentences, which are wrapped.
@@ -204,8 +221,8 @@ pub struct TableColumn {
     pub name: String,
     /// Whether it contains numbers, which are aligned to the right.
     pub is_numeric: bool,
-    /// Whether it is left out on a narrow screen, and in text that would be too wide.
-    pub is_minor: bool,
+    /// Whether a table that is too wide for a terminal had best be divided before this column.
+    pub starts_part: bool,
 }
 
 impl ReportTable {
@@ -214,7 +231,7 @@ impl ReportTable {
         let column = |name: &str| TableColumn {
             name: name.strip_prefix('#').unwrap_or(name).to_owned(),
             is_numeric: name.starts_with('#'),
-            is_minor: false,
+            starts_part: false,
         };
         ReportTable {
             columns: columns.iter().map(|name| column(name.as_ref())).collect(),

@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use self::ResultColumn::{Calculated, High, Low, Mark, Replications, RunsDigest, Value};
-use super::problem::Problem;
+use self::ResultColumn::{Calculated, High, Low, Mark, Note, Replications, RunsDigest, Value};
+use super::problem::{IMPOSSIBLE, Problem};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
 use crate::analysis::theory::wrong_opinions_per_pair_day;
@@ -23,13 +23,17 @@ pub struct Summary {
     pub(crate) replications: u32,
     /// The estimates.
     pub(crate) estimates: Estimates,
+    /// The counts on which all runs agree.
+    pub(super) constant_counts: Vec<Metric>,
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not
     /// depend on the simulation.
     pub(crate) calculated: Option<f64>,
     /// The faults for which the runs are too short.
     pub(crate) rare_faults: Vec<RareFault>,
-    /// Why the setting does not work.
+    /// What went wrong in the runs, besides false positives.
     pub(crate) problem: Option<&'static Problem>,
+    /// What was left out of the scenario.
+    pub(crate) note: Option<String>,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -50,7 +54,13 @@ impl Summary {
         let mut digest = Digest::default();
         records.iter().for_each(|record| digest.add_digest(record.digest));
         let estimates = Estimates::of(records);
+        // A count in a sample of the nodes stays uncertain.
+        let is_exact = estimates.get(Metric::FollowedNodes).is_none();
+        let is_constant =
+            |metric: &Metric| is_exact && metric.formula().counts_the_same_in(records);
         Summary {
+            constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
+            note: scenario.left_out_text(),
             setting: setting_cells(scenario),
             problem: Problem::of(scenario, &estimates),
             replications: records.len() as u32,
@@ -61,6 +71,16 @@ impl Summary {
         }
     }
 
+    /// The estimate as people read it. The interval of a count assumes that its events are random,
+    /// so it is left out if all runs agree.
+    pub(crate) fn shown(&self, metric: Metric) -> Option<Estimate> {
+        let Estimate { value, interval } = self.estimate(metric)?;
+        Some(Estimate {
+            value,
+            interval: interval.filter(|_| !self.constant_counts.contains(&metric)),
+        })
+    }
+
     /// What readers of CSV and JSON should know about its numbers.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark> {
         let too_short = too_short_sentence(&self.rare_faults).map(Remark::for_data);
@@ -68,21 +88,23 @@ impl Summary {
     }
 
     /// A table with its row.
-    pub(crate) fn table(&self) -> DataTable {
-        let mut table = Summary::empty_table(&[]);
+    pub(crate) fn table(&self, shown: &[Metric]) -> DataTable {
+        let mut table = Summary::empty_table(&[], shown);
         table.push(self.cells());
         table
     }
 
-    /// The columns of `summary.csv`, after those of the swept keys.
-    pub(crate) fn empty_table(keys: &[String]) -> DataTable {
+    /// The columns of `summary.csv`, after those of the swept keys. The metrics in `shown` need no
+    /// `--all-columns`.
+    pub(crate) fn empty_table(keys: &[String], shown: &[Metric]) -> DataTable {
         let names = keys.iter().map(String::as_str).chain(SETTING_COLUMNS);
         let mut columns = Vec::from_iter(names.map(|name| DataColumn::new(name, Presence::Always)));
-        columns.extend(
-            RESULT_COLUMNS
-                .iter()
-                .map(|(column, presence)| DataColumn::new(&column.name(), *presence)),
-        );
+        for (column, presence) in RESULT_COLUMNS.iter().copied() {
+            let is_shown = matches!(column, Value(metric) if shown.contains(&metric));
+            let is_added = is_shown && presence == Presence::OnRequest;
+            let presence = if is_added { Presence::WithValue } else { presence };
+            columns.push(DataColumn::new(&column.name(), presence));
+        }
         DataTable { columns, rows: Vec::new() }
     }
 
@@ -96,10 +118,21 @@ impl Summary {
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             Mark => self.problem.map_or("", |problem| problem.mark).to_owned(),
+            Note => self.note.clone().unwrap_or_default(),
             Calculated => number_cell(self.calculated),
             RunsDigest => self.digest(),
         }));
         cells
+    }
+
+    /// The result columns of a combination that cannot be simulated.
+    pub(super) fn impossible_cells(reason: &str) -> impl Iterator<Item = String> {
+        RESULT_COLUMNS.iter().map(move |(column, _)| match column {
+            Replications => "0".to_owned(),
+            Mark => IMPOSSIBLE.to_owned(),
+            Note => reason.to_owned(),
+            _ => String::new(),
+        })
     }
 }
 
@@ -128,6 +161,7 @@ enum ResultColumn {
     Low(Metric),
     High(Metric),
     Mark,
+    Note,
     Calculated,
     RunsDigest,
 }
@@ -140,6 +174,7 @@ impl ResultColumn {
             Low(metric) => format!("{}_low", metric.name()),
             High(metric) => format!("{}_high", metric.name()),
             Mark => "problem".to_owned(),
+            Note => "note".to_owned(),
             Calculated => "wrong_opinions_per_pair_day_calculated".to_owned(),
             RunsDigest => "digest".to_owned(),
         }
@@ -193,6 +228,7 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
     Value(Metric::ConflictingWrites),
     Value(Metric::CollapsedRuns),
     Value(Metric::UnrecoveredRuns),
+    Note,
 ];
 
 /// `--all-columns` only adds columns at the end.

@@ -1,11 +1,12 @@
-//! Why a setting does not work. Its detection time and its false positives alone would mislead.
+//! What was observed in the runs of a setting that its detection time and its false positives do
+//! not show.
 
 use crate::analysis::theory;
 use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;
 
-/// A reason why a setting does not work.
+/// Something for which a row is marked.
 #[derive(Debug)]
 pub(crate) struct Problem {
     /// What tables and the column `problem` say.
@@ -16,9 +17,16 @@ pub(crate) struct Problem {
 }
 
 pub(crate) const TOO_LARGE: &str = "too large";
+/// The mark of a combination whose values contradict each other.
+pub(super) const IMPOSSIBLE: &str = "impossible";
+
+/// What a table shows instead of the results of such a combination.
+pub(crate) fn impossible_text(reason: &str) -> String {
+    format!("{IMPOSSIBLE}: {reason}")
+}
 
 /// Causes come before their consequences, because a row only names its first problem.
-pub(super) static PROBLEMS: [Problem; 8] = [
+pub(super) static PROBLEMS: [Problem; 7] = [
     Problem {
         mark: TOO_LARGE,
         meaning: "UDP cannot carry its messages, so there is no result; network.transport=tcp can",
@@ -28,11 +36,6 @@ pub(super) static PROBLEMS: [Problem; 8] = [
         mark: "overload",
         meaning: "a node gets more messages than it can handle",
         applies: is_overloaded,
-    },
-    Problem {
-        mark: "too short",
-        meaning: "observers reach the timeout between two heartbeats",
-        applies: |scenario, _| scenario.has_too_short_timeout(),
     },
     Problem {
         mark: "collapse",
@@ -67,14 +70,14 @@ impl Problem {
     }
 }
 
-/// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts.
-/// It leaves out slow nodes, which show in the runs: most messages wait, and for long. But a
-/// pause has that effect, too.
+/// Most messages have waited in a queue. That is overload if they waited long, and no pause explains
+/// it. Just above its limit, a queue grows too slowly for that, so the load of the node counts, too.
 fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();
-    let has_backlog = is_above(Metric::QueuedShare, 0.5)
-        && (is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0));
+    let has_backlog =
+        is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0);
     let has_pauses = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Pause(_)));
-    theory::is_overloaded(scenario) || has_backlog && !has_pauses
+    is_above(Metric::QueuedShare, 0.5)
+        && (has_backlog && !has_pauses || theory::is_overloaded(scenario))
 }

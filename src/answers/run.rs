@@ -16,7 +16,7 @@ mod tests;
 use super::conditions::{before_and_after, conditions_notes};
 use super::rare_faults::too_short_sentence;
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
-use super::{ChartData, Explanation, Summary, Timeline};
+use super::{Alternative, ChartData, Explanation, Summary, Timeline};
 use crate::answers::formats::chart::Chart;
 use crate::answers::formats::{Block, Report, Section};
 use crate::base::config::Assignment;
@@ -52,6 +52,8 @@ pub(crate) struct RunReport<'a> {
     pub records: &'a [RunRecord],
     /// Wrong opinions and messages over time.
     pub chart_data: &'a ChartData,
+    /// The metrics that the user has asked for.
+    pub shown: &'a [Metric],
 }
 
 impl RunReport<'_> {
@@ -66,6 +68,10 @@ impl RunReport<'_> {
         let details =
             if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
+        if !self.shown.is_empty() {
+            let row = Alternative::new(Vec::new(), self.scenario, self.summary);
+            overview.extend(row.alone(self.shown));
+        }
         overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
             overview.extend(before_and_after(self.scenario));
@@ -125,7 +131,7 @@ impl RunReport<'_> {
                 "One run",
                 timeline.into_iter().flat_map(|timeline| timeline.blocks(main_chart)),
             ),
-            Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),
+            Section::new("Metrics of all runs together", self.metrics()),
             Section::new("Theory and simulation", theory.blocks()),
             all_values(self.scenario),
         ]

@@ -4,19 +4,27 @@ use super::Summary;
 use super::alternatives::{Alternative, Alternatives, Key};
 use super::conditions_notes;
 use super::formats::{Block, Report, column_name};
-use super::setup::{author_notes, places_text};
-use crate::base::units::numbers::exact_seconds;
+use super::metric_columns::SETTING_COLUMNS;
+use super::setup::{author_notes, list_text, places_text};
+use crate::base::units::numbers::{counted, exact_seconds};
 use crate::model::metrics::Metric;
-use crate::model::scenario::{NODES_KEY, Scenario};
+use crate::model::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
 use crate::model::sweep::SweepAxis;
 
-/// The core columns of the same name have the values of these keys.
-const CORE_KEYS: [&str; 4] = [NODES_KEY, "topology.interval", "detector.timeout", "seed"];
+/// The keys whose values are in core columns, with the names of these columns.
+const CORE_KEYS: [(&str, &str); 5] = [
+    (TOPOLOGY_KIND, "topology"),
+    (NODES_KEY, "nodes"),
+    ("topology.interval", "interval_s"),
+    ("detector.timeout", "timeout_s"),
+    ("seed", "seed"),
+];
 
 /// The report of a sweep. Its cells have a label for each column of each axis. `first` is the
 /// scenario of the first, and `is_changed` says whether the request has changed the file.
 pub(crate) fn sweep_report(
     mut cells: Vec<Alternative>,
+    chosen: &[Metric],
     axes: &[SweepAxis],
     first: &Scenario,
     is_changed: bool,
@@ -36,11 +44,16 @@ pub(crate) fn sweep_report(
     for (position, path) in paths.iter().enumerate() {
         keys.push(Key::new(unique_name(path, &paths).trim_end_matches(".kind"), position, &cells));
     }
-    let (keys, constant): (Vec<Key>, Vec<Key>) =
-        keys.into_iter().partition(|key| key.values.len() > 1);
+    let is_constant =
+        |key: &Key| key.values.len() == 1 && cells.iter().all(|one| key.applies_to(one));
+    let (constant, keys): (Vec<Key>, Vec<Key>) = keys.into_iter().partition(is_constant);
 
-    let settings = Alternatives { noun: "setting", keys, all: cells };
-    let mut report = settings.report();
+    let mut subject = format!("The sweep has {}", counted(cells.len() as f64, "setting"));
+    if !keys.is_empty() {
+        subject += &format!(" of {}", list_text(&Vec::from_iter(keys.iter().map(|key| &key.name))));
+    }
+    let settings = Alternatives { noun: "setting", keys, all: cells, chosen };
+    let mut report = settings.report(subject + ".");
     for Key { name, values, .. } in constant {
         report.overview.push(Block::Note(format!("All settings have {name} {}.", values[0])));
     }
@@ -62,6 +75,7 @@ pub(crate) fn sweep_report(
 
 /// The columns of the swept keys, with which all tables of a sweep begin.
 pub(crate) struct CellColumns {
+    keys: Vec<String>,
     swept: Vec<SweptColumn>,
 }
 
@@ -81,12 +95,12 @@ impl CellColumns {
             has_duration[key] |= seconds(&label).is_some();
         }
 
-        let taken = Summary::empty_table(&[]).names();
+        let taken = Summary::empty_table(&[], &[]).names();
         let mut swept = Vec::new();
         for (key, path) in keys.iter().enumerate() {
             let mut name = column_name(unique_name(path, keys));
             // A real system can mean something else by `timeout`.
-            if !CORE_KEYS.contains(&path.as_str())
+            if CORE_KEYS.iter().all(|(key, _)| key != path)
                 && (taken.contains(&name) || taken.contains(&format!("{name}_s")))
             {
                 name.insert_str(0, "swept_");
@@ -97,7 +111,7 @@ impl CellColumns {
             }
         }
         swept.retain(|column| !taken.contains(&column.name));
-        CellColumns { swept }
+        CellColumns { keys: keys.to_vec(), swept }
     }
 
     /// The names of the columns.
@@ -112,6 +126,19 @@ impl CellColumns {
             false => labels[column.key].clone(),
         });
         swept.collect()
+    }
+
+    /// The whole row of a combination that has no scenario. Its setting is only what was swept.
+    pub(crate) fn impossible_row(&self, labels: &[String], reason: &str) -> Vec<String> {
+        let setting = SETTING_COLUMNS.map(|column| {
+            let (key, _) = CORE_KEYS.iter().find(|(_, name)| *name == column)?;
+            let label = &labels[self.keys.iter().position(|swept| swept == key)?];
+            Some(seconds(label).unwrap_or(label.clone()))
+        });
+        let mut cells = self.cells(labels);
+        cells.extend(setting.map(Option::unwrap_or_default));
+        cells.extend(Summary::impossible_cells(reason));
+        cells
     }
 }
 

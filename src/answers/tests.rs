@@ -8,10 +8,10 @@ use crate::analysis::single_run::run_alone;
 use crate::answers::formats::chart::{Chart, Drawing};
 use crate::answers::formats::{Block, Report};
 use crate::base::config::{Assignment, Document};
+use crate::commands::{Request, ScenarioInput, Session};
 use crate::engine::control::RunControl;
 use crate::model::metrics::{RunRecord, RunSink};
 use crate::model::scenario::Scenario;
-use crate::model::sweep::Sweep;
 
 pub(super) const SMALL: &str = "name = 'small'\nduration = '2m'\ncluster.nodes = 12\n\
     topology = { kind = 'centralized', interval = '1s' }\n\
@@ -43,20 +43,27 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
     records.iter().for_each(|record| chart_data.add(record).expect("it cannot fail"));
     let timeline = crate::commands::timeline(scenario, records, &RunControl::default());
     let summary = &Summary::of(scenario, records);
-    RunReport { assignments: &[], is_changed: false, scenario, summary, records, chart_data }
-        .report(timeline.as_ref(), true)
+    RunReport {
+        assignments: &[],
+        is_changed: false,
+        scenario,
+        summary,
+        records,
+        chart_data,
+        shown: &[],
+    }
+    .report(timeline.as_ref(), true)
 }
 
 fn sweep(axes: &[&str]) -> Report {
-    let mut base = document(&format!("{SMALL}network.loss = 0.1"), &[]);
-    let axes: Vec<_> =
-        axes.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
-    let sweep = Sweep::extract(&mut base, &axes, &[]).unwrap_or_else(|error| panic!("{error}"));
-    let cells = (0..sweep.combinations()).map(|cell| {
-        let (scenario, records) = simulate(&sweep.document(&base, cell).expect("a document"));
-        Alternative::new(sweep.labels(cell), &scenario, &Summary::of(&scenario, &records))
-    });
-    sweep_report(cells.collect(), sweep.axes(), &simulate(&base).0, false)
+    let scenario = ScenarioInput::new("small", &format!("{SMALL}network.loss = 0.1"));
+    let axes = axes.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis"));
+    let request = Request::Sweep {
+        scenario: scenario.set("replications", 3),
+        axes: axes.collect(),
+        filters: Vec::new(),
+    };
+    Session::new().answer(&request).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Compares the small scenario with a changed one.
@@ -65,7 +72,7 @@ fn compare(changes: &[&str]) -> Report {
         let (scenario, records) = simulate(&document(SMALL, changes));
         CellResult { scenario, records }
     });
-    comparison_report(&compared)
+    comparison_report(&compared, &[])
 }
 
 pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
@@ -100,7 +107,7 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
         panic!("no heat map")
     };
     assert_eq!(y.categories, ["500ms", "1s", "2s"]);
-    assert!(cells.len() == 6 && cells.iter().all(|cell| cell.is_bound == (cell.text == "none")));
+    assert!(cells.len() == 6 && cells.iter().all(|cell| cell.is_bound == (cell.text == "0")));
     let highest =
         cells.iter().max_by(|one, other| one.value.total_cmp(&other.value)).expect("a cell");
     assert_eq!((highest.row, highest.column), (2, 0));
@@ -131,7 +138,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         assert_eq!(
             chart_titles(&report)[..4],
             [
-                "False positives per node-day",
+                "False positives per run",
                 "Mean detection time",
                 "False positives against detection time",
                 "Messages per s"
@@ -203,8 +210,8 @@ fn first_table(report: &Report) -> &[Vec<String>] {
 }
 
 #[test]
-fn up_to_60_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
-    for (settings, rows) in [(2, 2), (60, 60), (61, 60)] {
+fn up_to_200_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
+    for (settings, rows) in [(2, 2), (200, 200), (201, 200)] {
         let report = sweep(&[&format!("detector.timeout='1s..{settings}s step 1s'")]);
         assert_eq!(first_table(&report).len(), rows);
         assert_eq!(report.to_text(false).contains("--out FILE.csv writes all"), settings > rows);
@@ -212,20 +219,40 @@ fn up_to_60_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
 }
 
 #[test]
-fn a_row_that_does_not_work_is_marked_and_the_answer_begins_with_it() {
+fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
     for (change, mark) in [
-        ("faults.0.for=2s", "undetected"),
-        ("network.loss=1.0", "stuck down"),
-        ("detector.timeout=500ms", "too short"),
-        ("cluster.capacity.per_message=200ms", "overload"),
+        ("faults.0.for=2s", Some("undetected")),
+        ("network.loss=1.0", Some("stuck down")),
+        ("cluster.capacity.per_message=200ms", Some("overload")),
+        ("detector.timeout=900ms", None),
     ] {
         let report = compare(&[change]);
-        let marks = Vec::from_iter(first_table(&report).iter().filter_map(|row| row.last()));
-        assert_eq!(marks, ["", mark]);
-        assert!(
-            report.answer.starts_with(&format!("1 of 2 scenarios does not work ({mark}).")),
-            "{}",
-            report.answer
-        );
+        let Block::Table(table) = &report.overview[0] else { panic!("no table") };
+        let notes = table.columns.iter().position(|column| column.name == "note");
+        let marks = notes.map(|notes| Vec::from_iter(table.rows.iter().map(|row| &*row[notes])));
+        assert_eq!(marks, mark.map(|mark| vec!["", mark]), "{change}");
+        let sentence = mark.map_or(String::new(), |mark| format!(" 1 of them is marked: {mark}."));
+        assert_eq!(report.answer, format!("The comparison has 2 scenarios.{sentence}"));
     }
+}
+
+#[test]
+fn detectors_with_different_knobs_give_one_curve_each() {
+    let report = sweep(&["detector=timeout,phi", "timeout=2s,3s,5s", "threshold=2,8"]);
+    let points = report.overview.iter().find_map(|block| match block {
+        Block::Chart(Chart { drawing: Drawing::Points { points, .. }, .. }) => Some(points),
+        _ => None,
+    });
+    let points = points.expect("a trade-off");
+    assert!(points.iter().all(|point| point.is_on_line && point.panel.is_empty()));
+    assert_eq!(
+        Vec::from_iter(points.iter().map(|point| format!("{}: {}", point.group, point.label))),
+        [
+            "timeout: timeout 2s",
+            "timeout: timeout 3s",
+            "timeout: timeout 5s",
+            "phi: threshold 2",
+            "phi: threshold 8"
+        ]
+    );
 }

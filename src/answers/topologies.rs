@@ -1,9 +1,9 @@
 //! What a comparison of topologies says. It is shown like a sweep of topology and timeout.
 
 use super::alternatives::columns::{COSTS, MEDIAN};
-use super::alternatives::{Alternative, Alternatives, Key, Style};
+use super::alternatives::{Alternative, Alternatives, Key};
 use super::formats::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
-use super::setup::{list_text, places_text};
+use super::setup::places_text;
 use super::{Summary, conditions_notes};
 use crate::analysis::cell::CellResult;
 use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
@@ -14,6 +14,7 @@ use crate::base::units::numbers::{
 };
 use crate::engine::outcome::digest::Digest;
 use crate::engine::protocol::cluster::NodeRole;
+use crate::model::metrics::Metric;
 
 /// The name of the row with the scenario itself.
 const OWN_ROW: &str = "yours";
@@ -27,6 +28,8 @@ const FURTHER_COLUMNS: [&str; 5] =
 pub(crate) struct TopologiesReport<'a> {
     pub comparison: &'a TopologyComparison,
     pub has_added_crash: bool,
+    /// The metrics that the user has asked for.
+    pub shown: &'a [Metric],
     /// Writes the `hbsim run` with some changes.
     pub command_for: &'a dyn Fn(&[Assignment]) -> String,
 }
@@ -34,7 +37,7 @@ pub(crate) struct TopologiesReport<'a> {
 impl TopologiesReport<'_> {
     pub(crate) fn report(&self) -> Report {
         let TopologyComparison { rows, further, .. } = self.comparison;
-        let (own, shown) = (&rows[0].result.scenario, alternatives(rows));
+        let (own, shown) = (&rows[0].result.scenario, alternatives(rows, self.shown));
 
         let mut answer = self.sentences(&shown);
         let mut notes = answer.split_off(answer.len().min(2));
@@ -46,10 +49,11 @@ impl TopologiesReport<'_> {
             );
         }
         // The scenario is drawn last, because its topology has a point at the same place.
-        let mut curves = alternatives(rows.iter().chain(further));
+        let mut curves = alternatives(rows.iter().chain(further), &[]);
         curves.all.rotate_left(1);
 
-        let mut overview = self.tables(&shown);
+        let mut overview =
+            if self.shown.is_empty() { self.tables(&shown) } else { shown.main_tables() };
         overview.extend(shown.notes(&notes));
         overview.extend(conditions_notes(own));
         overview.push(Block::Chart(curves.trade_off(MEDIAN)));
@@ -57,8 +61,8 @@ impl TopologiesReport<'_> {
         let commands = rows
             .iter()
             .map(|row| (self.command_for)(&row.changes).replace(" --set ", " \\\n  --set ") + "\n");
-        let mut details = shown.details();
-        details.push(Section::new("Clients", shown.clients_tables(rows.len())));
+        let mut details = vec![shown.details()];
+        details.push(Section::new("Clients", shown.clients_table()));
         details.push(Section::new(
             "The commands that repeat the rows",
             [Block::Code(commands.collect())],
@@ -82,14 +86,14 @@ impl TopologiesReport<'_> {
     }
 
     /// What was compared, and then what limits the comparison. The first two are the answer.
-    fn sentences(&self, shown: &Alternatives) -> Vec<String> {
+    fn sentences(&self, shown: &Alternatives<'_>) -> Vec<String> {
         let time = short_duration(self.comparison.median);
         let start = if self.has_added_crash { "A crash was added, and each" } else { "Each" };
         let mut sentences = vec![format!(
             "{start} topology aims at your median detection time of {time}, and at twice that."
         )];
 
-        if !shown.has_any(shown.false_positives().metric) {
+        if !shown.has_any(Metric::FalsePositives) {
             let needs_faults = "No row has a false positive: the scenario needs more faults to tell \
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());
@@ -98,14 +102,6 @@ impl TopologiesReport<'_> {
         sentences.extend(
             too_large.map(|row| format!("The messages of {} are too large for UDP.", name(row))),
         );
-        let too_slow =
-            Vec::from_iter(self.first_rows().filter(|row| row.fit == Fit::Fastest).map(name));
-        if !too_slow.is_empty() {
-            sentences.push(format!(
-                "With a usable timeout, {} cannot be as fast.",
-                list_text(&too_slow)
-            ));
-        }
         if self.comparison.rows.iter().any(|row| row.fit == Fit::Nearest) {
             sentences.push("In rows with \"nearest\", no timeout gave that time.".to_owned());
         }
@@ -125,29 +121,22 @@ impl TopologiesReport<'_> {
     }
 
     /// How often each topology is wrong, and what it costs. The cost hardly depends on the timeout.
-    fn tables(&self, shown: &Alternatives) -> Vec<Block> {
+    fn tables(&self, shown: &Alternatives<'_>) -> Vec<Block> {
         let rows = &self.comparison.rows;
-        let mut quality = shown.table(rows.len());
+        let mut quality = shown.table();
         let medians = rows
             .iter()
             .zip(&shown.all)
-            .map(|(row, one)| format!("{} {}", fit_word(row.fit), one.cell(MEDIAN, Style::Value)));
-        quality.add_column(&format!("#{}", MEDIAN.heading), medians);
-        let wrong = shown.false_positives();
-        quality.add_column(
-            &format!("#{} (95 % interval)", wrong.heading.replacen('\n', " ", 1)),
-            shown.all.iter().map(|one| one.cell(wrong, Style::Interval)),
-        );
-        quality.add_column("problem", shown.all.iter().map(|one| one.mark().to_owned()));
+            .map(|(row, one)| format!("{} {}", fit_word(row.fit), one.cell(MEDIAN)));
+        quality.add_column("#median\ndetection time", medians);
+        shown.add(&mut quality, &shown.mistake_columns());
+        shown.add_notes(&mut quality);
 
-        let mut costs = ReportTable::new(
-            &["topology"],
-            self.first_rows().map(|row| vec![name(row).to_owned()]).collect(),
-        );
-        shown.add(&mut costs, &COSTS, Style::Value);
+        let names = self.first_rows().map(|row| vec![name(row).to_owned()]).collect();
+        let mut costs = ReportTable { key_columns: 1, ..ReportTable::new(&["topology"], names) };
+        shown.add(&mut costs, &COSTS);
         costs.add_column("#extra\nnodes", rows.iter().map(extra_nodes));
-        // With regions, there is no room for all columns.
-        costs.columns.last_mut().expect("a column").is_minor = true;
+        costs.columns.last_mut().expect("a column").starts_part = true;
         let dead_nodes = rows.iter().map(|row| match &row.worst_dead_node {
             Some(dead) if dead.undetected > 0.0 => {
                 format!("{}: {}", role_name(dead.role), percent(dead.undetected))
@@ -155,7 +144,7 @@ impl TopologiesReport<'_> {
             Some(_) => "none".to_owned(),
             None => String::new(),
         });
-        costs.add_column("#undetected crashes\nif one node dies", dead_nodes);
+        costs.add_column("#undetected\ncrashes if\none node dies", dead_nodes);
         vec![Block::Table(quality), Block::Table(costs)]
     }
 
@@ -173,7 +162,7 @@ impl TopologiesReport<'_> {
     }
 
     fn data_table<'r>(&self, rows: impl IntoIterator<Item = &'r ComparedSetting>) -> DataTable {
-        let mut table = Summary::empty_table(&["setting".to_owned()]);
+        let mut table = Summary::empty_table(&["setting".to_owned()], self.shown);
         let core = table.columns.partition_point(|column| column.presence == Presence::Always);
         table.columns.splice(
             core..core,
@@ -203,7 +192,10 @@ impl TopologiesReport<'_> {
     }
 }
 
-fn alternatives<'a>(rows: impl IntoIterator<Item = &'a ComparedSetting>) -> Alternatives {
+fn alternatives<'a>(
+    rows: impl IntoIterator<Item = &'a ComparedSetting>,
+    chosen: &'a [Metric],
+) -> Alternatives<'a> {
     let mut all = Vec::new();
     for row in rows {
         let CellResult { scenario, records } = &row.result;
@@ -221,6 +213,7 @@ fn alternatives<'a>(rows: impl IntoIterator<Item = &'a ComparedSetting>) -> Alte
         noun: "setting",
         keys: vec![Key::new("topology", 0, &all), Key::new("timeout", 1, &all[1..])],
         all,
+        chosen,
     }
 }
 
@@ -235,7 +228,6 @@ fn setting_cell(row: &ComparedSetting) -> String {
 fn fit_word(fit: Fit) -> &'static str {
     match fit {
         Fit::Matched => "",
-        Fit::Fastest => "fastest",
         Fit::Nearest => "nearest",
     }
 }

@@ -5,6 +5,7 @@ mod diagnostic;
 use std::any::Any;
 use std::{fmt, io};
 
+use annotate_snippets::Renderer;
 use serde::Serialize;
 
 pub use diagnostic::Diagnostic;
@@ -71,6 +72,13 @@ impl Error {
         self.diagnostics.iter().filter_map(|diagnostic| diagnostic.misfit.as_ref())
     }
 
+    /// Only what it says about one of these keys.
+    pub(crate) fn about_key(&self, path: &str) -> Error {
+        let mut error = self.clone();
+        error.diagnostics.retain(|one| one.misfit.as_ref().is_some_and(|key| key.path == path));
+        error
+    }
+
     pub(crate) fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {
         let diagnostic = Diagnostic {
             location: SourceLocation::Document,
@@ -116,6 +124,16 @@ impl Error {
         self
     }
 
+    /// What follows `error: `.
+    pub(crate) fn to_text(&self, has_colour: bool) -> String {
+        let renderer = if has_colour { Renderer::styled() } else { Renderer::plain() };
+        let text = match &self.document {
+            Some(name) => diagnostic::render_all(name, &self.diagnostics, &renderer),
+            None => self.diagnostics[0].render_alone(&renderer),
+        };
+        self.context.iter().fold(text, |text, context| format!("{text}\n{context}"))
+    }
+
     /// Adds a last line.
     pub(crate) fn with_context(self, context: String) -> Error {
         Error { context: Some(context), ..self }
@@ -130,12 +148,7 @@ pub(crate) fn panic_message(panic: &(dyn Any + Send)) -> String {
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = match &self.document {
-            Some(name) => diagnostic::render_all(name, &self.diagnostics),
-            None => self.diagnostics[0].render_alone(),
-        };
-        f.write_str(text.strip_prefix("error: ").unwrap_or(&text))?;
-        self.context.iter().try_for_each(|context| write!(f, "\n{context}"))
+        f.write_str(&self.to_text(false))
     }
 }
 

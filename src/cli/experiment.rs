@@ -9,7 +9,9 @@ use std::time::Instant;
 use clap::Args;
 
 use super::inputs::paths_of;
-use super::printing::{OutputFormat, Status, print, print_to_stderr, print_warnings, stdout};
+use super::printing::{
+    OutputFormat, Status, print_report, print_to_stderr, print_warnings, stdout,
+};
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
 use crate::analysis::runner::Shard;
@@ -18,6 +20,7 @@ use crate::base::error::Error;
 use crate::base::files::{OutputFile, Replaces, shown};
 use crate::cli::storage::Store;
 use crate::commands::{Detail, Job, Request, Session, Workspace};
+use crate::model::metrics::Metric;
 
 /// Each HTML report contains this text.
 pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
@@ -43,7 +46,9 @@ pub(super) struct ExperimentOptions {
 /// Where the results go.
 #[derive(Clone, Debug, Args)]
 pub(super) struct OutputOptions {
-    /// Print all details, not only the answer and the main figures
+    #[command(flatten)]
+    pub(super) shown: ShownMetrics,
+    /// Print all details; for several settings, every metric in which they differ
     #[arg(long)]
     pub(super) all: bool,
     /// Write all metrics and their 95 % intervals to CSV tables, not only the main ones
@@ -69,6 +74,20 @@ pub(super) struct OutputOptions {
     pub(super) quiet: bool,
 }
 
+/// The choice of columns.
+#[derive(Clone, Debug, Args)]
+pub(super) struct ShownMetrics {
+    /// The metrics for the table and the charts, such as flaps,bytes_per_s; a CSV gains them
+    #[arg(long, value_name = "METRICS", value_delimiter = ',')]
+    pub(super) show: Vec<String>,
+}
+
+impl ShownMetrics {
+    pub(super) fn read(&self) -> Result<Vec<Metric>, Error> {
+        self.show.iter().map(|name| Metric::from_short_name(name.trim())).collect()
+    }
+}
+
 impl ExperimentOptions {
     /// Simulates a job, stores its results and prints its report.
     pub(super) fn execute(&self, job: &Job, session: &Session) -> Result<Status, Error> {
@@ -89,7 +108,7 @@ impl ExperimentOptions {
         // behind.
         let (report, page, mut workspace) =
             with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
-                let (store, mut workspace) = (self.store(job), self.workspace(session));
+                let (store, mut workspace) = (self.store(job), self.workspace(session)?);
                 let page = self.output.create_page()?;
                 let table = self.output.create_table(job, &inputs)?;
                 store.iter().try_for_each(|store| store.open(&mut workspace, &inputs))?;
@@ -121,7 +140,7 @@ impl ExperimentOptions {
             return Err(needs_folder("--shard"));
         }
         with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
-            let mut workspace = self.workspace(session);
+            let mut workspace = self.workspace(session)?;
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
             job.as_sweep()?.simulate(shard, &mut workspace)?;
             Ok(Status::Success)
@@ -145,15 +164,16 @@ impl ExperimentOptions {
         })
     }
 
-    fn workspace(&self, session: &Session) -> Workspace {
+    fn workspace(&self, session: &Session) -> Result<Workspace, Error> {
         let workspace = Workspace::new(session);
-        Workspace {
+        Ok(Workspace {
+            shown: self.output.shown.read()?,
             control: workspace.control.with_fast_path(!self.no_fast_path),
             detail: self.output.detail(),
             csv: DataFormat::Csv { all_columns: self.output.all_columns },
             lists_detections: self.output.detections,
             ..workspace
-        }
+        })
     }
 }
 
@@ -215,8 +235,7 @@ impl OutputOptions {
         workspace: &mut Workspace,
     ) -> Result<Status, Error> {
         match self.format {
-            OutputFormat::Table if self.all => _ = print(report.to_text(true))?,
-            OutputFormat::Table => _ = print(report)?,
+            OutputFormat::Table => _ = print_report(report, self.all)?,
             OutputFormat::Json => job.write_data(report, workspace, DataFormat::Json, stdout())?,
             OutputFormat::Csv => job.write_data(report, workspace, workspace.csv, stdout())?,
         }

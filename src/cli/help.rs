@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use clap::{Args, Command};
 
-use super::printing::{Status, print};
+use super::printing::{Status, print, print_report, screen};
 use crate::base::error::Error;
 use crate::commands::explain_name;
 
@@ -44,8 +44,9 @@ pub(super) fn help(arguments: &HelpArguments, mut program: Command) -> Result<St
     program.build();
     let mut words = arguments.words.iter();
     match words.try_fold(&mut program, |command, word| command.find_subcommand_mut(word)) {
+        Some(command) if screen().has_colour => print(command.render_long_help().ansi()),
         Some(command) => print(command.render_long_help()),
-        None => print(explain_name(&arguments.words.join("."))?.to_text(true)),
+        None => print_report(&explain_name(&arguments.words.join("."))?, true),
     }
 }
 

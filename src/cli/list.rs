@@ -3,7 +3,7 @@
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
-use super::printing::{OutputFormat, Status, print};
+use super::printing::{OutputFormat, Status, print, print_report};
 use crate::base::error::Error;
 use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
 use crate::model::scenario::built_in::{BuiltIn, SYSTEMS};
@@ -39,7 +39,7 @@ pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
         Some(product) => list_presets(product)?,
     };
     match arguments.format {
-        OutputFormat::Table => print(report),
+        OutputFormat::Table => print_report(&report, false),
         OutputFormat::Json => print(report.to_json()),
         OutputFormat::Csv => print(report.to_csv(true)),
     }

@@ -4,12 +4,19 @@ use std::fmt;
 use std::io::{self, Write};
 use std::path::Path;
 
+use anstream::ColorChoice;
+use anstyle::{AnsiColor, Style};
 use clap::ValueEnum;
+use terminal_size::{Width, terminal_size_of};
 
-use crate::answers::formats::Report;
+use crate::answers::formats::{Report, Screen};
 use crate::base::error::Error;
 use crate::base::files::{OutputFile, Replaces};
 use crate::commands::CostEstimate;
+
+/// As in cargo.
+const WARNING: Style = AnsiColor::Yellow.on_default().bold();
+const ERROR: Style = AnsiColor::Red.on_default().bold();
 
 /// How a command has ended without an error.
 pub(super) enum Status {
@@ -47,7 +54,7 @@ impl ExplanationFormat {
     pub(super) fn print(self, report: &Report, quiet: bool) -> Result<Status, Error> {
         print_warnings(&report.warnings, quiet);
         match self {
-            ExplanationFormat::Text => print(report)?,
+            ExplanationFormat::Text => print_report(report, false)?,
             ExplanationFormat::Json => print(report.to_json())?,
         };
         Ok(Status::of(report))
@@ -56,15 +63,42 @@ impl ExplanationFormat {
 
 /// Prints the cost even if it is too high.
 pub(super) fn print_cost(CostEstimate { report, refusal }: CostEstimate) -> Result<Status, Error> {
-    print(&report)?;
+    print_report(&report, false)?;
     print_warnings(&report.warnings, false);
     refusal.map_or(Ok(Status::Success), Err)
 }
 
 pub(super) fn print_warnings(warnings: &[String], quiet: bool) {
     for warning in warnings.iter().filter(|_| !quiet) {
-        print_to_stderr(format_args!("warning: {warning}"));
+        print_to_stderr(format_args!("{} {warning}", error_screen().paint(WARNING, "warning:")));
     }
+}
+
+/// Prints an error after a label such as `error: `.
+pub(super) fn print_error(label: &str, error: &Error) {
+    let screen = error_screen();
+    print_to_stderr(screen.paint(ERROR, label) + &error.to_text(screen.has_colour));
+}
+
+/// Prints a report as text, and with `all` also its details.
+pub(super) fn print_report(report: &Report, all: bool) -> Result<Status, Error> {
+    print(report.on_screen(screen(), all))
+}
+
+/// What standard output can show. As for other programs, `NO_COLOR` and `CLICOLOR_FORCE` overrule
+/// the terminal, and `COLUMNS` gives the width of a pipe.
+pub(super) fn screen() -> Screen {
+    let of_terminal = terminal_size_of(io::stdout()).map(|(Width(width), _)| width.into());
+    let width = of_terminal.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok());
+    Screen {
+        width: width.unwrap_or(Screen::FILE.width),
+        has_colour: anstream::stdout().current_choice() == ColorChoice::AlwaysAnsi,
+    }
+}
+
+fn error_screen() -> Screen {
+    let has_colour = anstream::stderr().current_choice() == ColorChoice::AlwaysAnsi;
+    Screen { has_colour, ..Screen::FILE }
 }
 
 /// Writes a complete text.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::experiment::{REPORT_HELP, REPORT_SIGNATURE};
+use super::experiment::{REPORT_HELP, REPORT_SIGNATURE, ShownMetrics};
 use super::printing::{Status, output_target};
 use super::session::with_progress;
 use crate::base::error::Error;
@@ -20,16 +20,19 @@ pub(super) struct ReportArguments {
     /// The file to write, or - for standard output; an earlier report is replaced
     #[arg(long, short, value_name = "FILE", default_value = "report.html")]
     out: PathBuf,
+    #[command(flatten)]
+    shown: ShownMetrics,
 }
 
 pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<Status, Error> {
     with_progress(session.clone(), true, |session| {
+        let shown = arguments.shown.read()?;
         let write = output_target(&arguments.out, REPORT_SIGNATURE, REPORT_HELP)?;
         let results = arguments.results.iter().map(|folder| StoredResults::open(folder, session));
         let mut results = results.collect::<Result<Vec<_>, _>>()?;
         let report = match results.len() {
-            1 => results.remove(0).report(session)?,
-            _ => StoredResults::compare(&mut results, session)?,
+            1 => results.remove(0).report_with(shown, session)?,
+            _ => StoredResults::compare(&mut results, shown, session)?,
         };
         write(&report.to_html())
     })

@@ -48,6 +48,10 @@ pub(super) fn tune(arguments: &TuneArguments, session: &Session) -> Result<Statu
         return Err(Error::invalid("tune does not list crashes")
             .with_help("use --detections with sweep or compare"));
     }
+    if !arguments.options.output.shown.show.is_empty() {
+        return Err(Error::invalid("the table of tune has no columns to choose")
+            .with_help("use --show with run, sweep or compare"));
+    }
     let over = arguments.over.iter().flat_map(|over| split_axes(over));
     let job = Job::prepare(
         Request::Tune {

@@ -2,9 +2,9 @@
 
 use super::{ScenarioInput, Session};
 use crate::analysis::repeatability::check_repeatable;
-use crate::analysis::runner::Plan;
+use crate::analysis::runner::{Plan, Row};
 use crate::answers::formats::{Block, DataTable, Report, ReportTable};
-use crate::answers::{TOO_LARGE, message_size_text, predicted_detection};
+use crate::answers::{TOO_LARGE, impossible_text, message_size_text, predicted_detection};
 use crate::base::error::Error;
 use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
 use crate::engine::protocol::cluster::Cluster;
@@ -133,12 +133,19 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
     let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
     let mut lines = Vec::new();
     let (mut events, mut seconds, mut memory) = (0.0, 0.0, 0.0_f64);
-    for cell in 0..plan.cells() {
+    for (labels, row) in plan.rows() {
+        let cell = match row {
+            Row::Cell(cell) => cell,
+            Row::Impossible(reason) => {
+                lines.push([vec![String::new()], labels, vec![impossible_text(reason)]].concat());
+                continue;
+            }
+        };
         let group = plan.group_of(cell);
         let (cost, runs) = (plan.cost(group), plan.replications(group));
         let mut line = Vec::with_capacity(columns.len());
         line.push(cell.to_string());
-        line.extend(plan.labels(cell));
+        line.extend(labels);
         line.push(runs.to_string());
         if runs == 0 {
             line.extend([TOO_LARGE, "", ""].map(str::to_owned));

@@ -49,7 +49,7 @@ impl CompareCommand {
             .map(|cell| workspace.result(&plan, cell))
             .collect::<Result<_, _>>()?;
 
-        let report = comparison_report(&results);
+        let report = comparison_report(&results, &workspace.shown);
         workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
         let digests: Vec<String> =
             results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();

@@ -79,7 +79,11 @@ impl Job {
     /// Simulates the missing runs and makes the report. If the workspace has a folder, it receives
     /// the tables.
     pub(crate) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let command_line = self.experiment.command();
+        let mut command_line = self.experiment.command();
+        if !workspace.shown.is_empty() && !command_line.is_empty() {
+            let names = Vec::from_iter(workspace.shown.iter().map(|metric| metric.name()));
+            command_line += &format!(" --show {}", names.join(","));
+        }
         let report = match &self.command {
             Command::Run(run) => run.execute(workspace),
             Command::Sweep(sweep) => sweep.execute(workspace, &command_line),

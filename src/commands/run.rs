@@ -55,10 +55,12 @@ impl RunCommand {
             summary,
             records,
             chart_data: &chart_data,
+            shown: &workspace.shown.clone(),
         };
         write_files(&result, summary, workspace)?;
         remarks.extend(summary.remarks());
-        let mut report = Report { data: summary.table(), remarks, ..describe(&run, workspace)? };
+        let mut report =
+            Report { data: summary.table(run.shown), remarks, ..describe(&run, workspace)? };
         add_goals(&mut report, scenario, summary);
         Ok(report)
     }
@@ -101,7 +103,7 @@ fn write_files(
     let Some(folder) = &workspace.folder else { return Ok(()) };
     // The crashes of a single scenario are few enough to list them unasked.
     workspace.lists_detections = true;
-    workspace.write_tables(&summary.table(), [(Vec::new(), result)])?;
+    workspace.write_tables(&summary.table(&workspace.shown), [(Vec::new(), result)])?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
     workspace.add_to_manifest("seed", scenario.seed as i64);
     workspace.add_to_manifest("replications", summary.replications);

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, ScenarioInput, Session, Workspace};
 use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Journal, Plan, Runner, Shard};
+use crate::analysis::runner::{Journal, Plan, Row, Runner, Shard};
 use crate::answers::formats::{DataWriter, Remark, Report};
 use crate::answers::{
     Alternative, CellColumns, DetailFiles, Summary, sweep_report, write_scenario,
@@ -18,7 +18,7 @@ use crate::engine::outcome::digest::Digest;
 use crate::model::sweep::Sweep;
 
 /// The report of a larger sweep would need too much memory. Its CSV has all cells.
-const MAX_SHOWN_CELLS: u32 = 10_000;
+const MAX_SHOWN_CELLS: usize = 10_000;
 
 pub(crate) struct SweepCommand {
     plan: Plan,
@@ -74,6 +74,7 @@ impl SweepCommand {
             (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
         let first = cells.first()?;
         let settings = plan.columns().into_iter().zip(plan.labels(*first));
+        let settings = settings.filter(|(_, value)| !value.is_empty());
         let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
         Some(format!(
             "the timeout is too short for the interval in {} of {} (first in cell \
@@ -119,27 +120,35 @@ impl SweepCommand {
 
     fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let (plan, columns) = (&self.plan, self.columns());
-        let mut shown = Vec::new();
-        let mut data = Summary::empty_table(&columns.names());
+        let (mut shown, mut row_count) = (Vec::new(), 0);
+        let mut data = Summary::empty_table(&columns.names(), &workspace.shown);
         let keeps_rows = workspace.detail == Detail::Everything;
         let mut totals = SweepTotals::default();
-        for cell in 0..plan.cells() {
-            let result = workspace.result(plan, cell)?;
-            let (labels, summary) =
-                (plan.labels(cell), Summary::of(&result.scenario, &result.records));
-            totals.runs += result.records.len() as u64;
-            totals.digest.add_digest(summary.digest);
-
-            let cells = [columns.cells(&labels), summary.cells()].concat();
+        for (labels, row) in plan.rows() {
+            let (cells, mut alternative) = match row {
+                Row::Cell(cell) => {
+                    let CellResult { scenario, records } = workspace.result(plan, cell)?;
+                    let summary = Summary::of(&scenario, &records);
+                    totals.runs += records.len() as u64;
+                    totals.digest.add_digest(summary.digest);
+                    let cells = [columns.cells(&labels), summary.cells()].concat();
+                    (cells, Alternative::new(labels, &scenario, &summary))
+                }
+                Row::Impossible(reason) => (
+                    columns.impossible_row(&labels, reason),
+                    Alternative::impossible(labels, reason),
+                ),
+            };
             data.note_values(&cells);
             data.rows.extend(keeps_rows.then_some(cells));
-            if cell < MAX_SHOWN_CELLS {
-                shown.push(Alternative::new(labels, &result.scenario, &summary));
-            }
+            alternative.keep_what_is_shown(row_count, &workspace.shown);
+            shown.extend((row_count < MAX_SHOWN_CELLS).then_some(alternative));
+            row_count += 1;
         }
 
-        let mut report = sweep_report(shown, plan.axes(), &plan.scenario(0)?, self.is_changed);
-        if plan.cells() > MAX_SHOWN_CELLS {
+        let first = &plan.scenario(0)?;
+        let mut report = sweep_report(shown, &workspace.shown, plan.axes(), first, self.is_changed);
+        if row_count > MAX_SHOWN_CELLS {
             report.setup = format!("This only describes the first {MAX_SHOWN_CELLS} settings.");
         }
         report.footer = totals.lines(plan);
@@ -157,9 +166,15 @@ impl SweepCommand {
         mut details: Option<DetailFiles>,
     ) -> Result<(), Error> {
         let columns = self.columns();
-        for cell in 0..self.plan.cells() {
-            let CellResult { scenario, records } = workspace.result(&self.plan, cell)?;
-            let keys = columns.cells(&self.plan.labels(cell));
+        for (labels, row) in self.plan.rows() {
+            let CellResult { scenario, records } = match row {
+                Row::Cell(cell) => workspace.result(&self.plan, cell)?,
+                Row::Impossible(reason) => {
+                    writer.add(&columns.impossible_row(&labels, reason))?;
+                    continue;
+                }
+            };
+            let keys = columns.cells(&labels);
             if let Some(details) = &mut details {
                 details.add(&keys, &scenario, &records)?;
             }
@@ -170,19 +185,15 @@ impl SweepCommand {
     }
 
     fn columns(&self) -> CellColumns {
-        CellColumns::new(
-            &self.plan.columns(),
-            (0..self.plan.cells()).map(|cell| self.plan.labels(cell)),
-        )
+        CellColumns::new(&self.plan.columns(), self.plan.rows().map(|(labels, _)| labels))
     }
 }
 
 impl SweepTotals {
     /// The summary below the results.
     fn lines(&self, plan: &Plan) -> Vec<String> {
-        let cells = counted(plan.cells().into(), "setting");
         let runs = counted(self.runs as f64, "run");
         let simulations = counted(plan.units().count() as f64, "simulation");
-        vec![format!("{cells}, {runs}, from {simulations}."), format!("digest {}", self.digest)]
+        vec![format!("{runs} in all, from {simulations}."), format!("digest {}", self.digest)]
     }
 }

@@ -42,6 +42,7 @@ impl TopologiesCommand {
         let tried = TriedKinds {
             topologies: [kinds, topology.as_slice()].concat(),
             detectors: Vec::from_iter(detector),
+            swept: Vec::new(),
         };
         let own = change_kinds(document.clone(), &files, &tried)?.document;
         let reference = Scenario::read(&own, files.clone())?;
@@ -122,6 +123,7 @@ impl TopologiesCommand {
         let answer = TopologiesReport {
             comparison,
             has_added_crash,
+            shown: &steps.workspace.shown.clone(),
             command_for: &|changes| self.command_for(changes),
         };
         let report = answer.report();

@@ -12,7 +12,7 @@ use crate::answers::formats::{DataFormat, DataTable};
 use crate::base::error::{Error, ErrorKind, printable};
 use crate::base::files::{Manifest, ResultsFolder};
 use crate::engine::control::RunControl;
-use crate::model::metrics::RunSink;
+use crate::model::metrics::{Metric, RunSink};
 use crate::model::scenario::Scenario;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
@@ -24,6 +24,8 @@ pub(crate) struct Workspace {
     /// Whether missing runs stay missing, because stored results are being shown.
     pub is_read_only: bool,
     pub detail: Detail,
+    /// The metrics that the user has chosen. Without any, reports have their usual ones.
+    pub shown: Vec<Metric>,
     /// The folder for the tables, and their format.
     pub folder: Option<ResultsFolder>,
     pub csv: DataFormat,
@@ -57,6 +59,7 @@ impl Workspace {
             journal: Journal::in_memory(),
             is_read_only: false,
             detail: Detail::Everything,
+            shown: Vec::new(),
             folder: None,
             csv: DataFormat::Csv { all_columns: false },
             lists_detections: false,

@@ -52,11 +52,7 @@ impl Estimates {
     /// leader. No other kind of metric may be read in this way, because a missing mean or rate is
     /// not zero.
     pub(crate) fn total(&self, metric: Metric) -> f64 {
-        use MetricFormula::{RareCount, Sum, Total, Undetected};
-        assert!(
-            matches!(metric.formula(), Total(_) | RareCount(_) | Sum(_) | Undetected),
-            "{metric:?} is no total"
-        );
+        assert!(metric.formula().is_total(), "{metric:?} is no total");
         self.value(metric).unwrap_or(0.0)
     }
 }

@@ -1,5 +1,6 @@
 //! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
 
+mod absent_roles;
 pub mod built_in;
 mod cluster;
 mod cluster_size;
@@ -46,7 +47,9 @@ use cluster::ClusterConfig;
 pub(crate) use cluster_size::NODES_KEY;
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
-pub(crate) use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
+pub(crate) use kinds::{
+    DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds, is_within,
+};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 use parameters::NotSimulated;
 pub(crate) use parameters::{Parameter, ParameterRole, Rule};
@@ -121,6 +124,9 @@ pub struct Scenario {
     /// What options have replaced besides their own keys.
     #[serde(skip)]
     pub(crate) replaced: Vec<String>,
+    /// The faults and keys of the file that do not apply after these options.
+    #[serde(skip)]
+    pub(crate) left_out: Vec<String>,
 }
 
 crate::table! {
@@ -432,6 +438,7 @@ impl Scenario {
             not_simulated,
             files: Vec::new(),
             replaced: document.notes.clone(),
+            left_out: document.left_out.clone(),
         })
     }
 
@@ -458,6 +465,11 @@ impl Scenario {
     /// How the topology behaves without faults.
     pub(crate) fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
+    }
+
+    /// Names what was left out; `None` if nothing was.
+    pub(crate) fn left_out_text(&self) -> Option<String> {
+        (!self.left_out.is_empty()).then(|| format!("left out: {}", self.left_out.join(", ")))
     }
 
     /// Whether it was compared with the running software.

@@ -8,6 +8,7 @@
 mod arguments;
 mod axis;
 mod cases;
+mod cell;
 mod cells;
 mod ranges;
 mod reading;
@@ -15,10 +16,11 @@ mod reading;
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::{Diagnostics, Error, printable};
-use crate::model::scenario::{Scenario, TriedKinds, change_kinds, remove_empty_tables, set_key};
+use crate::model::scenario::{TriedKinds, remove_empty_tables, set_key};
 pub(crate) use arguments::split_axes;
 use axis::CellSetting;
 pub(crate) use axis::SweepAxis;
+pub(crate) use cell::{Cell, Combination};
 pub(crate) use cells::SweepCells;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
@@ -85,54 +87,63 @@ impl Sweep {
 
     /// The texts in these columns for a combination; empty if a table does not have the key.
     pub fn labels(&self, position: u64) -> Vec<String> {
+        self.labels_of(Combination::at(position as u32))
+    }
+
+    /// The same, with empty texts for the axes that do not apply.
+    pub(crate) fn labels_of(&self, combination: Combination) -> Vec<String> {
         let mut cells = Vec::new();
-        for (axis, index) in self.axes.iter().zip(self.value_indices(position)) {
-            axis.add_labels(index, &mut cells);
+        let indices = self.value_indices(combination.position.into());
+        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
+            match combination.uses(number) {
+                true => axis.add_labels(index, &mut cells),
+                false => cells.resize(cells.len() + axis.column_count(), String::new()),
+            }
         }
         cells
     }
 
     /// The document of a combination.
-    pub(crate) fn document(&self, base: &Document, position: u64) -> Result<Document, Error> {
+    fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
         let mut document = base.clone();
-        let indices = self.value_indices(position);
-        let axes = self.axes.iter().zip(&indices);
-        let mut settings: Vec<CellSetting<'_>> =
-            axes.flat_map(|(axis, index)| axis.settings(*index)).collect();
+        let mut settings: Vec<CellSetting<'_>> = Vec::new();
+        let indices = self.value_indices(combination.position.into());
+        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
+            if combination.uses(number) {
+                settings.extend(axis.settings(index));
+            }
+        }
         // Whole tables are set before their keys.
         settings.sort_by_key(|setting| setting.steps.len());
         for CellSetting { steps, key, value } in settings {
             set_key(&mut document, steps, value.clone(), key).map_err(|reason| {
                 let diagnostics = Diagnostics::default();
                 diagnostics.add(key, reason, None);
-                self.with_cell_name(base.error(diagnostics), position)
+                base.error(diagnostics)
             })?;
         }
         remove_empty_tables(&mut document);
         Ok(document)
     }
 
-    /// Reads the document of a combination.
-    pub(crate) fn read(&self, document: Document, files: &InputFiles) -> Result<Scenario, Error> {
-        Scenario::read(&change_kinds(document, files, &self.kinds)?.document, files.clone())
-    }
-
-    /// The scenario of a combination; `None` if a condition excludes it.
+    /// The cell at a position; `None` if a condition excludes it.
     ///
     /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise
     /// the scenario is read, and the conditions are checked with all defaults.
-    pub(crate) fn scenario(
+    pub(crate) fn cell(
         &self,
         base: &Document,
         input_files: &InputFiles,
         position: u64,
-    ) -> Result<Option<Scenario>, Error> {
-        self.filtered_scenario(base, input_files, position, None)
+    ) -> Result<Option<Cell>, Error> {
+        self.selected_cell(base, input_files, position, None)
     }
 
-    /// All selected cells with their positions. The iterator ends after the first error.
+    /// All selected cells that can be simulated, with their positions. The iterator ends after the
+    /// first error.
     ///
-    /// At the end, it reports conditions that exclude all cells, and paths that no cell has.
+    /// At the end, it reports what is wrong with the sweep as a whole: that no cell is left, or that
+    /// a key applies to none.
     pub fn cells<'a>(&'a self, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
         SweepCells::new(self, base, input_files)
     }

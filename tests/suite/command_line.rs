@@ -15,6 +15,8 @@ mod regions;
 mod resolved_scenario;
 mod run;
 mod short_names;
+mod sweep_rows;
+mod tables;
 mod topologies;
 mod tune;
 mod why;

@@ -189,8 +189,8 @@ fn a_sweep_varies_its_settings_and_its_kind() {
 
     let table = CsvTable::parse(&session().answer(&request).expect("it is valid").to_csv(false));
 
-    assert_eq!(table.column("topology"), ["everybody", "everybody", "centralized", "centralized"]);
-    assert_eq!(table.column("timeout_s"), ["4", "8", "3.5", "3.5"]);
+    assert_eq!(table.column("topology"), ["everybody", "everybody", "centralized"]);
+    assert_eq!(table.column("timeout_s"), ["4", "8", "3.5"]);
 }
 
 #[test]

@@ -55,6 +55,7 @@ pub(crate) fn hbsim_with_input(text: &str, arguments: &[&str]) -> ProgramOutput 
 pub(crate) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_hbsim"));
     command.args(arguments).current_dir(project()).stdin(Stdio::null());
+    command.env_remove("COLUMNS").env_remove("CLICOLOR_FORCE");
     command
 }
 

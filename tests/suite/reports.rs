@@ -112,7 +112,10 @@ fn report_of_a_sweep() {
         "network.loss=0,0.1",
     ];
     let page = report_of(&folder, &sweep);
-    assert_in_order(&page, &["A crash is detected", "<figure", "<table", "with 95 % intervals"]);
+    assert_in_order(
+        &page,
+        &["The sweep has 12 settings", "<table", "<figure", "metrics that differ"],
+    );
     // A finished sweep can be reported again without simulating.
     let (out, again) = (folder.join("out"), folder.join("resumed.html"));
     let resume = ["--quiet", "--out", utf8(&out), "--resume", "--report", utf8(&again)];
@@ -143,9 +146,9 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &["A crash is detected after ", "<figure", "<table", "with 95 % intervals"],
+        &["The comparison has 2 scenarios", "<table", "<figure", "metrics that differ"],
     );
-    assert!(page.contains(" s … ") && page.contains("All scenarios have the same 4 crashes"));
+    assert!(page.contains(" s (") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
         let out = folder.join(name);
         hbsim_ok(&["run", utf8(file), "--quiet", "--out", utf8(&out)]);

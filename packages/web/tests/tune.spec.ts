@@ -11,7 +11,8 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await expect(answer(page)).toContainText("A failed node is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("session.timeout.ms=90s");
   await expect(page.locator(".chart")).toContainText("cut off (outage)");
-  await expect(page.getByRole("row", { name: /^false positives/ })).toContainText("0 (at most 310/day)");
+  await expect(page.getByRole("row", { name: /^false positives/ })).toContainText("0");
+  await expect(page.getByText("has an upper limit of 310 a day")).toBeVisible();
   await page.getByLabel("Detect a crash within").fill("40");
   await expect(answer(page)).toContainText("Use session.timeout.ms=32000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();

@@ -1,18 +1,17 @@
 //! The tables of `hbsim tune`: the chosen setting beside the goals, and what each fault does to it.
 
 use super::{Advice, noun};
-use crate::advice::count::Count;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
 use crate::advice::review::Review;
 use crate::answers::formats::ReportTable;
-use crate::base::statistics::Bounds;
+use crate::answers::uncertainty::format_estimate;
+use crate::base::statistics::{Bounds, Estimate, Interval};
 use crate::base::units::numbers::{
-    byte_rate, format_number, format_seconds, percent, round_with, short_duration, short_number,
+    byte_rate, format_seconds, percent, short_duration, short_number,
 };
 
-const SECONDS_PER_DAY: f64 = 86_400.0;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;
 
@@ -49,7 +48,12 @@ impl Advice {
             rows.push(row("messages".to_owned(), GoalKind::Messages, limit));
         }
         let label = format!("false positives in {}", short_duration(self.count.simulated_s));
-        rows.push([label, count_text(self.count), String::new(), String::new()]);
+        rows.push([
+            label,
+            with_interval(self.count.false_positives, short_number),
+            String::new(),
+            String::new(),
+        ]);
 
         let (heading, columns) = match (self.is_changed(), meets_goals) {
             (false, _) => ("your settings", if goals.count() == 0 { 2 } else { 3 }),
@@ -122,7 +126,7 @@ impl Advice {
                 {
                     "unknown".to_owned()
                 }
-                0.0 => with_upper_limit(one.time),
+                0.0 => with_interval(one.time, in_seconds),
                 1.0 => "never".to_owned(),
                 share => format!("never in {}", percent(share)),
             });
@@ -148,7 +152,7 @@ impl Advice {
         match kind {
             GoalKind::Detection => match goals.detection_or_default().limit.seconds() {
                 limit if (review.detection.value..review.detection.high).contains(&limit) => {
-                    format!("at most {}", in_seconds(review.detection.high))
+                    with_interval(review.detection, in_seconds)
                 }
                 _ => in_seconds(review.detection.value),
             },
@@ -179,15 +183,6 @@ pub(super) fn row_name(fault: NodeFault) -> &'static str {
     }
 }
 
-/// A count of zero only means something together with its upper limit.
-fn count_text(Count { false_positives, simulated_s, .. }: Count) -> String {
-    if false_positives.value > 0.0 {
-        return format_number(false_positives.value);
-    }
-    let per_day = round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
-    format!("0 (at most {}/day)", format_number(per_day))
-}
-
 fn length_text(seconds: f64) -> String {
     if seconds.is_finite() { format_seconds(seconds) } else { "any length".to_owned() }
 }
@@ -200,10 +195,6 @@ fn in_seconds(time: f64) -> String {
     }
 }
 
-fn with_upper_limit(time: Bounds) -> String {
-    match [time.value, time.high].map(in_seconds) {
-        [value, high] if value == high => value,
-        [value, _] if time.high.is_infinite() => format!("{value} or more"),
-        [value, high] => format!("{value}, at most {high}"),
-    }
+fn with_interval(Bounds { low, value, high }: Bounds, format: fn(f64) -> String) -> String {
+    format_estimate(Estimate { value, interval: Some(Interval { low, high }) }, format)
 }

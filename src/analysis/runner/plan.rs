@@ -14,12 +14,14 @@ use crate::base::config::{Document, InputFile, InputFiles};
 use crate::base::error::Error;
 use crate::engine::outcome::digest::Digest;
 use crate::model::scenario::Scenario;
-use crate::model::sweep::{Sweep, SweepAxis};
+use crate::model::sweep::{Cell, Combination, Sweep, SweepAxis};
 
 /// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
 pub(crate) struct Plan {
     source: CellSource,
     cells: Vec<PlannedCell>,
+    /// The combinations of a sweep that cannot be simulated, each with its reason.
+    impossible: Vec<(Combination, String)>,
     groups: Vec<TrafficGroup>,
     /// The cell numbers, ordered by group.
     grouped_cells: Vec<u32>,
@@ -53,8 +55,7 @@ pub(crate) struct WorkUnit {
 /// One cell.
 #[derive(Clone, Copy, Debug)]
 struct PlannedCell {
-    /// Its position in the product of all axes.
-    combination: u32,
+    combination: Combination,
     group: u32,
     has_too_short_timeout: bool,
 }
@@ -71,7 +72,7 @@ struct TrafficGroup {
 
 /// What the plan needs to know of a scenario.
 struct CellSummary {
-    combination: u32,
+    combination: Combination,
     has_too_short_timeout: bool,
     traffic: TrafficKey,
     replications: u32,
@@ -79,6 +80,17 @@ struct CellSummary {
     files: Vec<InputFile>,
     notes: Vec<String>,
 }
+
+/// A row in the results of a sweep.
+pub(crate) enum Row<'a> {
+    /// The number of a cell.
+    Cell(u32),
+    /// Why a combination cannot be simulated.
+    Impossible(&'a str),
+}
+
+/// A combination of a sweep, with its summary or the reason why it is impossible.
+type ReadCell = (Combination, Result<CellSummary, String>);
 
 /// Identifies the traffic of a cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,12 +117,20 @@ impl Plan {
         input_files: InputFiles,
         sweep: Sweep,
     ) -> Result<Plan, Error> {
-        let cells = read_all_cells(&base, &input_files, &sweep)?;
-        sweep.cells(&base, &input_files).check_filters(!cells.is_empty())?;
-        Ok(Plan::group_by_traffic(
-            CellSource::Sweep { base, input_files, sweep: Box::new(sweep) },
-            cells,
-        ))
+        sweep.cells(&base, &input_files).check()?;
+        let (mut cells, mut impossible, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for (combination, summary) in read_all_cells(&base, &input_files, &sweep)? {
+            // Phi with two different timeouts is the same cell twice.
+            if !known.insert(sweep.identity(combination)) {
+                continue;
+            }
+            match summary {
+                Ok(summary) => cells.push(summary),
+                Err(reason) => impossible.push((combination, reason)),
+            }
+        }
+        let source = CellSource::Sweep { base, input_files, sweep: Box::new(sweep) };
+        Ok(Plan { impossible, ..Plan::group_by_traffic(source, cells) })
     }
 
     /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
@@ -121,7 +141,7 @@ impl Plan {
 
     fn numbered_from(first: u32, scenarios: Vec<Scenario>, by_second: bool) -> Plan {
         let may_share = scenarios.len() > 1;
-        let cells = (first..).zip(&scenarios);
+        let cells = (first..).map(Combination::at).zip(&scenarios);
         let cells =
             cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
         let cells = cells.collect();
@@ -170,6 +190,7 @@ impl Plan {
         Plan {
             source,
             cells,
+            impossible: Vec::new(),
             groups: planned_groups,
             grouped_cells,
             files,
@@ -206,10 +227,25 @@ impl Plan {
 
     /// The values of a cell in these columns.
     pub(crate) fn labels(&self, cell: u32) -> Vec<String> {
+        self.labels_of(self.cells[cell as usize].combination)
+    }
+
+    fn labels_of(&self, combination: Combination) -> Vec<String> {
         match &self.source {
             CellSource::Scenarios(_) => Vec::new(),
-            CellSource::Sweep { sweep, .. } => sweep.labels(self.combination_of(cell).into()),
+            CellSource::Sweep { sweep, .. } => sweep.labels_of(combination),
         }
+    }
+
+    /// The cells and the impossible combinations in the order of the sweep, each with its labels.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (Vec<String>, Row<'_>)> {
+        let cells =
+            (0..).zip(&self.cells).map(|(number, cell)| (cell.combination, Row::Cell(number)));
+        let impossible =
+            self.impossible.iter().map(|(one, reason)| (*one, Row::Impossible(reason)));
+        let mut rows = Vec::from_iter(cells.chain(impossible));
+        rows.sort_by_key(|(combination, _)| *combination);
+        rows.into_iter().map(|(combination, row)| (self.labels_of(combination), row))
     }
 
     /// The scenario of a cell.
@@ -217,15 +253,15 @@ impl Plan {
         match &self.source {
             CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
             CellSource::Sweep { base, input_files, sweep } => {
-                let document = sweep.document(base, self.combination_of(cell).into())?;
-                sweep.read(document, input_files)
+                let combination = Combination::at(self.combination_of(cell));
+                sweep.read(base, input_files, combination)?.scenario
             }
         }
     }
 
     /// The position of a cell in the product of all axes.
     pub(crate) fn combination_of(&self, cell: u32) -> u32 {
-        self.cells[cell as usize].combination
+        self.cells[cell as usize].combination.position
     }
 
     /// Whether the timeout of a cell expires between two heartbeats.
@@ -287,13 +323,18 @@ impl Plan {
 }
 
 impl CellSummary {
-    fn of(combination: u32, scenario: &Scenario, may_share: bool, by_second: bool) -> CellSummary {
+    fn of(
+        combination: Combination,
+        scenario: &Scenario,
+        may_share: bool,
+        by_second: bool,
+    ) -> CellSummary {
         let traffic = if may_share { scenario.traffic_key() } else { None };
         let shared = |text: String| TrafficKey::Shared(Digest::from_text(&text));
         CellSummary {
             combination,
             has_too_short_timeout: scenario.has_too_short_timeout(),
-            traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
+            traffic: traffic.map_or(TrafficKey::Unique(combination.position), shared),
             replications: scenario.too_large_message().map_or(scenario.replications, |_| 0),
             cost: RunCost::with_detector_cost(scenario, by_second),
             files: scenario.files.clone(),
@@ -307,12 +348,18 @@ fn read_cell(
     base: &Document,
     input_files: &InputFiles,
     sweep: &Sweep,
-    combination: u64,
-) -> Result<Option<CellSummary>, Error> {
+    position: u64,
+) -> Result<Option<ReadCell>, Error> {
     // If every axis changes the traffic, no two cells share it.
     let may_share = sweep.axes().iter().any(SweepAxis::changes_detection_only);
-    let scenario = sweep.scenario(base, input_files, combination)?;
-    Ok(scenario.map(|scenario| CellSummary::of(combination as u32, &scenario, may_share, false)))
+    let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
+        return Ok(None);
+    };
+    let summary = match scenario {
+        Ok(scenario) => Ok(CellSummary::of(combination, &scenario, may_share, false)),
+        Err(error) => Err(error.diagnostics()[0].reason.clone()),
+    };
+    Ok(Some((combination, summary)))
 }
 
 /// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order
@@ -321,7 +368,7 @@ fn read_all_cells(
     base: &Document,
     input_files: &InputFiles,
     sweep: &Sweep,
-) -> Result<Vec<CellSummary>, Error> {
+) -> Result<Vec<ReadCell>, Error> {
     let (next, failed) = (AtomicU64::new(0), AtomicBool::new(false));
     let steps = Mutex::new(BTreeMap::new());
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
@@ -333,7 +380,7 @@ fn read_all_cells(
             let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
             let cells = combinations
                 .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
-            let cells: Result<Vec<CellSummary>, Error> = cells.collect();
+            let cells: Result<Vec<ReadCell>, Error> = cells.collect();
             failed.fetch_or(cells.is_err(), Ordering::Relaxed);
             lock(&steps).insert(first, cells);
         }

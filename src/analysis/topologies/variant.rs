@@ -18,7 +18,7 @@ pub(crate) struct Variant {
     /// The values for `--set` with which `hbsim run` has the same scenario.
     pub(super) changes: Vec<Assignment>,
     settings: Settings,
-    /// The timeouts of which `run` does not warn, in ascending order. There is at least one.
+    /// The timeouts that the topology accepts, in ascending order. There is at least one.
     timeouts: Vec<f64>,
 }
 
@@ -72,7 +72,7 @@ impl Variant {
         settings.follow(DETECTOR_KIND);
         // Round values would be too far apart to match a detection time.
         settings.round = |seconds| seconds;
-        let timeouts = timeouts_without_warning(&settings).ok_or_else(|| {
+        let timeouts = valid_timeouts(&settings).ok_or_else(|| {
             Error::invalid(format!(
                 "runs of {} are too short for the timeouts of {kind}",
                 settings.current.duration
@@ -108,19 +108,12 @@ impl Variant {
     }
 }
 
-/// A warning that even the longest timeout has is about something else.
-fn timeouts_without_warning(settings: &Settings) -> Option<Vec<f64>> {
-    let scenario = |timeout: &f64| Some(settings.with_timeout(*timeout).ok()?.scenario);
+/// An election timeout, for example, must be longer than the interval.
+fn valid_timeouts(settings: &Settings) -> Option<Vec<f64>> {
     let mut timeouts = settings.timeout_values().to_vec();
     timeouts.retain(|timeout| *timeout < settings.current.duration.seconds());
-
-    let longest = scenario(timeouts.last()?).filter(|longest| !longest.has_too_short_timeout())?;
-    let unavoidable = longest.warnings().len();
-    let too_short = timeouts.partition_point(|timeout| {
-        scenario(timeout)
-            .is_none_or(|one| one.has_too_short_timeout() || one.warnings().len() > unavoidable)
-    });
-    Some(timeouts.split_off(too_short))
+    let invalid = timeouts.partition_point(|timeout| settings.with_timeout(*timeout).is_err());
+    Some(timeouts.split_off(invalid)).filter(|valid| !valid.is_empty())
 }
 
 /// The paths of the keys by which faults select the leader.

@@ -1,9 +1,9 @@
 //! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
 //! further keys make panels.
 
-use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, MESSAGES};
+use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, MESSAGES};
 use super::keys::name_of;
-use super::{Alternative, Alternatives, Key, Style, capitalised};
+use super::{Alternative, Alternatives, Key, capitalised};
 use crate::answers::charts::{
     curve_through, error_bar, finite_interval, is_bound, number_axis, plotted_value,
     round_for_chart, time_axis,
@@ -11,6 +11,7 @@ use crate::answers::charts::{
 use crate::answers::formats::chart::{
     CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, NumberAxis, ScatterPoint,
 };
+use crate::answers::setup::range_text;
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::sort_by_number;
 
@@ -21,10 +22,17 @@ const MAX_POINTS: usize = 1000;
 /// A larger grid has no room for its numbers.
 const MAX_GRID_VALUES: usize = 24;
 
+/// What is drawn unless the user chooses.
+pub(super) const COLUMNS: [Column; 6] =
+    [FAILED_REQUESTS[0], FAILED_REQUESTS[1], FALSE_POSITIVES, DETECTION, MESSAGES, BUSIEST];
+
 /// What each key becomes in a chart.
 struct Layout<'a> {
-    of: &'a Alternatives,
-    /// Without a number, each alternative is a bar.
+    of: &'a Alternatives<'a>,
+    /// The numbers that change along the lines. No alternative has more than one of them, as with
+    /// the timeout of one detector and the threshold of another.
+    knobs: Vec<&'a Key>,
+    /// The knob that all alternatives have. Without one, each alternative is a bar.
     x: Option<&'a Key>,
     colour: Option<&'a Key>,
     panels: Vec<&'a Key>,
@@ -32,19 +40,28 @@ struct Layout<'a> {
     lines: Vec<Vec<&'a Alternative>>,
 }
 
-impl Alternatives {
+impl Alternatives<'_> {
     /// False positives, detection time, their trade-off, and messages. Clients come first.
     pub(super) fn charts(&self) -> Vec<Chart> {
         let layout = Layout::new(self);
-        let busiest = Column { heading: "messages per s at the busiest node", ..BUSIEST };
+        if !self.chosen.is_empty() {
+            let chosen = self.main_columns().into_iter();
+            let drawn =
+                chosen.filter(|column| self.all.iter().any(|one| one.drawn(*column).is_some()));
+            return drawn.map(|column| layout.chart(column)).collect();
+        }
+
         let mut charts =
             Vec::from_iter(self.common(&FAILED_REQUESTS).map(|failed| layout.chart(failed)));
         charts.extend([
-            layout.chart(self.false_positives()),
+            layout.chart(FALSE_POSITIVES),
             layout.chart(DETECTION),
             self.trade_off(DETECTION),
             layout.chart(MESSAGES),
-            layout.chart(busiest),
+            Chart {
+                title: "Messages per s at the busiest node".to_owned(),
+                ..layout.chart(BUSIEST)
+            },
         ]);
         charts
     }
@@ -54,38 +71,40 @@ impl Alternatives {
         Layout::new(self).trade_off(detection)
     }
 
-    /// The false positives over two numbers, such as interval and timeout.
+    /// The false positives or the first chosen metric over two numbers, such as interval and
+    /// timeout.
     pub(super) fn grid(&self) -> Option<Chart> {
         let [down, across] = &self.keys[..] else { return None };
         if !self.keys.iter().all(|key| key.is_numeric && key.values.len() <= MAX_GRID_VALUES) {
             return None;
         }
 
-        let wrong = self.false_positives();
+        let shown = self.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::of(*metric));
+        if !self.has_any(shown.metric) {
+            return None;
+        }
         let cell = |one: &Alternative| {
-            let estimate = one.drawn(wrong)?;
+            let estimate = one.drawn(shown)?;
             let [row, column] = [down, across]
                 .map(|key| key.values.iter().position(|value| value == key.label(one)));
-            // An upper limit would look worse than a small value next to it.
-            let text =
-                if is_bound(estimate) { "none".to_owned() } else { one.cell(wrong, Style::Value) };
+            let text = shown.format(estimate.value);
             Some(HeatmapCell {
                 row: row?,
                 column: column?,
                 value: round_for_chart(plotted_value(estimate)),
                 text: if one.problem.is_some() { text + "*" } else { text },
                 is_bound: is_bound(estimate),
-                tooltip: self.tooltip(one, [DETECTION, wrong]),
+                tooltip: self.tooltip(one, [DETECTION, shown]),
             })
         };
-        let cells = self.all.iter().filter_map(cell).collect();
+        let cells = Vec::from_iter(self.all.iter().filter_map(cell));
         let [y, x] = [down, across]
             .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
-        let legend = self.problems().next().map_or("", |_| "; * does not work");
+        let legend = self.problems().next().map_or("", |_| "; * has a note in the table");
         Some(Chart {
             title: format!("The grid of {} and {}{legend}", y.label, x.label),
-            summary: self.summary(wrong),
-            drawing: Drawing::Heatmap { x, y, colour: self.axis(wrong), cells },
+            summary: self.summary(shown),
+            drawing: Drawing::Heatmap { x, y, colour: self.axis(shown), cells },
         })
     }
 
@@ -99,17 +118,19 @@ impl Alternatives {
         axis.fitted_to(self.all.iter().filter_map(|one| one.drawn(column)).map(plotted_value))
     }
 
+    /// The text alternative of a chart: the lowest and the highest value.
     fn summary(&self, column: Column) -> String {
-        format!(
-            "{}: {}.",
-            capitalised(&column.label()),
-            self.range(column).as_deref().unwrap_or("see the table")
-        )
+        let mut values = Vec::from_iter(self.all.iter().filter_map(|one| one.value(column.metric)));
+        sort_by_number(&mut values, |value| *value);
+        let range = match values.first().zip(values.last()) {
+            Some((low, high)) => range_text([low, high].map(|value| column.format(*value))),
+            None => "see the table".to_owned(),
+        };
+        format!("{}: {range}.", capitalised(&column.label()))
     }
 
     fn tooltip(&self, one: &Alternative, columns: [Column; 2]) -> String {
-        let results = columns
-            .map(|column| format!("{}: {}", column.label(), one.cell(column, Style::Interval)));
+        let results = columns.map(|column| format!("{}: {}", column.label(), one.cell(column)));
         format!("{}\n{}", name_of(&self.keys, one), results.join("\n"))
     }
 }
@@ -121,41 +142,36 @@ impl Alternative {
 }
 
 impl<'a> Layout<'a> {
-    fn new(of: &'a Alternatives) -> Layout<'a> {
-        // The interval is read best as a line for each value.
-        let numbers = of.keys.iter().filter(|key| key.is_numeric);
-        let x = numbers
-            .max_by_key(|key| (key.name != "interval", key.values.len(), key.name == "timeout"));
-        let mut panels =
-            Vec::from_iter(of.keys.iter().filter(|key| x.is_none_or(|x| x.name != key.name)));
+    fn new(of: &'a Alternatives<'a>) -> Layout<'a> {
+        let knobs = knobs(of);
+        let x = knobs.first().copied().filter(|x| of.simulated().all(|one| x.applies_to(one)));
+        let is_knob = |key: &Key| knobs.iter().any(|knob| knob.name == key.name);
+        let mut panels = Vec::from_iter(of.keys.iter().filter(|key| !is_knob(key)));
         panels.sort_by_key(|key| {
             (key.is_numeric, key.name != "topology", std::cmp::Reverse(key.values.len()))
         });
         let colour = (!panels.is_empty()).then(|| panels.remove(0));
 
         let mut lines = Vec::new();
-        for panel in grouped(&of.all, &panels).into_iter().take(MAX_GROUPS) {
-            lines.extend(grouped(panel, colour.as_slice()).into_iter().take(if x.is_some() {
-                MAX_GROUPS
-            } else {
-                MAX_POINTS
-            }));
+        let max_lines = if knobs.is_empty() { MAX_POINTS } else { MAX_GROUPS };
+        for panel in grouped(of.simulated(), &panels).into_iter().take(MAX_GROUPS) {
+            lines.extend(grouped(panel, colour.as_slice()).into_iter().take(max_lines));
         }
-        if let Some(x) = x {
-            let stride = lines.iter().map(Vec::len).sum::<usize>().div_ceil(MAX_POINTS);
-            for line in &mut lines {
-                sort_by_number(line, |one| x.number(one));
+        let stride = lines.iter().map(Vec::len).sum::<usize>().div_ceil(MAX_POINTS);
+        for line in &mut lines {
+            if let Some(knob) = knobs.iter().find(|knob| knob.applies_to(line[0])) {
+                sort_by_number(line, |one| knob.number(one));
                 *line = line.iter().copied().step_by(stride).collect();
             }
         }
-        Layout { of, x, colour, panels, lines }
+        Layout { of, knobs, x, colour, panels, lines }
     }
 
     /// The name of the colour. Bars have names of their own, so those of one kind share it.
     fn group(&self, one: &Alternative) -> String {
         let name = name_of(self.colour, one);
         match self.colour.map(|key| key.name.as_str()) {
-            Some(_) if self.x.is_some() => name,
+            Some(_) if !self.knobs.is_empty() => name,
             Some("detector" | "latency") => name.split(' ').take(1).collect(),
             _ => one.topology.to_owned(),
         }
@@ -195,15 +211,20 @@ impl<'a> Layout<'a> {
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
         let mark = one.problem.map_or(String::new(), |problem| format!(" ({})", problem.mark));
+        let name = name_of(self.colour.into_iter().chain(self.knobs.iter().copied()), one);
         Some(ErrorBar {
             panel: self.panel(one),
-            ..error_bar(name_of(self.colour, one) + &mark, self.group(one), one.drawn(column)?)
+            ..error_bar(name + &mark, self.group(one), one.drawn(column)?)
         })
     }
 
     fn trade_off(&self, detection: Column) -> Chart {
-        let wrong = self.of.false_positives();
-        let has_labels = self.x.is_none() || self.of.all.len() <= MAX_GROUPS;
+        let wrong = FALSE_POSITIVES;
+        let label_keys = match &self.knobs[..] {
+            [] => self.colour.as_slice(),
+            _ if self.of.all.len() > MAX_GROUPS => &[],
+            knobs => knobs,
+        };
         let point = |one: &&Alternative| {
             let (x, y) = (one.drawn(detection)?, one.drawn(wrong)?);
             Some(ScatterPoint {
@@ -215,9 +236,9 @@ impl<'a> Layout<'a> {
                 group: self.group(one),
                 panel: self.panel(one),
                 tooltip: self.of.tooltip(one, [detection, wrong]),
-                is_on_line: self.x.is_some(),
+                is_on_line: self.knobs.iter().any(|knob| knob.applies_to(one)),
                 has_problem: one.problem.is_some(),
-                label: name_of(self.x.or(self.colour).filter(|_| has_labels), one),
+                label: name_of(label_keys.iter().copied(), one),
             })
         };
         let points = self.lines.iter().flatten().filter_map(point).collect();
@@ -227,12 +248,28 @@ impl<'a> Layout<'a> {
     }
 
     fn titled(&self, mut title: String, column: Column, drawing: Drawing) -> Chart {
-        let (drawn, all) = (self.lines.iter().flatten().count(), self.of.all.len());
+        let (drawn, all) = (self.lines.iter().flatten().count(), self.of.simulated().count());
         if drawn < all {
             title += &format!(" ({drawn} of {all} {}s)", self.of.noun);
         }
         Chart { title, summary: self.of.summary(column), drawing }
     }
+}
+
+/// The number that suits the x axis best, and those that take its place where it does not apply.
+fn knobs<'a>(of: &'a Alternatives<'_>) -> Vec<&'a Key> {
+    let mut numbers = Vec::from_iter(of.keys.iter().filter(|key| key.is_numeric));
+    // The interval is read best as a line for each value.
+    numbers.sort_by_key(|key| (key.name != "interval", key.values.len(), key.name == "timeout"));
+
+    let mut knobs: Vec<&Key> = Vec::new();
+    for key in numbers.into_iter().rev() {
+        let mut rows = of.all.iter().filter(|one| key.applies_to(one));
+        if !rows.any(|one| knobs.iter().any(|knob| knob.applies_to(one))) {
+            knobs.push(key);
+        }
+    }
+    knobs
 }
 
 /// The rows with the same values of these keys, in the order of their first rows.

@@ -1,6 +1,6 @@
 //! The metrics that tables and charts show of each alternative.
 
-use crate::answers::clients::{FAILURE_CAUSES, request_count};
+use crate::answers::clients::{FAILURE_CAUSES, availability_text, request_count};
 use crate::base::units::numbers::{byte_rate, short_duration};
 use crate::model::metrics::Metric;
 
@@ -8,90 +8,91 @@ use crate::model::metrics::Metric;
 #[derive(Clone, Copy)]
 pub(in crate::answers) struct Column {
     pub metric: Metric,
-    pub heading: &'static str,
-    pub format: fn(f64) -> String,
+    /// Without "per run", which all totals get.
+    name: &'static str,
+    /// Intervals in all columns would make the usual table hard to read.
+    pub has_interval: bool,
 }
 
 impl Column {
-    const fn time(metric: Metric, heading: &'static str) -> Column {
-        Column { metric, heading, format: short_duration }
+    const fn plain(metric: Metric, name: &'static str) -> Column {
+        Column { metric, name, has_interval: false }
     }
 
-    const fn count(metric: Metric, heading: &'static str) -> Column {
-        Column { metric, heading, format: request_count }
+    const fn with_interval(metric: Metric, name: &'static str) -> Column {
+        Column { metric, name, has_interval: true }
+    }
+
+    /// A column with the name that `--show` and the CSV have for it.
+    pub(super) fn of(metric: Metric) -> Column {
+        Column::with_interval(metric, metric.name())
+    }
+
+    pub(super) fn heading(self) -> String {
+        let unit = if self.metric.formula().is_total() { "\nper run" } else { "" };
+        format!("{}{unit}", self.name)
     }
 
     /// Its name in a sentence, or on an axis.
-    pub(in crate::answers) fn label(self) -> String {
-        self.heading.replace('\n', " ")
+    pub(super) fn label(self) -> String {
+        self.heading().replace('\n', " ")
+    }
+
+    pub(super) fn format(self, value: f64) -> String {
+        match self.metric {
+            metric if metric.is_duration() => short_duration(value),
+            metric if metric.name().contains("bytes") => byte_rate(value),
+            Metric::Availability | Metric::QueryAccuracy => availability_text(value),
+            _ => request_count(value),
+        }
     }
 }
 
 /// One undetected crash would make the mean of all infinite, so this is that of the others.
-pub(super) const DETECTION: Column = Column::time(Metric::DetectedMean, "mean\ndetection\ntime");
+pub(super) const DETECTION: Column =
+    Column::with_interval(Metric::DetectedMean, "mean\ndetection time");
 pub(in crate::answers) const MEDIAN: Column =
-    Column::time(Metric::DetectionP50, "median\ndetection time");
-pub(super) const P99: Column = Column::time(Metric::DetectionP99, "p99");
+    Column::plain(Metric::DetectionP50, "median\ndetection time");
+pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
+pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
+
+pub(super) const FALSE_POSITIVES: Column =
+    Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
+pub(super) const PER_NODE_DAY: Column =
+    Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
+pub(super) const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
+pub(super) const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
 
 /// The best unit comes first. A fault that happens only once gives no rate.
-pub(super) const FALSE_POSITIVES: [Column; 2] = [
-    Column::count(Metric::FalsePositivesPerNodeDay, "false\npositives\nper node-day"),
-    Column::count(Metric::FalsePositivesPerRun, "false\npositives\nper run"),
-];
 pub(super) const FAILED_REQUESTS: [Column; 2] = [
-    Column::count(Metric::FailedRequestsPerMonth, "failed\nrequests\nper month"),
-    Column::count(Metric::FailedRequests, "failed\nrequests\nper run"),
+    Column::with_interval(Metric::FailedRequestsPerMonth, "failed requests\nper month"),
+    Column::with_interval(Metric::FailedRequests, "failed requests"),
 ];
 
-pub(super) const MESSAGES: Column = Column::count(Metric::MessagesPerSecond, "messages\nper s");
+pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "messages\nper s");
 pub(super) const BUSIEST: Column =
-    Column::count(Metric::BusiestNodeMessagesPerSecond, "at busiest\nnode");
-pub(in crate::answers) const COSTS: [Column; 4] = [
+    Column::plain(Metric::BusiestNodeMessagesPerSecond, "at the\nbusiest\nnode");
+pub(in crate::answers) const COSTS: [Column; 5] = [
     MESSAGES,
     BUSIEST,
-    Column::count(Metric::MessagesBetweenRegionsPerSecond, "between\nregions"),
-    Column { metric: Metric::BytesPerSecond, heading: "bytes\nin all", format: byte_rate },
+    Column::plain(Metric::MessagesPeakPerSecond, "in its\nbusiest\nsecond"),
+    Column::plain(Metric::MessagesBetweenRegionsPerSecond, "between\nregions"),
+    Column::plain(Metric::BytesPerSecond, "bytes\nin all"),
 ];
-
-pub(super) const CRASHES: [Column; 4] = [
-    Column::count(Metric::Crashes, "crashes"),
-    Column::count(Metric::Undetected, "undetected"),
-    P99,
-    Column::time(Metric::DetectionAllMean, "all\nknow,\nmean"),
-];
-pub(super) const FALSE_DOWNTIME: Column =
-    Column::time(Metric::FalseDowntime, "false\ndowntime\nper run");
 
 /// What deployments and failures mean for clients, beside their failed requests.
 pub(super) const CONSEQUENCES: [Column; 5] = [
-    Column::time(Metric::LeaveMean, "leave\nknown\nafter"),
-    Column::time(Metric::JoinMean, "join\nknown\nafter"),
-    Column::time(Metric::FailoverMean, "mean\nfailover\ntime"),
-    Column::count(Metric::UnfinishedFailovers, "unfinished\nfailovers"),
-    Column::count(Metric::ConflictingWrites, "conflicting\nwrites\nper run"),
+    Column::plain(Metric::LeaveMean, "leave\nknown\nafter"),
+    Column::plain(Metric::JoinMean, "join\nknown\nafter"),
+    Column::plain(Metric::FailoverMean, "mean\nfailover\ntime"),
+    Column::plain(Metric::UnfinishedFailovers, "unfinished\nfailovers"),
+    Column::plain(Metric::ConflictingWrites, "conflicting\nwrites"),
 ];
 
 /// The causes of failed requests, in the same unit.
 pub(super) fn causes_of(failed: Column) -> [Column; FAILURE_CAUSES.len()] {
     let is_per_run = failed.metric == Metric::FailedRequests;
     FAILURE_CAUSES.map(|cause| {
-        Column::count(if is_per_run { cause.total } else { cause.per_month }, cause.heading)
+        Column::plain(if is_per_run { cause.total } else { cause.per_month }, cause.heading)
     })
-}
-
-pub(super) fn shown_metrics() -> impl Iterator<Item = Metric> {
-    let columns = [
-        &[DETECTION, MEDIAN, FALSE_DOWNTIME][..],
-        &CRASHES,
-        &FALSE_POSITIVES,
-        &COSTS,
-        &CONSEQUENCES,
-        &FAILED_REQUESTS,
-        FAILED_REQUESTS.map(causes_of).as_flattened(),
-    ]
-    .concat();
-    columns
-        .into_iter()
-        .map(|column| column.metric)
-        .chain([Metric::FollowedNodes, Metric::QueueWaitMean])
 }

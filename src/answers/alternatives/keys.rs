@@ -26,10 +26,10 @@ pub(in crate::answers) struct Key {
 impl Key {
     pub(in crate::answers) fn new(name: &str, position: usize, rows: &[Alternative]) -> Key {
         let mut seen = BTreeSet::new();
-        let labels = rows.iter().map(|row| &row.labels[position]);
+        let labels = rows.iter().map(|row| &row.labels[position]).filter(|label| !label.is_empty());
         let mut values = Vec::from_iter(labels.filter(|label| seen.insert(*label)).cloned());
 
-        let is_numeric = values.iter().all(|value| number(value).is_finite());
+        let is_numeric = !values.is_empty() && values.iter().all(|value| number(value).is_finite());
         if is_numeric {
             sort_by_number(&mut values, |value| number(value));
         }
@@ -38,6 +38,10 @@ impl Key {
 
     pub(super) fn label<'a>(&self, row: &'a Alternative) -> &'a str {
         &row.labels[self.position]
+    }
+
+    pub(in crate::answers) fn applies_to(&self, row: &Alternative) -> bool {
+        !self.label(row).is_empty()
     }
 
     /// Its value in a row, if it is numeric.
@@ -69,5 +73,5 @@ pub(super) fn name_of<'a>(keys: impl IntoIterator<Item = &'a Key>, row: &Alterna
         label if key.is_numeric || label.parse::<bool>().is_ok() => format!("{} {label}", key.name),
         word => word.to_owned(),
     };
-    Vec::from_iter(keys.into_iter().map(value)).join(", ")
+    Vec::from_iter(keys.into_iter().filter(|key| key.applies_to(row)).map(value)).join(", ")
 }

@@ -1,153 +1,193 @@
 //! Tables with a row for each alternative.
 
 use super::columns::{
-    CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, FAILED_REQUESTS, FALSE_DOWNTIME, MESSAGES,
-    P99, causes_of,
+    CONSEQUENCES, COSTS, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, FLAPS, P99,
+    PER_NODE_DAY, UNDETECTED, WRONG_OPINIONS, causes_of,
 };
 use super::{Alternative, Alternatives};
-use crate::answers::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::answers::formats::{Block, ReportTable, Section};
-use crate::base::statistics::Estimate;
-use crate::base::units::numbers::round_to_two_digits;
+use crate::answers::problem::impossible_text;
+use crate::answers::setup::list_text;
+use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
 use crate::model::metrics::Metric;
 
 /// A longer table is not read, but plotted or filtered.
-const MAX_ROWS: usize = 60;
-/// More would make an HTML report slow to open.
-const MAX_DETAIL_ROWS: usize = 400;
+pub(super) const MAX_ROWS: usize = 200;
 
-/// How much of its uncertainty a cell shows.
-#[derive(Clone, Copy)]
-pub(in crate::answers) enum Style {
-    Value,
-    Margin,
-    Interval,
-}
+impl Alternatives<'_> {
+    /// The table below the answer, and another if there are clients or deployments.
+    pub(in crate::answers) fn main_tables(&self) -> Vec<Block> {
+        let mut table = self.table();
+        self.add(&mut table, &self.main_columns());
+        self.add_notes(&mut table);
+        if self.chosen.is_empty() {
+            self.add(&mut table, &COSTS);
+        }
+        for (row, one) in table.rows.iter_mut().zip(&self.all) {
+            if let Some(reason) = &one.impossible {
+                row.splice(table.key_columns.., [impossible_text(reason)]);
+            }
+        }
 
-impl Alternatives {
-    /// The table below the answer, and more if there are clients or deployments.
-    pub(super) fn main_tables(&self) -> Vec<Block> {
-        let mut table = self.table(MAX_ROWS);
-        self.add(&mut table, &[DETECTION, self.false_positives()], Style::Margin);
-        self.add(&mut table, &COSTS, Style::Value);
-        self.add(&mut table, &[Column { heading: "p99 of\ndetection", ..P99 }], Style::Value);
-        let after_messages =
-            table.columns.iter_mut().rev().take_while(|column| column.name != MESSAGES.heading);
-        after_messages.for_each(|column| column.is_minor = true);
-        table.add_column("problem", self.all.iter().map(|one| one.mark().to_owned()));
-
-        [Block::Table(table)]
-            .into_iter()
-            .chain(self.clients_tables(MAX_ROWS))
-            .chain(self.note_on_rest(MAX_ROWS))
-            .collect()
+        let rest =
+            format!("These are the first {MAX_ROWS} {}s. --out FILE.csv writes all.", self.noun);
+        let mut blocks = vec![Block::Table(table)];
+        blocks.extend(self.clients_table().filter(|_| self.chosen.is_empty()));
+        blocks.extend((self.all.len() > MAX_ROWS).then_some(Block::Note(rest)));
+        blocks
     }
 
-    /// Failed requests by cause, and other consequences, as far as there are any.
-    pub(in crate::answers) fn clients_tables(&self, rows: usize) -> Vec<Block> {
+    /// The chosen columns, or else how fast and how often wrong.
+    pub(super) fn main_columns(&self) -> Vec<Column> {
+        if !self.chosen.is_empty() {
+            return self.chosen.iter().copied().map(Column::of).collect();
+        }
+        let mut columns = vec![DETECTION, P99];
+        columns.extend(self.has_any(Metric::Undetected).then_some(UNDETECTED));
+        columns.extend(self.mistake_columns());
+        columns
+    }
+
+    /// The false positives, and what they alone would hide.
+    pub(in crate::answers) fn mistake_columns(&self) -> Vec<Column> {
+        let rows = || self.simulated();
+        // A larger cluster or a longer run has more false positives, with the same settings.
+        let differ_in_size =
+            rows().zip(rows().skip(1)).any(|(a, b)| a.node_seconds != b.node_seconds);
+        // Single nodes may act on their opinions, although only that of the majority counts.
+        let has_majority = rows().any(|one| one.is_by_majority);
+        // Other flaps only repeat the false positives.
+        let flaps_by_crashes = rows().any(|one| {
+            one.value(Metric::Flaps) > one.value(Metric::WrongOpinions)
+                && !one.has(Metric::Elections)
+        });
+
+        let further = [
+            (PER_NODE_DAY, differ_in_size),
+            (WRONG_OPINIONS, has_majority),
+            (FLAPS, flaps_by_crashes),
+        ];
+        let further = further.into_iter().filter_map(|(column, matters)| matters.then_some(column));
+        [FALSE_POSITIVES].into_iter().chain(further).collect()
+    }
+
+    /// Failed requests by cause, and other consequences, if there are any.
+    pub(in crate::answers) fn clients_table(&self) -> Option<Block> {
         let [_, per_run] = FAILED_REQUESTS;
         let failed = self.common(&FAILED_REQUESTS).unwrap_or(per_run);
-        let mut tables = [self.table(rows), self.table(rows)];
-        self.add(&mut tables[0], &[failed], Style::Margin);
-        for (table, mut columns) in
-            tables.iter_mut().zip([causes_of(failed).to_vec(), CONSEQUENCES.to_vec()])
-        {
+        let mut parts = [causes_of(failed).to_vec(), CONSEQUENCES.to_vec()];
+        for columns in &mut parts {
             columns.retain(|column| self.has_any(column.metric));
-            self.add(table, &columns, Style::Value);
         }
-        tables
-            .into_iter()
-            .filter(|table| table.columns.len() > self.keys.len())
-            .map(Block::Table)
-            .collect()
+        parts[0].insert(0, failed);
+
+        let mut table = self.table();
+        for columns in &parts {
+            self.add(&mut table, columns);
+        }
+        (table.columns.len() > table.key_columns).then_some(Block::Table(table))
     }
 
-    /// The whole intervals, and further metrics.
-    pub(in crate::answers) fn details(&self) -> Vec<Section> {
-        let section = |title, main: Column, others: &[Column]| {
-            let mut table = self.table(MAX_DETAIL_ROWS);
-            self.add(&mut table, &[main], Style::Interval);
-            self.add(&mut table, others, Style::Value);
-            Section::new(
-                format!("{title}, with 95 % intervals"),
-                [Block::Table(table)].into_iter().chain(self.note_on_rest(MAX_DETAIL_ROWS)),
-            )
+    /// All further metrics that are not the same in all rows.
+    pub(in crate::answers) fn details(&self) -> Section {
+        let mut shown = self.main_columns();
+        shown.extend(COSTS.iter().filter(|_| self.chosen.is_empty()));
+        let rows = || self.simulated().take(MAX_ROWS);
+        let is_new = |metric: &Metric| {
+            shown.iter().all(|column| column.metric != *metric)
+                // Per run, it is the same as `false_positives_per_run`.
+                && *metric != Metric::FalsePositives
+                && rows().zip(rows().skip(1)).any(|(a, b)| a.value(*metric) != b.value(*metric))
         };
-        vec![
-            section("Detection times", DETECTION, &CRASHES),
-            section("False positives", self.false_positives(), &[FALSE_DOWNTIME]),
-            section("Messages", MESSAGES, &COSTS[1..]),
-        ]
+        let columns = Vec::from_iter(Metric::ALL.iter().copied().filter(is_new).map(Column::of));
+
+        let mut table = self.table();
+        self.add(&mut table, &columns);
+        let blocks = [Block::Table(table), Block::Note(self.reading_aids(&columns).join(" "))];
+        Section::new(
+            "All other metrics that differ",
+            blocks.into_iter().filter(|_| !columns.is_empty()),
+        )
     }
 
-    fn note_on_rest(&self, rows: usize) -> Option<Block> {
-        let note = format!("These are the first {rows} {}s. --out FILE.csv writes all.", self.noun);
-        (self.all.len() > rows).then_some(Block::Note(note))
+    /// Sentences about the brackets, the zeros and the missing ones among these columns.
+    pub(super) fn reading_aids(&self, columns: &[Column]) -> Vec<String> {
+        let rows = || self.all.iter().take(MAX_ROWS);
+        let mut sentences = Vec::new();
+        if columns.iter().any(|column| rows().any(|one| one.cell(*column).ends_with(')'))) {
+            sentences.push("Brackets give the 95 % interval.".to_owned());
+        }
+
+        let limit_in = |columns: &[Column]| {
+            let cells =
+                columns.iter().flat_map(|column| rows().map(|one| one.estimate(column.metric)));
+            limit_of_zeros(cells.flatten())
+        };
+        let (per_run, rates): (Vec<Column>, Vec<Column>) =
+            columns.iter().partition(|column| column.label().ends_with("run"));
+        let mut limits = Vec::from_iter(limit_in(&per_run).map(|limit| format!("{limit} per run")));
+        for rate in rates {
+            limits.extend(limit_in(&[rate]).map(|limit| format!("{limit} {}", rate.label())));
+        }
+        if !limits.is_empty() {
+            sentences.push(format!("A count of 0 has an upper limit of {}.", limits.join(", or ")));
+        }
+
+        let is_missing =
+            |metric: &&Metric| self.all.iter().all(|one| one.estimate(**metric).is_none());
+        let missing =
+            Vec::from_iter(self.chosen.iter().filter(is_missing).map(|metric| metric.name()));
+        if !missing.is_empty() {
+            sentences.push(format!("These runs give no value for {}.", list_text(&missing)));
+        }
+        sentences
     }
 
     /// A table with the keys of the first alternatives.
-    pub(in crate::answers) fn table(&self, rows: usize) -> ReportTable {
-        let mut table = ReportTable {
-            rows: vec![Vec::new(); rows.min(self.all.len())],
-            ..ReportTable::default()
-        };
+    pub(in crate::answers) fn table(&self) -> ReportTable {
+        let rows = vec![Vec::new(); MAX_ROWS.min(self.all.len())];
+        let mut table = ReportTable { rows, ..ReportTable::default() };
         for key in &self.keys {
-            let heading = format!(
-                "{}{}",
-                if key.is_numeric { "#" } else { "" },
-                key.name.replace('.', ".\n")
-            );
-            table.add_column(&heading, self.all.iter().map(|one| key.label(one).to_owned()));
+            let alignment = if key.is_numeric { "#" } else { "" };
+            let labels = self.all.iter().map(|one| key.label(one).to_owned());
+            table.add_column(&format!("{alignment}{}", key.name.replace('.', ".\n")), labels);
         }
-        table
+        ReportTable { key_columns: table.columns.len(), ..table }
     }
 
-    pub(in crate::answers) fn add(
-        &self,
-        table: &mut ReportTable,
-        columns: &[Column],
-        style: Style,
-    ) {
+    /// Adds columns that stay together if the table is too wide.
+    pub(in crate::answers) fn add(&self, table: &mut ReportTable, columns: &[Column]) {
+        let first = table.columns.len();
         for column in columns {
-            table.add_column(
-                &format!("#{}", column.heading),
-                self.all.iter().map(|one| one.cell(*column, style)),
-            );
+            let cells = self.all.iter().map(|one| one.cell(*column));
+            table.add_column(&format!("#{}", column.heading()), cells);
         }
+        if let Some(column) = table.columns.get_mut(first) {
+            column.starts_part = true;
+        }
+    }
+
+    /// Adds what was observed in a row, and what was left out of its scenario.
+    pub(in crate::answers) fn add_notes(&self, table: &mut ReportTable) {
+        let note = |one: &Alternative| {
+            let mark = one.problem.map(|problem| problem.mark);
+            Vec::from_iter(mark.into_iter().chain(one.note.as_deref())).join("; ")
+        };
+        table.add_column("note", self.all.iter().map(note));
     }
 }
 
 impl Alternative {
-    /// Why it does not work; empty if it does.
-    pub(in crate::answers) fn mark(&self) -> &'static str {
-        self.problem.map_or("", |problem| problem.mark)
-    }
-
-    pub(in crate::answers) fn cell(&self, column: Column, style: Style) -> String {
-        let Some(estimate) = self.estimate(column.metric) else {
-            let is_never =
-                column.metric == DETECTION.metric && self.positive(Metric::Undetected).is_some();
-            return if is_never { "never" } else { "" }.to_owned();
-        };
-        match style {
-            Style::Interval if !is_bound(estimate) => format_estimate(estimate, column.format),
-            Style::Margin if !is_bound(estimate) => with_uncertainty(estimate, column.format),
-            _ => value_or_limit(estimate, column.format),
+    pub(in crate::answers) fn cell(&self, column: Column) -> String {
+        match self.estimate(column.metric) {
+            Some(estimate) if column.has_interval => {
+                format_estimate(estimate, |value| column.format(value))
+            }
+            Some(estimate) => column.format(estimate.value),
+            None if column.metric == DETECTION.metric && self.has(Metric::Undetected) => {
+                "never".to_owned()
+            }
+            None => String::new(),
         }
-    }
-}
-
-/// A margin of 100 % would hide the upper limit, which then says more than the value.
-fn with_uncertainty(estimate: Estimate, format: fn(f64) -> String) -> String {
-    match estimate.interval {
-        Some(ends)
-            if ends.high - ends.low >= 2.0 * estimate.value
-                && ends.high.is_finite()
-                && ends.high > 0.0 =>
-        {
-            let [value, high] = [estimate.value, ends.high].map(round_to_two_digits).map(format);
-            format!("{value} (<{high})")
-        }
-        _ => with_margin(estimate, format),
     }
 }

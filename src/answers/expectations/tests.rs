@@ -87,6 +87,8 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
         rare_faults: Vec::new(),
         setting: Default::default(),
         problem: None,
+        note: None,
+        constant_counts: Vec::new(),
         replications: records.len() as u32,
         estimates: Estimates::of(records),
         calculated: None,

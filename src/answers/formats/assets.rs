@@ -16,7 +16,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "aJJKpQ1XhrlwEmdJptENYDIlGyo5G3xM4RvcSxwIjVI=",
+    checksum: "dT8g23WcVz1q2EFDcgrqHjz0iUEfyAVXrB3FsBZHDFQ=",
     licence: "",
 };
 
@@ -53,7 +53,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/save.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "mqc/nk9EeLTXxh7TA7BhcvSMAKjFthKiJfx3AMwHLwg=",
+        checksum: "pPvDiG9g3dNqKfUkIa4gaCJvRpFfBp+NUjEBwhRbiH0=",
         licence: "",
     },
 ];

@@ -3,7 +3,6 @@ use sha2::{Digest, Sha256};
 use super::assets::{self, SCRIPTS, STYLE};
 use super::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
 use super::html::to_html;
-use super::text::to_text;
 use super::{Block, Report, ReportTable, Section, chart_json};
 
 /// The maximum size of a page in bytes.
@@ -82,9 +81,9 @@ fn text_begins_with_the_answer_and_has_details_only_on_request() {
         answer: "Yes.".to_owned(),
         ..Report::default()
     };
-    assert_eq!(to_text(&report, false), "Yes.\n\ncost   low\n");
+    assert_eq!(report.to_text(false), "Yes.\n\ncost   low\n");
     let details = "\nMore\n----\n\n        detection\nname          p99\ngossip        9 s\n";
-    assert_eq!(to_text(&report, true), to_text(&report, false) + details);
+    assert_eq!(report.to_text(true), report.to_text(false) + details);
 }
 
 /// The HTML of a page without its scripts and styles.

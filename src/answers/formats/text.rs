@@ -1,115 +1,68 @@
 //! Formats a report as text.
 
+use super::screen::{FAINT, FIGURE, GOOD, NAME, STRONG, Screen, WIDTH};
 use super::text_chart::chart_text;
-use super::{Block, Report, ReportTable};
-
-/// The width of text output in characters.
-pub(crate) const WIDTH: usize = 80;
-/// Between the columns of a table.
-const GAP: &str = "  ";
+use super::{Block, Report};
 
 /// Formats the answer and the overview of a report, and with `all` also its details.
-pub(crate) fn to_text(report: &Report, all: bool) -> String {
-    let mut parts =
-        vec![report.answer.lines().chain([&*report.setup]).map(sentence_lines).collect::<String>()];
-    parts.extend(report.overview.iter().map(block_text));
+pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
+    let answer: String = report.answer.lines().map(sentence_lines).collect();
+    let mut parts = vec![answer_text(&answer, screen) + &sentence_lines(&report.setup)];
+    parts.extend(report.overview.iter().map(|block| block_text(block, screen)));
     for section in report.details.iter().filter(|_| all) {
-        let blocks: Vec<String> = section.blocks.iter().map(block_text).collect();
+        let blocks = Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
         if blocks.iter().any(|block| !block.is_empty()) {
             let underline = "-".repeat(section.title.chars().count().min(WIDTH));
-            parts.push(wrapped(&section.title) + &wrapped(&underline));
+            parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
             parts.extend(blocks);
         }
     }
     // A command in the footer must stay in one line.
-    parts.push(report.footer.iter().map(|line| format!("{line}\n")).collect());
+    parts.push(report.footer.iter().map(|line| screen.paint(FAINT, line) + "\n").collect());
     parts.retain(|part| !part.is_empty());
     // `join` would copy the first part, which can be a table of 100,000 cells.
     parts.into_iter().reduce(|text, part| text + "\n" + &part).unwrap_or_default()
 }
 
-fn block_text(block: &Block) -> String {
+/// The answer stands out from the rest, and its figures stand out from the answer.
+fn answer_text(answer: &str, screen: Screen) -> String {
+    let paint = |word: &String| {
+        let is_figure = word.starts_with(|c: char| c.is_ascii_digit());
+        screen.paint(if is_figure { FIGURE } else { STRONG }, word)
+    };
+    let line_text = |line| Vec::from_iter(words(line).iter().map(paint)).join(" ") + "\n";
+    answer.lines().map(line_text).collect()
+}
+
+fn block_text(block: &Block, screen: Screen) -> String {
     match block {
         Block::Paragraph(text) => wrapped(text),
-        Block::Note(text) => sentence_lines(text),
-        Block::Code(code) => code.lines().map(|line| format!("    {line}\n")).collect(),
+        Block::Note(text) => screen.paint(FAINT, &sentence_lines(text)),
+        Block::Code(code) => {
+            code.lines().map(|line| format!("    {}\n", screen.paint(GOOD, line))).collect()
+        }
         Block::Lines(lines) => lines.lines().map(|line| format!("{line}\n")).collect(),
-        Block::Facts(facts) => facts_text(facts),
-        Block::Table(table) => table.to_text(),
-        Block::Chart(chart) => chart_text(chart),
+        Block::Facts(facts) => facts_text(facts, screen),
+        Block::Table(table) => table.to_text(screen),
+        Block::Chart(chart) => chart_text(chart, screen),
     }
 }
 
 /// Names and values in two columns. A very long name has a line of its own.
-fn facts_text(facts: &[(String, String)]) -> String {
+fn facts_text(facts: &[(String, String)], screen: Screen) -> String {
     let lengths = facts.iter().map(|(name, _)| name.chars().count());
     let width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
     let mut text = String::new();
     for (name, value) in facts {
         let mut name = name.as_str();
         if name.chars().count() > width {
-            push_wrapped(&mut text, "", std::mem::take(&mut name));
+            text += &screen.paint(NAME, &wrapped(std::mem::take(&mut name)));
         }
-        push_wrapped(&mut text, &format!("{name:<width$}   "), value);
+        let mut lines = String::new();
+        push_wrapped(&mut lines, &format!("{name:<width$}   "), value);
+        text += &lines.replacen(name, &screen.paint(NAME, name), 1);
     }
     text
-}
-
-impl ReportTable {
-    /// The table with aligned columns.
-    pub(crate) fn to_text(&self) -> String {
-        let height =
-            self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
-        let mut header: Vec<Vec<String>> = Vec::new();
-        for from_below in (0..height).rev() {
-            let names = self.columns.iter().map(|column| column.name.lines().nth_back(from_below));
-            header.push(names.map(|name| name.unwrap_or_default().to_owned()).collect());
-        }
-        let lines = || header.iter().chain(&self.rows);
-        let width = |column| {
-            lines()
-                .filter_map(|line| line.get(column))
-                .map(|cell: &String| cell.chars().count())
-                .max()
-        };
-        let widths: Vec<usize> =
-            (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
-
-        let is_too_wide =
-            widths.iter().map(|width| width + GAP.len()).sum::<usize>() > WIDTH + GAP.len();
-        if is_too_wide && let Some(minor) = self.columns.iter().rposition(|column| column.is_minor)
-        {
-            let mut narrower = self.clone();
-            narrower.columns.remove(minor);
-            for row in &mut narrower.rows {
-                row.remove(minor);
-            }
-            return narrower.to_text();
-        }
-
-        let mut text = String::new();
-        for line in lines() {
-            let (line, sentences) = match line.split_last() {
-                Some((last, others)) if self.ends_in_sentences && !last.is_empty() => {
-                    (others, Some(last))
-                }
-                _ => (&line[..], None),
-            };
-            let mut aligned = String::new();
-            for ((cell, column), width) in line.iter().zip(&self.columns).zip(&widths) {
-                aligned += &if column.is_numeric {
-                    format!("{cell:>width$}{GAP}")
-                } else {
-                    format!("{cell:<width$}{GAP}")
-                };
-            }
-            match sentences {
-                Some(sentences) => push_wrapped(&mut text, &aligned, sentences),
-                None => text.extend([aligned.trim_end(), "\n"]),
-            }
-        }
-        text
-    }
 }
 
 /// Wraps a text between sentences where possible.

@@ -4,7 +4,8 @@ use super::ReportTable;
 use super::chart::{
     CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar,
 };
-use super::text::{WIDTH, push_wrapped};
+use super::screen::{STRONG, Screen};
+use super::text::push_wrapped;
 use crate::base::units::numbers::{short_duration, short_number};
 use crate::base::units::range::TimeRange;
 
@@ -17,7 +18,7 @@ const HISTOGRAM_LINES: usize = 4;
 
 /// The chart below its title. It is empty for charts that characters cannot show better than a
 /// table.
-pub(super) fn chart_text(chart: &Chart) -> String {
+pub(super) fn chart_text(chart: &Chart, screen: Screen) -> String {
     let picture = match &chart.drawing {
         Drawing::StackedBars { x, categories, bars, .. } => {
             stacked_bars(&x.label, categories, bars)
@@ -28,13 +29,13 @@ pub(super) fn chart_text(chart: &Chart) -> String {
         Drawing::Lanes { x, lanes: all, from, until } => {
             Some(lanes(&x.label, all, TimeRange { from: *from, until: *until }))
         }
-        Drawing::Heatmap { x, y, colour, cells } => matrix(&colour.label, x, y, cells),
+        Drawing::Heatmap { x, y, colour, cells } => matrix(&colour.label, [x, y], cells, screen),
         Drawing::Curves { .. } | Drawing::ErrorBars { .. } | Drawing::Points { .. } => None,
     };
     let Some(picture) = picture else { return String::new() };
     let mut text = String::new();
     push_wrapped(&mut text, "", &chart.title);
-    text + &picture
+    screen.paint(STRONG, &text) + &picture
 }
 
 /// The bar for a share of the height of a line. Any share above zero is visible, and so is any
@@ -140,9 +141,9 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
 /// The texts of a heat map as a table, if it is narrow enough.
 fn matrix(
     label: &str,
-    x: &CategoryAxis,
-    y: &CategoryAxis,
+    [x, y]: [&CategoryAxis; 2],
     cells: &[HeatmapCell],
+    screen: Screen,
 ) -> Option<String> {
     let columns: Vec<String> =
         [&y.label].into_iter().chain(&x.categories).map(|name| format!("#{name}")).collect();
@@ -152,7 +153,8 @@ fn matrix(
     for cell in cells {
         rows[cell.row][cell.column + 1] = cell.text.clone();
     }
-    let table = ReportTable::new(&columns, rows).to_text();
-    let fits = table.lines().all(|line| line.chars().count() <= WIDTH);
-    fits.then(|| format!("({label}, by {})\n{table}", x.label))
+    let table = ReportTable::new(&columns, rows);
+    let fits = table.to_text(Screen::FILE).lines().all(|line| line.chars().count() <= screen.width);
+    let table = ReportTable { key_columns: 1, ..table };
+    fits.then(|| format!("({label}, by {})\n{}", x.label, table.to_text(screen)))
 }

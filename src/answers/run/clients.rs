@@ -1,8 +1,8 @@
 //! What clients and restarts add to the answer and to the main figures.
 
 use super::RunReport;
-use crate::answers::charts::with_margin;
-use crate::answers::clients::{FAILURE_CAUSES, main_cause_text, request_count};
+use crate::answers::clients::{FAILURE_CAUSES, availability_text, main_cause_text, request_count};
+use crate::answers::uncertainty::format_estimate;
 use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
 use crate::model::metrics::Metric;
 
@@ -63,7 +63,8 @@ impl RunReport<'_> {
     }
 
     pub(super) fn collapse_fact(&self) -> Option<String> {
-        let start = with_margin(self.summary.estimate(Metric::CollapseStartMean)?, short_duration);
+        let start =
+            format_estimate(self.summary.estimate(Metric::CollapseStartMean)?, short_duration);
         let length =
             short_duration(self.total(Metric::Collapsed) / self.total(Metric::CollapsedRuns));
         let at_least = if self.total(Metric::UnrecoveredRuns) > 0.0 { "at least " } else { "" };
@@ -164,7 +165,7 @@ impl RunReport<'_> {
         let times =
             self.summary.estimate(Metric::FailoverMean).zip(self.value(Metric::FailoverMax));
         let times = times.map(|(mean, max)| {
-            format!("mean {}, max {}", with_margin(mean, short_duration), short_duration(max))
+            format!("mean {}, max {}", format_estimate(mean, short_duration), short_duration(max))
         });
         let unfinished = Some(self.total(Metric::UnfinishedFailovers)).filter(|count| *count > 0.0);
         let unfinished = unfinished
@@ -197,7 +198,7 @@ impl RunReport<'_> {
         let availability = availability_text(self.value(Metric::Availability)?);
         Some(format!(
             "{} per {period} at {rate}, availability {availability}{causes}{retried}",
-            with_margin(estimate, request_count)
+            format_estimate(estimate, request_count)
         ))
     }
 
@@ -212,14 +213,4 @@ impl RunReport<'_> {
             )
         })
     }
-}
-
-/// A share close to one, with two digits after its nines: `99.9954 %`.
-fn availability_text(share: f64) -> String {
-    let missing = 100.0 * (1.0 - share);
-    if missing >= 1.0 {
-        return format!("{} %", format_number((1000.0 * share).floor() / 10.0));
-    }
-    let decimals = (1.0 - libm::log10(missing).floor()).min(10.0) as usize;
-    format!("{:.decimals$} %", 100.0 * share)
 }

@@ -2,8 +2,9 @@
 
 use super::RunReport;
 use crate::analysis::theory::{PredictedValue, Prediction};
-use crate::answers::charts::{format_estimate, upper_bound, with_margin};
+use crate::answers::charts::upper_bound;
 use crate::answers::setup::{conditions_text, message_size_text};
+use crate::answers::uncertainty::format_estimate;
 use crate::base::units::numbers::{
     byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
     short_number,
@@ -102,7 +103,7 @@ impl RunReport<'_> {
         }
         let mut parts = Vec::new();
         if mean.value.is_finite() {
-            parts.push(format!("mean {}", with_margin(mean, short_duration)));
+            parts.push(format!("mean {}", format_estimate(mean, short_duration)));
         }
         for (quantile, metric) in [
             ("p50", Metric::DetectionP50),
@@ -138,36 +139,24 @@ impl RunReport<'_> {
 
     fn false_positive_fact(&self) -> String {
         let count = self.total(Metric::FalsePositives);
-        let Some(rate) = self.false_positive_rate() else {
-            let runs = counted(self.runs(), "run");
-            return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0)
-            {
-                Some(per_run)
-                    if !self.is_sample()
-                        && self
-                            .records
-                            .iter()
-                            .all(|run| run.outcome.false_positives as f64 == per_run.value) =>
-                {
-                    format!("{} in every run", format_number(per_run.value))
-                }
-                Some(per_run) => format!(
-                    "{} in {runs}: {} per run",
-                    format_number(count),
-                    format_estimate(per_run, short_number)
-                ),
-                None => format!("none in {runs}"),
-            };
+        let (runs, rate) = (counted(self.runs(), "run"), self.false_positive_rate());
+        let Some(per_run) =
+            self.summary.shown(Metric::FalsePositivesPerRun).filter(|_| count > 0.0)
+        else {
+            return rate.map_or(format!("none in {runs}"), |rate| {
+                let limit = how_often_at_most(upper_bound(rate));
+                format!("none in {}: {limit} per node", self.node_days())
+            });
         };
-        let watched = self.node_days();
-        if count == 0.0 {
-            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
-        }
-        let per_node = format!(
-            "{} in {watched}: {} per node-day",
-            format_number(count),
-            format_estimate(rate, short_number)
-        );
+        let per_run = match per_run.interval {
+            None => format!("{} in every run", format_number(per_run.value)),
+            Some(_) => {
+                let per_run = format_estimate(per_run, short_number);
+                format!("{} in {runs}: {per_run} per run", format_number(count))
+            }
+        };
+        let Some(rate) = rate else { return per_run };
+        let per_node = format!("{per_run}, {} per node-day", short_number(rate.value));
         // Where many occur at once, a rate for the cluster would suggest that they are evenly
         // spread.
         if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {

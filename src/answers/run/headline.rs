@@ -1,14 +1,16 @@
 //! The question that a scenario asks, and its answer in a few sentences.
 
+use std::collections::BTreeMap;
+
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::analysis::theory::Prediction;
 use crate::base::units::numbers::{
     counted, format_number, how_often, percent, short_duration, short_number,
 };
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
-use crate::engine::protocol::Authority;
-use crate::engine::protocol::FaultEvent;
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::{Authority, FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::RandomStreams;
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::metrics::{Metric, RunRecord};
@@ -193,8 +195,9 @@ impl RunReport<'_> {
         if detected == 0.0 && self.are_undetected_too_late() {
             return Some(format!("The runs end too soon after a {crash} to detect it."));
         } else if detected == 0.0 {
+            let (count, why) = (format_number(undetected), self.why_undetected());
             return (undetected > 0.0)
-                .then(|| format!("No {crash} is detected (0 of {}).", format_number(undetected)));
+                .then(|| format!("No {crash} is detected (0 of {count}){why}."));
         } else if self.total(Metric::AlreadyDead) == detected + undetected {
             return Some("Each node that fails is already marked down.".to_owned());
         }
@@ -226,15 +229,55 @@ impl RunReport<'_> {
                  average.",
                 format_number(undetected),
                 if undetected == 1.0 { "is" } else { "are" },
-                if self.total(Metric::Missed) == undetected {
-                    ", because the node restarts first"
-                } else if self.are_undetected_too_late() {
-                    ", because the run ends first"
-                } else {
-                    ""
-                },
+                self.why_undetected(),
             ),
         })
+    }
+
+    /// The end of a sentence, if all undetected crashes have the same reason.
+    fn why_undetected(&self) -> &'static str {
+        let cluster = self.scenario.cluster();
+        let monitors = cluster.all_monitors().chain(cluster.nodes_with_role(NodeRole::Global));
+        let monitors = Vec::from_iter(monitors);
+        if !monitors.is_empty() && self.records.iter().all(|run| self.are_dead(&monitors, run)) {
+            match monitors.len() {
+                1 => ", because the monitor is dead",
+                _ => ", because all monitors are dead",
+            }
+        } else if self.total(Metric::Missed) == self.total(Metric::Undetected) {
+            ", because the node restarts first"
+        } else if self.are_undetected_too_late() {
+            ", because the run ends first"
+        } else {
+            ""
+        }
+    }
+
+    /// Whether these monitors are down whenever the timeout of an undetected crash expires.
+    fn are_dead(&self, monitors: &[NodeId], run: &RunRecord) -> bool {
+        let mut downtimes = BTreeMap::new();
+        for (at, event) in self.planned_events(run) {
+            match event {
+                FaultEvent::Begin {
+                    fault_id,
+                    target: FaultTarget::Node(node),
+                    effect: FaultEffect::Crash { .. },
+                } if monitors.contains(&node) => {
+                    _ = downtimes.insert(fault_id, (node, at..Time::NEVER))
+                }
+                FaultEvent::End { fault_id } => {
+                    downtimes.entry(fault_id).and_modify(|(_, downtime)| downtime.end = at);
+                }
+                FaultEvent::Begin { .. } => (),
+            }
+        }
+
+        let timeout = Span::from_seconds(self.scenario.time_scale().timeout);
+        let is_down = |monitor: NodeId, at: Time| {
+            downtimes.values().any(|(node, downtime)| *node == monitor && downtime.contains(&at))
+        };
+        let mut undetected = run.outcome.crashes.iter().filter(|crash| crash.declared.is_none());
+        undetected.all(|crash| monitors.iter().all(|monitor| is_down(*monitor, crash.at + timeout)))
     }
 
     /// Whether there are undetected failures, but only so near the end of a run that their timeout
@@ -453,14 +496,18 @@ impl RunReport<'_> {
         let scenario = self.scenario;
         let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
         self.sum_over_runs(|run: &RunRecord| {
-            let streams = RandomStreams::new(scenario.seed, run.number.into());
-            let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
-            events
+            self.planned_events(run)
                 .iter()
                 .filter(|(at, event)| {
                     counted.contains(at) && matches!(event, FaultEvent::Begin { .. })
                 })
                 .count() as f64
         })
+    }
+
+    fn planned_events(&self, run: &RunRecord) -> Vec<(Time, FaultEvent)> {
+        let scenario = self.scenario;
+        let streams = RandomStreams::new(scenario.seed, run.number.into());
+        plan_all(&scenario.faults, &scenario.cluster(), Time::ZERO + scenario.duration, streams)
     }
 }

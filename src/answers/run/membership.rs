@@ -1,7 +1,7 @@
 //! What planned leaves and joins add to the answer and to the main figures.
 
 use super::RunReport;
-use crate::answers::charts::with_margin;
+use crate::answers::uncertainty::format_estimate;
 use crate::base::units::numbers::{counted, format_number, short_duration, short_number};
 use crate::model::metrics::Metric;
 
@@ -46,7 +46,7 @@ impl RunReport<'_> {
         let time = self
             .summary
             .estimate(time)
-            .map(|time| format!(", known after {}", with_margin(time, short_duration)));
+            .map(|time| format!(", known after {}", format_estimate(time, short_duration)));
         Some(format!("{} per run{}", short_number(per_run), time.unwrap_or_default()))
     }
 }

@@ -1,9 +1,9 @@
 //! The table of metrics: name, estimate and 95 % interval.
 
 use super::{RunReport, WRONG_OPINION_CAUSES};
-use crate::answers::charts::interval_text;
 use crate::answers::clients::FAILURE_CAUSES;
-use crate::answers::formats::ReportTable;
+use crate::answers::formats::{Block, ReportTable};
+use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
 use crate::base::units::numbers::{format_number, format_seconds};
 use crate::model::metrics::Metric;
 
@@ -71,7 +71,7 @@ const ROWS: [(&str, Metric); 57] = [
 
 impl RunReport<'_> {
     /// The metrics that apply to this scenario.
-    pub(super) fn metrics(&self) -> ReportTable {
+    pub(super) fn metrics(&self) -> Vec<Block> {
         let (mut rows, mut above) = (Vec::new(), None);
         for (label, metric) in ROWS {
             let value = self.value(metric);
@@ -90,15 +90,23 @@ impl RunReport<'_> {
                 _ => (),
             }
         }
-        ReportTable::new(&["", "#estimate", "95 % interval"], rows)
+        let table = Block::Table(ReportTable::new(&["", "#estimate (95 % interval)"], rows));
+
+        let totals = ROWS.iter().filter(|(_, metric)| metric.formula().is_total());
+        let limit = limit_of_zeros(totals.filter_map(|(_, metric)| self.summary.shown(*metric)));
+        let note = limit.map(|limit| format!("A count of 0 has an upper limit of {limit}."));
+        [table].into_iter().chain(note.map(Block::Note)).collect()
     }
 
     fn row(&self, label: &str, metric: Metric) -> Option<Vec<String>> {
-        let estimate = self.summary.estimate(metric)?;
+        let estimate = self.summary.shown(metric)?;
         let format = if metric.is_duration() { format_seconds } else { format_number };
-        let value =
-            if estimate.value.is_finite() { format(estimate.value) } else { "never".to_owned() };
-        Some(vec![label.to_owned(), value, interval_text(estimate, format)])
+        let value = if estimate.value.is_finite() {
+            format_estimate(estimate, format)
+        } else {
+            "never".to_owned()
+        };
+        Some(vec![label.to_owned(), value])
     }
 
     fn causes(&self, causes: &[(&str, Metric)]) -> Vec<Vec<String>> {
@@ -113,13 +121,8 @@ impl RunReport<'_> {
         let row = |(kind, name): (usize, &&str)| {
             let rate = self.sum_over_runs(|run| run.traffic.sent[kind] as f64)
                 / self.sum_over_runs(|run| run.counted_s);
-            (rate > 0.0).then(|| {
-                vec![
-                    format!("  of kind {}", name.replace('_', " ")),
-                    format_number(rate),
-                    String::new(),
-                ]
-            })
+            (rate > 0.0)
+                .then(|| vec![format!("  of kind {}", name.replace('_', " ")), format_number(rate)])
         };
         let rows: Vec<_> =
             self.scenario.topology.message_kinds().iter().enumerate().filter_map(row).collect();

@@ -18,7 +18,11 @@ fn the_question_decides_the_answer() {
         (SMALL, &[][..], "A crash is detected after "),
         (SMALL, &["faults=[]"], "No false positives."),
         (SMALL, &["network.loss=0.2"], "A false positive occurs "),
-        (SMALL, &[monitor_crash], "3 of 6 crashes are never detected. The others "),
+        (
+            SMALL,
+            &[monitor_crash],
+            "3 of 6 crashes are never detected, because the monitor is dead. ",
+        ),
         (SMALL, &overload, "10 living nodes per run stay marked down"),
         (
             SMALL,

@@ -19,6 +19,8 @@ pub struct Document {
     written: Arc<Value>,
     /// What changes have replaced besides their own keys. Users are told of it.
     pub(crate) notes: Vec<String>,
+    /// The faults and keys that were removed, because they do not apply after a change.
+    pub(crate) left_out: Vec<String>,
     /// The protocols of the user's program, which are further kinds of topologies.
     pub(crate) added_kinds: Vec<AddedKind>,
 }
@@ -126,8 +128,8 @@ impl Document {
         let origin = SourceLocation::Document;
         let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
         let root = Value { kind, origin };
-        let (notes, added_kinds) = Default::default();
-        Ok(Document { written: Arc::new(root.clone()), root, file, notes, added_kinds })
+        let (notes, left_out, added_kinds) = Default::default();
+        Ok(Document { written: Arc::new(root.clone()), root, file, notes, left_out, added_kinds })
     }
 
     /// The outermost table.

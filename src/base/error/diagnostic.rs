@@ -159,11 +159,12 @@ impl SourceLocation {
 }
 
 /// Formats errors in the document `name`: the reason, the marked source line, and what to write
-/// instead.
-pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic]) -> String {
+/// instead. The first lacks its `error: `, which is for the caller to print.
+pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Renderer) -> String {
     let name = truncated(name, MAX_MESSAGE_CHARS);
-    let shown =
-        diagnostics.iter().take(MAX_SHOWN).map(|diagnostic| diagnostic.render(&name) + "\n\n");
+    let levels = std::iter::once(Level::ERROR.no_name()).chain(std::iter::repeat(Level::ERROR));
+    let shown = diagnostics.iter().take(MAX_SHOWN).zip(levels);
+    let shown = shown.map(|(diagnostic, level)| diagnostic.render(level, &name, renderer) + "\n\n");
     let more = match diagnostics.len() {
         0..=MAX_SHOWN => String::new(),
         count => format!("… and {} more errors\n\n", count - MAX_SHOWN),
@@ -214,17 +215,17 @@ impl Diagnostic {
     }
 
     /// Formats an error that belongs to no document.
-    pub(super) fn render_alone(&self) -> String {
+    pub(super) fn render_alone(&self, renderer: &Renderer) -> String {
         if self.location != SourceLocation::Document {
-            return self.render("");
+            return self.render(Level::ERROR.no_name(), "", renderer);
         }
         let help = self.help.iter().flat_map(|help| help.lines());
         help.fold(self.reason.clone(), |text, line| format!("{text}\n  = {line}"))
     }
 
     /// Formats the error. `document` is the name of the file that it is about.
-    fn render(&self, document: &str) -> String {
-        let title = Level::ERROR.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
+    fn render(&self, level: Level<'_>, document: &str, renderer: &Renderer) -> String {
+        let title = level.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
         let group = match &self.location {
             SourceLocation::File { file, start, end } => {
                 let start =
@@ -243,7 +244,7 @@ impl Diagnostic {
         };
         let help =
             self.help.iter().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
-        Renderer::plain().render(&[group.elements(help)])
+        renderer.render(&[group.elements(help)])
     }
 }
 
@@ -283,14 +284,14 @@ mod tests {
             reason: "is wrong".into(),
             help: Some("write it right".into()),
         };
-        render_all("a.toml", &[diagnostic])
+        render_all("a.toml", &[diagnostic], &Renderer::plain())
     }
 
     #[test]
     fn an_error_shows_its_line_and_marks_the_position() {
         assert_eq!(
             page("one = 1\ntwo = 22 # so\n", 14, 16),
-            "error: is wrong\n --> a.toml:2:7\n  |\n\
+            "is wrong\n --> a.toml:2:7\n  |\n\
              2 | two = 22 # so\n  |       ^^\n  |\n  = help: write it right\n\n\
              1 error in a.toml; nothing was run"
         );
@@ -327,9 +328,9 @@ mod tests {
                 help: Some(text.into()),
             };
             assert_eq!(
-                render_all(text, &[diagnostic]),
+                render_all(text, &[diagnostic], &Renderer::plain()),
                 format!(
-                    "error: {safe}\n--> {safe}\n = help: {safe}\n\n\
+                    "{safe}\n--> {safe}\n = help: {safe}\n\n\
                      1 error in {safe}; nothing was run"
                 )
             );
@@ -345,7 +346,7 @@ mod tests {
             let location = SourceLocation::File { file: Arc::clone(&file), start, end: start + 1 };
             diagnostics.add(&location, "is wrong", None);
         }
-        let page = render_all("a.toml", &diagnostics.into_sorted());
+        let page = render_all("a.toml", &diagnostics.into_sorted(), &Renderer::plain());
         assert!(
             page.ends_with(
                 "… and 980 more errors\n\n1000 or more errors in a.toml; nothing was run"

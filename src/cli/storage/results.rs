@@ -10,6 +10,7 @@ use crate::base::error::{Error, printable};
 use crate::base::files::{ResultsFolder, shown};
 use crate::commands::{Detail, Experiment, Job, Request, ScenarioInput, Session, Workspace};
 use crate::engine::ENGINE_REVISION;
+use crate::model::metrics::Metric;
 
 /// A finished experiment in a folder.
 pub struct StoredResults {
@@ -43,11 +44,24 @@ impl StoredResults {
 
     /// The report of the command that made the results.
     pub fn report(self, session: &Session) -> Result<Report, Error> {
-        report_of_runs(self.request, self.journal, session)
+        self.report_with(Vec::new(), session)
+    }
+
+    /// The same with these metrics instead of the usual ones.
+    pub(crate) fn report_with(
+        self,
+        shown: Vec<Metric>,
+        session: &Session,
+    ) -> Result<Report, Error> {
+        report_of_runs(self.request, self.journal, shown, session)
     }
 
     /// Compares the results of several `hbsim run`.
-    pub(crate) fn compare(all: &mut [StoredResults], session: &Session) -> Result<Report, Error> {
+    pub(crate) fn compare(
+        all: &mut [StoredResults],
+        shown: Vec<Metric>,
+        session: &Session,
+    ) -> Result<Report, Error> {
         let mut journal = Journal::in_memory();
         (0..)
             .zip(&mut *all)
@@ -55,7 +69,7 @@ impl StoredResults {
         let scenarios = all.iter().map(StoredResults::scenario).collect::<Result<_, _>>()?;
         let sources =
             all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
-        report_of_runs(Request::Compare { scenarios, sources }, journal, session)
+        report_of_runs(Request::Compare { scenarios, sources }, journal, shown, session)
     }
 
     /// The scenario, if these are results of `hbsim run`.
@@ -80,10 +94,16 @@ impl StoredResults {
     }
 }
 
-fn report_of_runs(request: Request, journal: Journal, session: &Session) -> Result<Report, Error> {
+fn report_of_runs(
+    request: Request,
+    journal: Journal,
+    shown: Vec<Metric>,
+    session: &Session,
+) -> Result<Report, Error> {
     let mut workspace = Workspace {
         journal,
         is_read_only: true,
+        shown,
         detail: Detail::Sections,
         ..Workspace::new(session)
     };

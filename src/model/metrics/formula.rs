@@ -169,6 +169,23 @@ impl MetricFormula {
         !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
     }
 
+    /// Whether the value is a sum over all runs.
+    pub(crate) fn is_total(self) -> bool {
+        use MetricFormula::{RareCount, Sum, Total, Undetected};
+        matches!(self, Total(_) | RareCount(_) | Sum(_) | Undetected)
+    }
+
+    /// Whether it counts events, and several runs all have the same number of them, above zero.
+    pub(crate) fn counts_the_same_in(self, runs: &[RunRecord]) -> bool {
+        let count = |run| match self {
+            MetricFormula::RareCount(count) => count(run),
+            MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => events(run).0,
+            _ => 0,
+        };
+        let [first, _, ..] = runs else { return false };
+        count(first) > 0 && runs.iter().all(|run| count(run) == count(first))
+    }
+
     /// The value over these runs; `None` if there is none.
     pub(crate) fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
         match self {

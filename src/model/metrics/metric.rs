@@ -6,6 +6,8 @@ use super::MetricFormula::{
 };
 use super::Statistic::Quantile;
 use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
+use crate::base::config::closest_match;
+use crate::base::error::{Error, printable};
 use crate::engine::outcome::run_outcome::Cause;
 use crate::model::clients::FailureCause;
 
@@ -268,6 +270,26 @@ impl Metric {
         Metric::ALL.iter().copied().find(|metric| metric.name() == name)
     }
 
+    /// The metric that a user means. The unit and `mean` can be left out, as in `bytes` or
+    /// `detection_all`.
+    pub(crate) fn from_short_name(name: &str) -> Result<Metric, Error> {
+        let short = without_unit(name);
+        let has_name = |metric: &Metric| without_unit(metric.name()) == short;
+        let found = Metric::from_name(name).or_else(|| Metric::ALL.iter().copied().find(has_name));
+        found.ok_or_else(|| {
+            let mut similar =
+                Vec::from_iter(Metric::names().filter(|known| known.contains(&short)));
+            similar.extend(closest_match(name, Metric::names()).filter(|_| similar.is_empty()));
+            similar.truncate(MAX_SUGGESTIONS);
+            let help = match similar.is_empty() {
+                true => "--all shows the metrics with their names, such as flaps or bytes_per_s"
+                    .to_owned(),
+                false => format!("did you mean {}?", similar.join(" or ")),
+            };
+            Error::invalid(format!("there is no metric `{}`", printable(name))).with_help(help)
+        })
+    }
+
     /// The names of all metrics.
     pub(crate) fn names() -> impl Iterator<Item = &'static str> + Clone {
         Metric::ALL.iter().map(|metric| metric.name())
@@ -288,6 +310,13 @@ impl Metric {
         let name = self.name();
         !name.ends_with("_per_s") && (name.ends_with("_s") || name.contains("_s_"))
     }
+}
+
+/// `detection_all` for `detection_all_s_mean`.
+fn without_unit(name: &str) -> String {
+    let name = name.replace(['-', ' '], "_");
+    let words = name.trim_end_matches("_per_s").split('_');
+    Vec::from_iter(words.filter(|word| !["s", "mean", "time"].contains(word))).join("_")
 }
 
 /// How a metric is computed, and whether it has a meaning in a run.
@@ -377,5 +406,7 @@ fn false_suspicions<const CAUSE: usize>() -> Definition {
 }
 
 pub(super) const DETECTION: CrashDuration = CrashDuration::Detection(DetectedBy::Authority);
+/// A longer list would not be read.
+const MAX_SUGGESTIONS: usize = 5;
 const NANOS_PER_S: f64 = 1e9;
 const SECONDS_PER_DAY: f64 = 86_400.0;

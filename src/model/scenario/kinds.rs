@@ -5,6 +5,7 @@
 
 use std::sync::LazyLock;
 
+use super::absent_roles::leave_out_absent_roles;
 use super::{Scenario, own_protocol, parameters};
 use crate::base::config::{
     Assignment, DefaultValue, Document, InputFiles, Table, TableDeclaration, ValueKind,
@@ -19,7 +20,7 @@ pub(crate) const DETECTOR_KIND: &str = "detector.kind";
 pub(super) const TIMEOUT_KEY: &str = "detector.timeout";
 
 /// The tables with keys that can depend on a kind. An error in one can cause false errors in the
-/// later ones. Nodes and faults never change.
+/// later ones. Nodes never change.
 const DEPENDENT_TABLES: [&str; 5] = ["topology", "detector", "verdict", "network", "clients"];
 
 /// With another kind, a preset no longer is its real system.
@@ -43,6 +44,14 @@ static DETECTORS: LazyLock<TableDeclaration> =
 pub(crate) struct TriedKinds {
     pub topologies: Vec<String>,
     pub detectors: Vec<String>,
+    /// The paths that a sweep varies. They are never dropped here, because the row would show a
+    /// value that was not used.
+    pub swept: Vec<String>,
+}
+
+/// Whether a path is this one, or lies in its table.
+pub(crate) fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 /// A document whose keys fit its kinds.
@@ -81,7 +90,10 @@ pub(crate) fn change_kinds(
     let own = with_own_kinds(&document, &file, files)?;
     let request = Request { document: &document, file: &file, files, own: own.as_ref() };
 
-    let mut change = request.fit(&|given| request.fits_any(given, tried))?;
+    let is_swept = |path: &str| {
+        tried.swept.iter().any(|swept| is_within(swept, path) || is_within(path, swept))
+    };
+    let mut change = request.fit(&|given| !is_swept(given) && request.fits_any(given, tried))?;
     let kind =
         document.text_at(if request.changes(TOPOLOGY_KIND) || !document.is_given(DETECTOR_KIND) {
             TOPOLOGY_KIND
@@ -93,8 +105,12 @@ pub(crate) fn change_kinds(
             "the detector \"{}\" has no timeout, so it was changed to a fixed timeout",
             document.text_at(DETECTOR_KIND).unwrap_or_default()
         ));
-    } else if let Some((kind, text)) = kind.zip(change.text()) {
+    } else if let Some((kind, text)) = kind.zip(change.text(&tried.swept)) {
         change.document.notes.push(format!("for {kind}: {text}"));
+    }
+
+    if request.changes(TOPOLOGY_KIND) {
+        change.dropped.extend(leave_out_absent_roles(&mut change.document, files));
     }
     Ok(change)
 }
@@ -238,10 +254,11 @@ impl Request<'_> {
             }
         }
         documents.iter().any(|document| {
-            let Ok(KindChange { document, .. }) = Request { document, ..*self }.fit(&|_| true)
+            let Ok(KindChange { mut document, .. }) = Request { document, ..*self }.fit(&|_| true)
             else {
                 return false;
             };
+            leave_out_absent_roles(&mut document, self.files);
             document.at(path).is_some() && Scenario::read(&document, self.files.clone()).is_ok()
         })
     }
@@ -365,11 +382,13 @@ impl KindChange {
         self.chosen.iter().any(|assignment| assignment.key == path)
     }
 
-    /// What was dropped and chosen, if anything.
-    fn text(&self) -> Option<String> {
+    /// What was dropped and chosen, if anything. For a swept key, its empty column says so.
+    fn text(&self, swept: &[String]) -> Option<String> {
+        let dropped =
+            Vec::from_iter(self.dropped.iter().filter(|path| !swept.contains(path)).cloned());
         let chosen = Vec::from_iter(self.chosen.iter().map(Assignment::to_string));
         let mut parts = Vec::new();
-        for (verb, keys) in [("dropped", &self.dropped), ("chose", &chosen)] {
+        for (verb, keys) in [("dropped", dropped), ("chose", chosen)] {
             if !keys.is_empty() {
                 parts.push(format!("{verb} {}", keys.join(", ")));
             }

@@ -18,7 +18,7 @@ use crate::base::config::{
     self, Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional,
     parse_path, read_document, required,
 };
-use crate::base::error::{Diagnostics, Error, SourceLocation, printable};
+use crate::base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
 use crate::base::units::numbers::precise_number;
 use crate::base::units::time::Span;
 pub(crate) use not_simulated::NotSimulated;
@@ -410,7 +410,8 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     let values = Values::of(&parameters);
     for rule in rules.iter().filter(|rule| values.meet(Some(&rule.when))) {
         if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
-            diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
+            let misfit = Misfit { path: "rules".to_owned(), cause: MisfitCause::Conflict };
+            diagnostics.add_misfit(origin, &error.0, "change one of these parameters", misfit);
         }
     }
     if diagnostics.count() == 0 {

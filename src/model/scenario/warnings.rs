@@ -34,6 +34,7 @@ impl Scenario {
         {
             warnings.push("a hang is never detected here, because the rest of the process keeps sending heartbeats; to change that, write cluster.heartbeats_by = \"application\"".to_owned());
         }
+        warnings.extend(self.left_out_text());
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
         }

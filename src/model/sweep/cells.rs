@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Sweep;
+use super::{Cell, Combination, Sweep};
 use crate::base::config::formula::{Formula, FormulaError, PathLookup};
 use crate::base::config::{Document, InputFiles, Value, closest_match};
 use crate::base::error::{Diagnostics, Error};
@@ -15,6 +15,11 @@ pub struct SweepCells<'a> {
     input_files: &'a InputFiles,
     next: u64,
     seen_paths: SeenPaths,
+    /// Why the first cell that cannot be simulated is impossible.
+    impossibility: Option<Error>,
+    /// The keys that have applied to no cell so far, each with its error. `None` until a cell can
+    /// be simulated.
+    unused_keys: Option<Vec<(String, Error)>>,
 }
 
 /// The paths that were found in the cells so far. A path of a condition that is in no cell is
@@ -24,8 +29,6 @@ pub(super) struct SeenPaths {
     found: Vec<Vec<bool>>,
     /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
     known_paths: BTreeSet<String>,
-    /// Whether any cell was selected.
-    any_cell: bool,
 }
 
 impl<'a> SweepCells<'a> {
@@ -34,35 +37,69 @@ impl<'a> SweepCells<'a> {
         base: &'a Document,
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
-        SweepCells { sweep, base, input_files, next: 0, seen_paths: SeenPaths::new(&sweep.filters) }
+        let seen_paths = SeenPaths::new(&sweep.filters);
+        let (impossibility, unused_keys) = (None, None);
+        SweepCells { sweep, base, input_files, next: 0, seen_paths, impossibility, unused_keys }
     }
 
-    /// Checks the conditions after all cells have been read in another way. `any_cell` says whether
-    /// any was selected.
-    pub(crate) fn check_filters(mut self, any_cell: bool) -> Result<(), Error> {
-        self.seen_paths.any_cell = any_cell;
-        while any_cell && self.next < self.sweep.combinations && self.seen_paths.has_missing_paths()
-        {
-            self.sweep.filtered_scenario(
-                self.base,
-                self.input_files,
-                self.next,
-                Some(&mut self.seen_paths),
-            )?;
-            self.next += 1;
+    /// Reports what is wrong with the sweep as a whole. That mostly takes only its first cell.
+    pub(crate) fn check(mut self) -> Result<(), Error> {
+        while let Some(cell) = self.next() {
+            cell?;
+            let uses_all_keys = self.unused_keys.as_ref().is_some_and(Vec::is_empty);
+            if uses_all_keys && !self.seen_paths.has_missing_paths() {
+                break;
+            }
         }
-        self.report_unused_paths()
+        Ok(())
     }
 
-    /// Reports conditions that exclude all cells, and paths that no cell has.
-    fn report_unused_paths(&self) -> Result<(), Error> {
+    fn next_cell(&mut self) -> Result<Option<(u64, Scenario)>, Error> {
+        while self.next < self.sweep.combinations {
+            let position = self.next;
+            self.next += 1;
+            let seen = Some(&mut self.seen_paths);
+            let Some(cell) =
+                self.sweep.selected_cell(self.base, self.input_files, position, seen)?
+            else {
+                continue;
+            };
+            match cell.scenario {
+                Ok(scenario) => {
+                    self.note_unused_keys(cell.unused_keys);
+                    return Ok(Some((position, scenario)));
+                }
+                Err(error) if self.impossibility.is_none() => {
+                    self.impossibility = Some(self.sweep.with_cell_name(error, position));
+                }
+                Err(_) => (),
+            }
+        }
+        self.check_whole_sweep().map(|()| None)
+    }
+
+    fn note_unused_keys(&mut self, here: Vec<(String, Error)>) {
+        match &mut self.unused_keys {
+            Some(keys) => keys.retain(|(path, _)| here.iter().any(|(other, _)| other == path)),
+            None => self.unused_keys = Some(here),
+        }
+    }
+
+    /// After the last cell: whether any can be simulated, and each key and path is in one of them.
+    fn check_whole_sweep(&self) -> Result<(), Error> {
         let diagnostics = Diagnostics::default();
         let conditions = &self.sweep.filters;
-        if let (Some(first), false) = (conditions.first(), self.seen_paths.any_cell) {
-            let reason =
-                format!("none of the {} cells matches the conditions", self.sweep.combinations);
-            diagnostics.add(&first.source.origin, reason, Some("relax a condition".to_owned()));
-            return Err(self.base.error(diagnostics));
+        let Some(unused_keys) = &self.unused_keys else {
+            return Err(self.impossibility.clone().unwrap_or_else(|| {
+                let reason =
+                    format!("none of the {} cells matches the conditions", self.sweep.combinations);
+                let help = Some("relax a condition".to_owned());
+                diagnostics.add(&conditions[0].source.origin, reason, help);
+                self.base.error(diagnostics)
+            }));
+        };
+        if let Some((path, error)) = unused_keys.first() {
+            return Err(error.about_key(path));
         }
         for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {
             for (path, _) in
@@ -82,67 +119,59 @@ impl Iterator for SweepCells<'_> {
     type Item = Result<(u64, Scenario), Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        while self.next < self.sweep.combinations {
-            let position = self.next;
-            self.next += 1;
-            match self.sweep.filtered_scenario(
-                self.base,
-                self.input_files,
-                position,
-                Some(&mut self.seen_paths),
-            ) {
-                Ok(None) => {}
-                Ok(Some(scenario)) => {
-                    self.seen_paths.any_cell = true;
-                    return Some(Ok((position, scenario)));
-                }
-                Err(error) => {
-                    self.next = u64::MAX;
-                    return Some(Err(error));
-                }
-            }
-        }
-        if self.next == u64::MAX {
+        if self.next == ENDED {
             return None;
         }
-        self.next = u64::MAX;
-        self.report_unused_paths().err().map(Err)
+        let cell = self.next_cell().transpose();
+        if !matches!(cell, Some(Ok(_))) {
+            self.next = ENDED;
+        }
+        cell
     }
 }
 
+/// The next position of an iterator that has nothing more to say.
+const ENDED: u64 = u64::MAX;
+
 impl Sweep {
-    /// The scenario of a combination, if the conditions select it. Paths found on the way are added
-    /// to `seen`.
-    pub(super) fn filtered_scenario(
+    /// The cell at a position, if the conditions select it. Paths found on the way are added to
+    /// `seen`.
+    pub(super) fn selected_cell(
         &self,
         base: &Document,
         input_files: &InputFiles,
         position: u64,
         mut seen: Option<&mut SeenPaths>,
-    ) -> Result<Option<Scenario>, Error> {
-        let document = self.document(base, position)?;
+    ) -> Result<Option<Cell>, Error> {
+        let combination = Combination::at(position as u32);
+        let in_cell = |error| self.with_cell_name(error, position);
+        let read = || self.read(base, input_files, combination).map_err(in_cell);
+        if self.filters.is_empty() {
+            return read().map(Some);
+        }
+
+        let document = self.document(base, combination).map_err(in_cell)?;
         if let Some(seen) = &mut seen {
             seen.add_document(&self.filters, document.root());
         }
-        let read = || self.read(document.clone(), input_files);
         let results: Vec<_> =
             self.filters.iter().map(|condition| condition.matches(document.root())).collect();
         if results.contains(&Ok(Some(false))) {
             // The cell is excluded, but its defaults may still contain a missing path.
             if let Some(seen) = seen.filter(|seen| seen.has_missing_paths())
-                && let Ok(resolved) = read().and_then(|scenario| resolved_toml(&scenario))
+                && let Ok(resolved) = read().and_then(|cell| resolved_toml(&cell.scenario?))
             {
                 seen.add_resolved(&self.filters, &resolved);
             }
             return Ok(None);
         }
-        let scenario = read().map_err(|error| self.with_cell_name(error, position))?;
+        let cell = read()?;
+        let Ok(scenario) = &cell.scenario else { return Ok(Some(cell)) };
         let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
         if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
-            return Ok(Some(scenario));
+            return Ok(Some(cell));
         }
-        let resolved =
-            resolved_toml(&scenario).map_err(|error| self.with_cell_name(error, position))?;
+        let resolved = resolved_toml(scenario).map_err(in_cell)?;
         if let Some(seen) = seen {
             seen.add_resolved(&self.filters, &resolved);
         }
@@ -157,8 +186,8 @@ impl Sweep {
             }
         }
         match diagnostics.count() {
-            0 => Ok(is_selected.then_some(scenario)),
-            _ => Err(self.with_cell_name(base.error(diagnostics), position)),
+            0 => Ok(is_selected.then_some(cell)),
+            _ => Err(in_cell(base.error(diagnostics))),
         }
     }
 }
@@ -172,7 +201,7 @@ fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
 impl SeenPaths {
     fn new(conditions: &[Formula]) -> SeenPaths {
         let found = conditions.iter().map(|condition| vec![false; condition.paths.len()]).collect();
-        SeenPaths { found, known_paths: BTreeSet::new(), any_cell: false }
+        SeenPaths { found, known_paths: BTreeSet::new() }
     }
 
     fn has_missing_paths(&self) -> bool {

@@ -90,7 +90,8 @@ pub(super) fn extract_sweep(
     let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
     let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
         .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
-    Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors } })
+    let swept = axes.iter().map(|axis| axis.path.clone()).collect();
+    Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors, swept } })
 }
 
 /// Adds the axis of named cases before the others.

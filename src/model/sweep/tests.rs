@@ -8,6 +8,7 @@ mod ranges;
 use std::path::Path;
 
 use super::*;
+use crate::model::scenario::Scenario;
 
 /// A small scenario without a sweep.
 const SMALL: &str = "cluster = { nodes = 4 }\n\
@@ -200,7 +201,8 @@ fn a_cell_equals_the_same_scenario_written_by_hand() {
         let alone = Document::parse("a.toml", &written).expect("TOML");
         let alone = Scenario::read(&alone, input_files.clone()).expect("a scenario");
         let cell = sweep
-            .scenario(&document, &input_files, position)
+            .cell(&document, &input_files, position)
+            .map(|cell| cell?.scenario.ok())
             .expect("a scenario")
             .expect("selected");
         assert_eq!(cell.to_resolved_toml(), alone.to_resolved_toml());
@@ -213,7 +215,12 @@ fn tables_are_set_before_their_keys() {
         "[sweep]\n'detector.misses' = [4, 7]\ndetector = [{ kind = 'misses', count_by = 'ticks' }]";
     let (document, sweep) = extract(sweep, &[], &[]).expect("a sweep");
     for (position, words) in [(0, "misses = 4"), (1, "misses = 7")] {
-        let text = sweep.document(&document, position).expect("a document").root().kind.to_string();
+        let text = sweep
+            .document(&document, Combination::at(position))
+            .expect("a document")
+            .root()
+            .kind
+            .to_string();
         assert!(
             text.contains(&format!("{{ kind = \"misses\", count_by = \"ticks\", {words} }}")),
             "{text}"

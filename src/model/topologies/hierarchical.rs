@@ -18,6 +18,7 @@ use super::{
     Predictable, TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{TableReader, default, keys_of, optional};
+use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange};
@@ -170,7 +171,10 @@ impl Hierarchical {
         }
         let (globals, quorum) = (self.globals, self.quorum.size);
         if quorum > globals {
-            let reason = format!("{globals} global monitor(s) cannot reach a quorum of {quorum}");
+            let reason = format!(
+                "{} cannot reach a quorum of {quorum}",
+                counted(globals.into(), "global monitor")
+            );
             table.report("quorum", reason, "make quorum at most globals; a majority is usual");
         }
         if self.failover.is_none() {

@@ -14,6 +14,7 @@ use super::{
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
+use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{
@@ -126,8 +127,10 @@ impl Peers {
         }
         let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
         if quorum > observers {
-            let reason =
-                format!("{observers} observer(s) per member cannot reach a quorum of {quorum}");
+            let reason = format!(
+                "{} per member cannot reach a quorum of {quorum}",
+                counted(observers.into(), "observer")
+            );
             table.report("quorum", reason, "make quorum at most observers");
         }
         if self.observer_choice.is_none() && table.has("observer_choice") {

@@ -9,12 +9,15 @@ use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
 #[test]
 fn the_table_has_a_row_for_each_scenario() {
     let table = hbsim_ok(&["compare", "same-heartbeats", "--all", "--replications", "2"]).stdout;
-    for words in ["All scenarios have the same 40 crashes.", " ±", "Use --replications 10 or more"]
-    {
+    for words in [
+        "All scenarios have the same 40 crashes.",
+        "Brackets give the 95 % interval",
+        "Use --replications 10 or more",
+    ] {
         assert!(table.contains(words), "{words}\n{table}");
     }
     for detector in ["timeout", "misses", "phi-normal", "chen", "bertier", "percentile"] {
-        for words in [" 40           0 ", "B/s", "digest "] {
+        for words in [" s (", "B/s", "digest "] {
             let has_row =
                 table.lines().any(|line| line.starts_with(detector) && line.contains(words));
             assert!(has_row, "{detector} {words}\n{table}");

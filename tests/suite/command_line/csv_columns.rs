@@ -188,7 +188,7 @@ fn out_with_the_name_of_a_csv_file_writes_only_that_and_replaces_it_only_on_requ
 }
 
 #[test]
-fn a_row_that_does_not_work_names_its_problem() {
+fn a_row_names_the_problem_that_was_observed() {
     for (arguments, problem) in [
         ("fencing", ""),
         ("fencing --set actions={fail_over={after='1s'}}", "split brain"),

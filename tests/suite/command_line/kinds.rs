@@ -55,7 +55,8 @@ fn a_key_must_fit_the_kind_of_its_file_or_one_of_the_new_kinds() {
         (CLUSTER, "run - --set fanout=2 --set topology=pull", false),
         (CLUSTER, "sweep - --set fanout=2 --sweep topology=centralized,gossip", true),
         (CLUSTER, "sweep - --set fanout=2 --sweep topology=centralized,pull", false),
-        (CLUSTER, "sweep - --sweep fanout=2,50 --sweep topology=centralized,gossip", false),
+        (CLUSTER, "sweep - --sweep fanout=2,0 --sweep topology=centralized,gossip", false),
+        (CLUSTER, "sweep - --sweep fanout=2,50 --sweep topology=centralized,gossip", true),
         (CLUSTER, "compare - --set fanout=2 --topologies pull,gossip", true),
         (CLUSTER, "compare - --set fanout=2 --topologies pull", false),
     ] {

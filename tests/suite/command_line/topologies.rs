@@ -88,22 +88,27 @@ fn only_a_report_has_curves_and_only_all_prints_commands() {
 }
 
 #[test]
-fn a_topology_that_is_too_slow_has_the_shortest_timeout_without_a_warning() {
-    for (kind, fastest, shorter) in [("gossip", "2.67", "2.66"), ("swim", "1", "0.99")] {
-        let arguments = ["--set", "timeout=2s", "--topologies", kind];
-        let text = sentences(&compare(&arguments));
-        assert!(
-            text.contains(&format!("{kind} cannot be as fast"))
-                && text.contains(&format!("{kind} {fastest}s fastest")),
-            "{text}"
-        );
+fn a_topology_gets_the_timeout_that_matches_even_if_a_run_warns_of_it() {
+    let arguments = ["--set", "timeout=2s", "--topologies", "gossip", "--format", "csv"];
+    let rows = CsvTable::parse(&compare(&arguments).stdout);
+    let (own, gossip) = (rows.first(), rows.rows().nth(1).expect("a row"));
+    assert_eq!((gossip.text("unmatched"), gossip.text("problem")), ("", ""));
+    // The table shows the price instead.
+    let [few, many] = [own, gossip].map(|row| row.number("false_positives").expect("a count"));
+    assert!(many > 10.0 * few, "{few} and {many}");
 
-        for (timeout, warns) in [(fastest, false), (shorter, true)] {
-            let (kind, timeout) = (format!("topology={kind}"), format!("timeout={timeout}s"));
-            let run = hbsim_with_input(CLUSTER, &["check", "-", "--set", &kind, "--set", &timeout]);
-            assert_eq!(run.stderr.contains("warning"), warns, "{kind} {timeout}");
-        }
-    }
+    let timeout = format!("timeout={}s", gossip.text("timeout_s"));
+    let run =
+        hbsim_with_input(CLUSTER, &["check", "-", "--set", "topology=gossip", "--set", &timeout]);
+    assert!(run.stderr.contains("is too short"), "{}", run.stderr);
+}
+
+#[test]
+fn a_fault_of_the_monitor_is_left_out_where_there_is_none() {
+    let pause = "faults.2={kind='pause',nodes='m0',at='1m',for='9s'}";
+    let output = compare(&["--set", pause, "--topologies", "pull,gossip", "--format", "csv"]);
+    let notes = ["", "", "left out: pause of m0", "", "left out: pause of m0"];
+    assert_eq!(CsvTable::parse(&output.stdout).column("note"), notes);
 }
 
 #[test]
@@ -200,16 +205,12 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
 #[test]
 fn errors_say_what_cannot_be_compared() {
     for (arguments, words) in [
-        (
-            &["--set", "faults.2={kind='pause',nodes='m0',at='1m',for='9s'}", "--topologies"][..],
-            "cannot have the topology gossip",
-        ),
-        (&["--topologies", "gosip"], "did you mean gossip?"),
+        (&["--topologies", "gosip"][..], "did you mean gossip?"),
         (
             &["--set", "faults=[{kind='crash',nodes='m0',at='10s'}]", "--topologies", "pull"],
             "most crashes are never detected",
         ),
-        (&["--set", "interval=2m", "--topologies"], "too short for the timeouts"),
+        (&["--set", "interval=4m", "--topologies", "leader"], "too short for the timeouts"),
     ] {
         let output = compare(arguments);
         assert!(

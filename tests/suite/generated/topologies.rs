@@ -53,7 +53,7 @@ fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
     };
 
     // If nodes restart in a loop or stay marked down, the median hardly follows the timeout. Very
-    // different timeouts then match it, and the row says that it does not work.
+    // different timeouts then match it, and the row is marked.
     let works =
         |rows: &CsvTable| !["restart loop", "stuck down"].contains(&rows.first().text("problem"));
     let (one, other) = (compared(1).filter(works)?, compared(2)?);
@@ -107,7 +107,6 @@ fn compare(generated: &Generated) -> bool {
         if row.text("setting") == "yours" {
             continue;
         }
-        assert!(!alone.stderr.contains("too short for heartbeats"), "{}", alone.stderr);
 
         let axes = [
             format!("topology={}", row.text("topology")),

@@ -60,7 +60,7 @@ export interface Chart {
 }
 
 export interface Table {
-  columns: { name: string; is_numeric: boolean; is_minor: boolean }[];
+  columns: { name: string; is_numeric: boolean }[];
   rows: string[][];
 }
 

@@ -59,11 +59,12 @@ fn large_groups_are_split() {
 
 #[test]
 fn the_first_error_is_reported() {
-    // From about the 200th cell on, the warm-up is as long as the run.
-    let error = plan(ONE_MONITOR, &["warmup=1s..2m log 400"]).err().expect("many cells are wrong");
+    // From the 201st cell on, the loss is above 1.
+    let axis = "network.loss=0.005..2 step 0.005";
+    let error = plan(ONE_MONITOR, &[axis]).err().expect("many cells are wrong");
     assert!(
-        error.contains("must be shorter than duration")
-            && error.contains("in the cell warmup = 1m 600ms"),
+        error.contains("expected a number from 0 to 1")
+            && error.contains("in the cell network.loss = 1.005"),
         "{error}"
     );
 }

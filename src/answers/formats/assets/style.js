@@ -267,7 +267,7 @@ function problemRings(points, options) {
 
 function problemEntry() {
   const ring = symbolSample("circle", "var(--ink)", 7, {hollow: true, size: 110});
-  return [sample(14, ring), "does not work: see the table"];
+  return [sample(14, ring), "has a note in the table"];
 }
 
 /** Creates a chart with Observable Plot. Its margins are what the ranges of the scales `x` and `y` leave free. */

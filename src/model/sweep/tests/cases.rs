@@ -2,13 +2,15 @@
 
 use super::{extract, labels, shows};
 use crate::base::config::Value;
+use crate::model::sweep::Combination;
 
 /// The value at `path` in the documents of all combinations, as TOML; empty if there is none.
 fn values_at(sweep: &str, path: &str) -> Vec<String> {
     let (document, sweep) = extract(sweep, &[], &[]).expect(sweep);
     let steps: Vec<String> = path.split('.').map(str::to_owned).collect();
     let at = |position| {
-        let document = sweep.document(&document, position).expect("a document");
+        let document =
+            sweep.document(&document, Combination::at(position as u32)).expect("a document");
         Value::get(document.root(), &steps).map_or_else(String::new, |value| value.kind.to_string())
     };
     (0..sweep.combinations()).map(at).collect()

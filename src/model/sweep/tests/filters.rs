@@ -156,14 +156,13 @@ fn conditions_exclude_only_cells_that_have_their_paths() {
 
 #[test]
 fn excluded_cells_may_be_invalid() {
-    let sweep =
-        "[sweep]\nwarmup = ['0s', '5m']\nduration = ['1m', '10m']\nwhere = 'warmup < duration'";
-    assert_eq!(selected_positions(sweep).as_deref(), Ok(&[0, 1, 3][..]));
+    let sweep = "[sweep]\nloss = [0.1, 7]\nduration = ['1m', '10m']\nwhere = 'loss < 1'";
+    assert_eq!(selected_positions(sweep).as_deref(), Ok(&[0, 1][..]));
     let page = selected_positions(sweep.split("where").next().expect("the axes"))
         .expect_err("an invalid cell");
-    assert!(page.contains("must be shorter than duration (1m)"), "{page}");
-    assert!(page.ends_with("the error is in the cell warmup = 5m, duration = 1m"), "{page}");
-    assert!(page.contains("a.toml:5:17\n"), "the value of the axis is shown: {page}");
+    assert!(page.contains("expected a number from 0 to 1, found 7"), "{page}");
+    assert!(page.ends_with("the error is in the cell network.loss = 7, duration = 1m"), "{page}");
+    assert!(page.contains("a.toml:5:14\n"), "the value of the axis is shown: {page}");
 }
 
 #[test]

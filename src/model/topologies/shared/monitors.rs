@@ -9,6 +9,7 @@ use super::failover::{Failover, FailoverAction, FailoverState};
 use super::heartbeat_schedule::HeartbeatSchedule;
 use super::quorum::{Quorum, QuorumState, Vote};
 use crate::base::config::{Keyword, TableReader, default, keys_of, optional};
+use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
@@ -104,7 +105,10 @@ impl Monitors {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let (monitors, quorum) = (self.monitors, self.quorum.size);
         if quorum > monitors {
-            let reason = format!("{monitors} monitor(s) cannot reach a quorum of {quorum}");
+            let reason = format!(
+                "{} cannot reach a quorum of {quorum}",
+                counted(monitors.into(), "monitor")
+            );
             table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
             return;
         }

@@ -1,0 +1,67 @@
+//! The one way to write an estimate: its value, and its 95 % interval in brackets.
+//!
+//! If nothing was counted, the value is a plain 0, so that it cannot be taken for a small number.
+//! Its upper limit is then given once, below the table.
+
+use super::charts::{is_bound, upper_bound};
+use crate::base::statistics::{Estimate, Interval};
+use crate::base::units::numbers::{format_number, round_with};
+
+/// `12.6 s (12.5–12.7)`, or only the value if the interval says nothing more.
+pub(crate) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+    match is_bound(estimate) {
+        true => format(estimate.value),
+        false => with_interval(estimate, format),
+    }
+}
+
+/// The same, but a count of zero has its interval, too.
+pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+    let value = format(estimate.value);
+    let Some(Interval { low, high }) = estimate.interval else { return value };
+    // Nothing limits a maximum from above, and it is its own lower limit.
+    let is_open = high.is_infinite() && (low == estimate.value || low.is_infinite());
+    let mut ends = [low.max(0.0), high].map(|end| match end.is_finite() {
+        true => format(end),
+        false => "∞".to_owned(),
+    });
+    if is_open || ends[0] == ends[1] {
+        return value;
+    }
+
+    if let Some(unit) = value.rfind(' ').map(|start| &value[start..])
+        && ends.iter().all(|end| end.ends_with(unit))
+    {
+        ends = ends.map(|end| end.replace(unit, ""));
+    }
+    format!("{value} ({})", ends.join("–"))
+}
+
+/// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
+pub(super) fn limit_of_zeros(estimates: impl Iterator<Item = Estimate>) -> Option<String> {
+    let limit =
+        estimates.filter(|estimate| is_bound(*estimate)).map(upper_bound).reduce(f64::max)?;
+    Some(format_number(round_with(limit, 2, f64::ceil)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::units::numbers::short_duration;
+
+    #[test]
+    fn an_interval_is_written_where_it_says_something() {
+        for (value, ends, text) in [
+            (12.6, Some([12.5, 12.7]), "12.6 s (12.5–12.7)"),
+            (1.02, Some([0.98, 1.06]), "1.02 s (980 ms–1.06 s)"),
+            (9.0, Some([8.0, f64::INFINITY]), "9 s (8 s–∞)"),
+            (9.0, Some([9.0, f64::INFINITY]), "9 s"),
+            (12.6, Some([12.599, 12.601]), "12.6 s"),
+            (12.6, None, "12.6 s"),
+            (0.0, Some([0.0, 3.7]), "0 s"),
+        ] {
+            let interval = ends.map(|[low, high]| Interval { low, high });
+            assert_eq!(format_estimate(Estimate { value, interval }, short_duration), text);
+        }
+    }
+}

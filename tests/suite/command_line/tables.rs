@@ -1,0 +1,140 @@
+//! Tables hide nothing, and do not judge.
+
+use crate::csv_table::CsvTable;
+use crate::program::{command, hbsim, hbsim_ok, run, scratch, utf8};
+
+const TOPOLOGIES: &str =
+    "sweep game --replications 3 --sweep topology=centralized,gossip --sweep timeout=2s,20s";
+
+fn words(line: &str) -> Vec<&str> {
+    line.split_whitespace().collect()
+}
+
+fn text(line: &str) -> String {
+    hbsim_ok(&words(line)).stdout
+}
+
+/// Both outputs of a command with these environment variables.
+fn with_variables(line: &str, variables: &[(&str, &str)]) -> String {
+    let output = run(command(&words(line)).env_remove("NO_COLOR").envs(variables.iter().copied()));
+    output.stdout + &output.stderr
+}
+
+#[test]
+fn a_table_has_the_same_cells_at_any_width() {
+    let cells = |width: usize| {
+        let text =
+            with_variables(&format!("{TOPOLOGIES} --all"), &[("COLUMNS", &width.to_string())]);
+        let rows = Vec::from_iter(text.lines().filter(|line| line.starts_with("gossip ")));
+        assert!(rows.iter().all(|row| row.chars().count() <= width), "{text}");
+        let rows = rows.iter().map(|row| words(row)).filter(|row| row[1] == "2s");
+        let tables = Vec::from_iter(rows.map(|row| row[2..].to_vec()));
+        (tables.len(), tables.concat().join(" "))
+    };
+    let [(many, narrow), (some, usual), (few, wide)] = [50, 80, 5000].map(cells);
+    assert!(many > some && some > few && few == 2, "{many}, {some} and {few} tables");
+    assert!(narrow == usual && usual == wide, "{narrow}\n{usual}\n{wide}");
+}
+
+#[test]
+fn the_usual_columns_show_what_would_otherwise_mislead() {
+    let flapping = "--set faults=[{kind='crash',nodes='n0',at='10s',every='20s',for='10s'}]";
+    for (line, headings) in [
+        (TOPOLOGIES.to_owned(), &["opinions", "messages", "bytes", "busiest"][..]),
+        (format!("sweep game {flapping} --set loss=0 --sweep probation=0s,30s"), &["flaps"]),
+        ("sweep game --set faults=[] --sweep nodes=10,20".to_owned(), &["per run", "node-day"]),
+    ] {
+        let text = text(&line);
+        assert!(headings.iter().all(|heading| text.contains(heading)), "{text}");
+    }
+}
+
+#[test]
+fn none_is_a_plain_zero_and_a_count_on_which_all_runs_agree_has_no_interval() {
+    let pause = "faults=[{kind='pause',nodes='n1',at='30s',for='9s'}]";
+    let line = format!(
+        "sweep game --replications 10 --set loss=0 --set {pause} --sweep timeout=3s,20s --show \
+         false_positives_per_run"
+    );
+    let text = text(&line);
+    let rows = Vec::from_iter(text.lines().map(words));
+    assert!(rows.contains(&vec!["3s", "1"]) && rows.contains(&vec!["20s", "0"]), "{text}");
+    // No event in ten runs: 3 / 10.
+    assert_eq!(text.matches("upper limit of 0.3 per run").count(), 1, "{text}");
+
+    let table = CsvTable::parse(&self::text(&format!("{line} --format csv")));
+    assert!(table.first().number("false_positives_per_run_high") > Some(1.5));
+}
+
+#[test]
+fn show_chooses_the_columns_and_the_charts() {
+    let page = scratch("show").join("report.html");
+    for start in [TOPOLOGIES, "compare game refused", "compare game --topologies pull", "run game"]
+    {
+        let text = text(&format!("{start} --show flaps,bytes --report {}", utf8(&page)));
+        assert!(text.contains("flaps") && text.contains("bytes_per_s"), "{text}");
+        assert!(!text.contains("busiest\n"), "{text}");
+        let page = std::fs::read_to_string(&page).expect("a report");
+        assert!(page.contains(">bytes_per_s</th>") && page.contains("--show flaps,bytes_per_s"));
+    }
+    assert!(text("sweep game --sweep timeout=2s,3s --show elections").contains("no value"));
+
+    let misspelt = hbsim(&words("run game --show flapps"));
+    assert!(misspelt.code == Some(2) && misspelt.stderr.contains("did you mean flaps?"));
+}
+
+#[test]
+fn show_leaves_the_core_columns_of_the_csv_as_they_are() {
+    let [usual, chosen] = ["", "--show flaps,bytes_per_s,crashes"].map(|options| {
+        let csv = text(&format!("{TOPOLOGIES} --format csv {options}"));
+        csv.lines().next().expect("a header").to_owned()
+    });
+    assert_eq!(chosen, usual + ",flaps");
+}
+
+#[test]
+fn all_adds_the_metrics_that_differ_and_no_others() {
+    let text = with_variables("sweep game --sweep timeout=2s,20s --all", &[("COLUMNS", "5000")]);
+    assert!(text.contains("wrong_opinions") && !text.contains("messages_sent"), "{text}");
+}
+
+#[test]
+fn colour_changes_no_character_and_is_only_for_terminals() {
+    let without_styles = |text: &str| -> String {
+        let mut pieces = text.split('\u{1b}');
+        let start = pieces.next().unwrap_or_default();
+        let others = pieces.map(|piece| piece.split_once('m').expect("the end of a style").1);
+        [start].into_iter().chain(others).collect()
+    };
+    for line in [
+        "run game --set timeout=500ms",
+        TOPOLOGIES,
+        "compare game refused",
+        "run game --set timeout=soon",
+        "help probation",
+    ] {
+        let plain = with_variables(line, &[]);
+        let coloured = with_variables(line, &[("CLICOLOR_FORCE", "1")]);
+        assert!(!plain.contains('\u{1b}') && coloured.contains('\u{1b}'), "{line}");
+        assert_eq!(without_styles(&coloured), plain);
+        assert_eq!(with_variables(line, &[("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")]), plain);
+    }
+    let csv = with_variables("run game --format csv -q", &[("CLICOLOR_FORCE", "1")]);
+    assert!(!csv.contains('\u{1b}'), "{csv}");
+}
+
+#[test]
+fn the_headline_says_when_a_dead_monitor_is_why_crashes_are_not_detected() {
+    for (monitor_dies, timeout, headline) in [
+        ("at='10s'", "3s", "No crash is detected (0 of 1), because the monitor is dead."),
+        ("at='31s'", "3s", "No crash is detected (0 of 1), because the monitor is dead."),
+        ("at='10s',for='5s'", "60s", "No crash is detected (0 of 1), because the node restarts"),
+    ] {
+        let faults = format!(
+            "faults=[{{kind='crash',nodes='m0',{monitor_dies}}},\
+             {{kind='crash',nodes='n1',at='30s',for='20s'}}]"
+        );
+        let text = text(&format!("run game --set loss=0 --set timeout={timeout} --set {faults}"));
+        assert!(text.contains(headline), "{text}");
+    }
+}
