@@ -17,7 +17,7 @@ use crate::analysis::topologies::Simulator;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::Error;
 use crate::base::units::numbers::{short_duration, short_number};
-use crate::model::scenario::{Scenario, full_path};
+use crate::model::scenario::{Scenario, full_path, main_key};
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
@@ -70,7 +70,11 @@ impl Question {
 
         let mut unrestricted = settings.clone();
         unrestricted.allows_warnings = true;
-        let in_full = |key: &str| full_path(&document, key).map_err(Error::invalid);
+        let in_full = |key: &str| match full_path(&document, key) {
+            Ok(path) => Ok(path),
+            // The search finds the setting of a real system that stands for this key.
+            Err(reason) => main_key(key).map(str::to_owned).ok_or(Error::invalid(reason)),
+        };
         for key in keep {
             settings.keep(&in_full(key)?)?;
         }

@@ -184,7 +184,7 @@ impl Alternatives<'_> {
         Some(match self.simulated().all(|one| one.conditions == *conditions) {
             true => format!("{} each, {conditions}.", range_text(each)),
             false => {
-                format!("{} each; the rows differ in their kinds of faults.", range_text(each))
+                format!("{} each; the rows differ in faults or in packet loss.", range_text(each))
             }
         })
     }

@@ -203,8 +203,7 @@ pub enum Block {
 pub struct ReportTable {
     /// The columns.
     pub columns: Vec<TableColumn>,
-    /// The rows. Each has one text for each column, or ends early with a sentence that takes the
-    /// place of the others.
+    /// The rows. Each has one text for each column.
     pub rows: Vec<Vec<String>>,
     /// How many of the first columns tell the rows apart.
     pub key_columns: usize,
@@ -223,6 +222,8 @@ pub struct TableColumn {
     pub is_numeric: bool,
     /// Whether a table that is too wide for a terminal had best be divided before this column.
     pub starts_part: bool,
+    /// Whether it has notes on some rows. In text, they stand at the end of their rows.
+    pub has_notes: bool,
 }
 
 impl ReportTable {
@@ -232,6 +233,7 @@ impl ReportTable {
             name: name.strip_prefix('#').unwrap_or(name).to_owned(),
             is_numeric: name.starts_with('#'),
             starts_part: false,
+            has_notes: false,
         };
         ReportTable {
             columns: columns.iter().map(|name| column(name.as_ref())).collect(),
@@ -252,6 +254,18 @@ impl ReportTable {
         }
     }
 
+    /// Adds a column with a note for each row, unless all are empty.
+    pub(crate) fn add_notes(&mut self, notes: impl Iterator<Item = String>) {
+        let position = self.columns.len();
+        self.add_column("note", notes);
+        if let Some(column) = self.columns.get_mut(position) {
+            column.has_notes = true;
+        }
+    }
+
+    fn note_of<'a>(&self, row: &'a [String]) -> &'a str {
+        self.columns.iter().position(|column| column.has_notes).map_or("", |notes| &row[notes])
+    }
     /// The same table, hidden until the reader opens it.
     pub fn collapsed(self) -> ReportTable {
         ReportTable { collapsed: true, ..self }

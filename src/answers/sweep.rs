@@ -7,6 +7,7 @@ use super::formats::{Block, Report, column_name};
 use super::metric_columns::SETTING_COLUMNS;
 use super::setup::{author_notes, list_text, places_text};
 use crate::base::units::numbers::{counted, exact_seconds};
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::Metric;
 use crate::model::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
 use crate::model::sweep::SweepAxis;
@@ -29,20 +30,17 @@ pub(crate) fn sweep_report(
     first: &Scenario,
     is_changed: bool,
 ) -> Report {
-    // A swept table has several columns, which become one label: `phi 8 normal`.
     for cell in &mut cells {
         let mut labels = std::mem::take(&mut cell.labels).into_iter();
-        for axis in axes {
-            let of_axis =
-                labels.by_ref().take(axis.column_count()).filter(|label| !label.is_empty());
-            cell.labels.push(Vec::from_iter(of_axis).join(" "));
-        }
+        cell.labels = axes.iter().map(|axis| axis_label(axis, &mut labels)).collect();
     }
 
     let paths = Vec::from_iter(axes.iter().map(|axis| axis.path.clone()));
     let mut keys = Vec::new();
     for (position, path) in paths.iter().enumerate() {
-        keys.push(Key::new(unique_name(path, &paths).trim_end_matches(".kind"), position, &cells));
+        let name = unique_name(path, &paths).trim_end_matches(".kind");
+        let name = by_kind_of_fault(name, first).unwrap_or(name.to_owned());
+        keys.push(Key::new(&name, position, &cells));
     }
     let is_constant =
         |key: &Key| key.values.len() == 1 && cells.iter().all(|one| key.applies_to(one));
@@ -71,6 +69,27 @@ pub(crate) fn sweep_report(
     report.overview.extend(conditions_notes(first));
     report.details.insert(0, author_notes(first, is_changed));
     Report { title: first.name.clone(), ..report }
+}
+
+/// Takes the labels of one axis. A swept table has several, which become one: `phi threshold=8`.
+fn axis_label(axis: &SweepAxis, labels: &mut impl Iterator<Item = String>) -> String {
+    let mut words = Vec::new();
+    for (column, label) in axis.columns.iter().zip(labels).filter(|(_, label)| !label.is_empty()) {
+        words.push(match column.strip_prefix(&format!("{}.", axis.path)) {
+            Some(key) if !key.ends_with("kind") => format!("{key}={label}"),
+            _ => label,
+        });
+    }
+    words.join(" ")
+}
+
+/// `pause.for` for `faults.1.for`, if there is only one pause.
+fn by_kind_of_fault(path: &str, scenario: &Scenario) -> Option<String> {
+    let (number, key) = path.strip_prefix("faults.")?.split_once('.')?;
+    let kinds = Vec::from_iter(scenario.own_faults().iter().map(FaultConfig::kind));
+    // A fault that was left out has changed the numbers.
+    let kind = kinds.get(number.parse::<usize>().ok()?).filter(|_| scenario.left_out.is_empty())?;
+    (kinds.iter().filter(|other| *other == kind).count() == 1).then(|| format!("{kind}.{key}"))
 }
 
 /// The columns of the swept keys, with which all tables of a sweep begin.

@@ -35,7 +35,7 @@ pub struct Error {
     diagnostics: Vec<Diagnostic>,
     /// The name of the document, if these are all of its errors.
     document: Option<String>,
-    /// A last line about all diagnostics.
+    /// Last lines about all diagnostics.
     context: Option<String>,
 }
 
@@ -135,8 +135,9 @@ impl Error {
     }
 
     /// Adds a last line.
-    pub(crate) fn with_context(self, context: String) -> Error {
-        Error { context: Some(context), ..self }
+    pub(crate) fn with_context(self, line: String) -> Error {
+        let earlier = self.context.map_or(String::new(), |earlier| earlier + "\n");
+        Error { context: Some(earlier + &line), ..self }
     }
 }
 

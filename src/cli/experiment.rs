@@ -84,7 +84,14 @@ pub(super) struct ShownMetrics {
 
 impl ShownMetrics {
     pub(super) fn read(&self) -> Result<Vec<Metric>, Error> {
-        self.show.iter().map(|name| Metric::from_short_name(name.trim())).collect()
+        let mut metrics = Vec::new();
+        for name in &self.show {
+            let metric = Metric::from_short_name(name.trim())?;
+            if !metrics.contains(&metric) {
+                metrics.push(metric);
+            }
+        }
+        Ok(metrics)
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) struct SweepArguments {
     #[command(flatten)]
     options: ExperimentOptions,
     /// Only simulate one part of the sweep, such as 3/16, and write it to DIR for hbsim merge
-    #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "report")]
+    #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["report", "show"])]
     shard: Option<Shard>,
     /// Only check DIR, and print the sweep with all its files as JSON, for hbsim shard
     #[arg(long, hide = true)]

@@ -131,13 +131,16 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
     let names = ["cell".to_owned()].into_iter().chain(plan.columns()).chain(costs);
     let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
-    let mut lines = Vec::new();
+    let (mut lines, mut notes) = (Vec::new(), Vec::new());
     let (mut events, mut seconds, mut memory) = (0.0, 0.0, 0.0_f64);
     for (labels, row) in plan.rows() {
         let cell = match row {
             Row::Cell(cell) => cell,
             Row::Impossible(reason) => {
-                lines.push([vec![String::new()], labels, vec![impossible_text(reason)]].concat());
+                let mut line = [vec![String::new()], labels].concat();
+                line.resize(columns.len(), String::new());
+                lines.push(line);
+                notes.push(impossible_text(reason));
                 continue;
             }
         };
@@ -164,8 +167,10 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         }
         line.push(group.to_string());
         lines.push(line);
+        notes.push(String::new());
     }
-    let table = Block::Table(ReportTable::new(&columns, lines));
+    let mut table = ReportTable::new(&columns, lines);
+    table.add_notes(notes.into_iter());
     let totals = Block::Lines(format!(
         "{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, \
          up to {} of memory",
@@ -175,5 +180,8 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         rough_duration(seconds / threads as f64),
         format_bytes(memory * threads as f64),
     ));
-    CostEstimate { report: Report::of_blocks(vec![table, totals]), refusal: possible.err() }
+    CostEstimate {
+        report: Report::of_blocks(vec![Block::Table(table), totals]),
+        refusal: possible.err(),
+    }
 }

@@ -7,6 +7,7 @@ use crate::base::config::{
 };
 use crate::base::error::{Error, printable};
 use crate::model::metrics::Metric;
+use crate::model::scenario::built_in::{BuiltIn, SYSTEMS};
 use crate::model::scenario::keys::{ALL_KEYS, DeclaredKey, nearest_keys};
 
 /// Explains all that has this name, or else the keys that have it as one of their words.
@@ -67,7 +68,7 @@ fn facts(places: &[&DeclaredKey]) -> Vec<(String, String)> {
         DefaultValue::Required => "none, so the key is required".to_owned(),
         DefaultValue::None => "none".to_owned(),
         DefaultValue::Value(value) => value.to_string(),
-        DefaultValue::Computed(text) => (*text).to_owned(),
+        DefaultValue::Computed(text) => text.replace('`', ""),
     };
     let in_first_table = places.iter().filter(|place| place.table == places[0].table);
     let kinds = Vec::from_iter(in_first_table.filter_map(|place| place.kind));
@@ -103,18 +104,21 @@ fn contents(table: &TableDeclaration) -> Vec<Block> {
 fn unknown_name(name: &str) -> Error {
     let last_step = name.rsplit('.').next().unwrap_or(name);
     let names = ALL_KEYS.iter().flat_map(|key| key.kind.into_iter().chain([key.declaration.name]));
-    let help = match closest_match(last_step, names) {
+    let has_setting = |system: &&BuiltIn| system.text.contains(&format!("]]\nname = \"{name}\""));
+    let help = match (
+        SYSTEMS.iter().find(has_setting).map(BuiltIn::name),
+        closest_match(last_step, names),
+    ) {
+        (Some(system), _) => format!("it is a setting of a real system; see hbsim show {system}"),
         _ if Metric::from_name(name).is_some() => {
             format!(
                 "it is a metric: --show {name} shows it, and docs/reference/metrics.md explains it"
             )
         }
-        Some(meant) => format!("did you mean `{meant}`?"),
-        None => {
-            "hbsim help lists the commands, and hbsim help TABLE the keys of cluster, topology, \
+        (_, Some(meant)) => format!("did you mean `{meant}`?"),
+        _ => "hbsim help lists the commands, and hbsim help TABLE the keys of cluster, topology, \
             detector, verdict, network, faults, clients or actions"
-                .to_owned()
-        }
+            .to_owned(),
     };
     Error::invalid(format!("`{}` is neither a command nor a key", printable(name))).with_help(help)
 }

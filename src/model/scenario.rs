@@ -54,7 +54,7 @@ pub(crate) use network::{DeliveryConfig, NetworkConfig};
 use parameters::NotSimulated;
 pub(crate) use parameters::{Parameter, ParameterRole, Rule};
 pub(crate) use schema::{conditions_schema, scenario_schema};
-pub(crate) use short_names::{full_path, set_key, with_kind};
+pub(crate) use short_names::{full_path, main_key, set_key, with_kind};
 pub(crate) use time_scale::TimeScale;
 
 /// All settings of a simulation.
@@ -196,7 +196,9 @@ impl Scenario {
             }
             _ => {
                 diagnostics.revise_after(0, |error| keys::explain_unknown_key(error, document));
-                Err(document.error(diagnostics))
+                // An error can be about something that an option has changed unasked.
+                let notes = document.notes.iter().map(|note| format!("note: {note}"));
+                Err(notes.fold(document.error(diagnostics), Error::with_context))
             }
         }
     }

@@ -97,7 +97,7 @@ impl Sweep {
         for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
             match combination.uses(number) {
                 true => axis.add_labels(index, &mut cells),
-                false => cells.resize(cells.len() + axis.column_count(), String::new()),
+                false => cells.resize(cells.len() + axis.columns.len(), String::new()),
             }
         }
         cells

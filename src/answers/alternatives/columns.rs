@@ -54,13 +54,15 @@ pub(super) const DETECTION: Column =
 pub(in crate::answers) const MEDIAN: Column =
     Column::plain(Metric::DetectionP50, "median\ndetection time");
 pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
-pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
+pub(super) const UNDETECTED: [Column; 2] =
+    [Column::plain(Metric::Crashes, "crashes"), Column::plain(Metric::Undetected, "undetected")];
 
 pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
 pub(super) const PER_NODE_DAY: Column =
     Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
 pub(super) const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");
+pub(super) const FALSE_DOWNTIME: Column = Column::plain(Metric::FalseDowntime, "false\ndowntime");
 pub(super) const FLAPS: Column = Column::plain(Metric::Flaps, "flaps");
 
 /// The best unit comes first. A fault that happens only once gives no rate.
@@ -71,13 +73,13 @@ pub(super) const FAILED_REQUESTS: [Column; 2] = [
 
 pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "messages\nper s");
 pub(super) const BUSIEST: Column =
-    Column::plain(Metric::BusiestNodeMessagesPerSecond, "at the\nbusiest\nnode");
+    Column::plain(Metric::BusiestNodeMessagesPerSecond, "busiest node:\nmessages/s");
 pub(in crate::answers) const COSTS: [Column; 5] = [
     MESSAGES,
+    Column::plain(Metric::BytesPerSecond, "bytes\nper s"),
     BUSIEST,
-    Column::plain(Metric::MessagesPeakPerSecond, "in its\nbusiest\nsecond"),
-    Column::plain(Metric::MessagesBetweenRegionsPerSecond, "between\nregions"),
-    Column::plain(Metric::BytesPerSecond, "bytes\nin all"),
+    Column::plain(Metric::MessagesPeakPerSecond, "at its\npeak"),
+    Column::plain(Metric::MessagesBetweenRegionsPerSecond, "messages/s\nbetween\nregions"),
 ];
 
 /// What deployments and failures mean for clients, beside their failed requests.

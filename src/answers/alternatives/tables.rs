@@ -1,8 +1,8 @@
 //! Tables with a row for each alternative.
 
 use super::columns::{
-    CONSEQUENCES, COSTS, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, FLAPS, P99,
-    PER_NODE_DAY, UNDETECTED, WRONG_OPINIONS, causes_of,
+    CONSEQUENCES, COSTS, Column, DETECTION, FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVES,
+    FLAPS, P99, PER_NODE_DAY, UNDETECTED, WRONG_OPINIONS, causes_of,
 };
 use super::{Alternative, Alternatives};
 use crate::answers::formats::{Block, ReportTable, Section};
@@ -18,15 +18,12 @@ impl Alternatives<'_> {
     /// The table below the answer, and another if there are clients or deployments.
     pub(in crate::answers) fn main_tables(&self) -> Vec<Block> {
         let mut table = self.table();
-        self.add(&mut table, &self.main_columns());
+        for columns in self.main_parts() {
+            self.add(&mut table, &columns);
+        }
         self.add_notes(&mut table);
         if self.chosen.is_empty() {
             self.add(&mut table, &COSTS);
-        }
-        for (row, one) in table.rows.iter_mut().zip(&self.all) {
-            if let Some(reason) = &one.impossible {
-                row.splice(table.key_columns.., [impossible_text(reason)]);
-            }
         }
 
         let rest =
@@ -37,23 +34,36 @@ impl Alternatives<'_> {
         blocks
     }
 
-    /// The chosen columns, or else how fast and how often wrong.
-    pub(super) fn main_columns(&self) -> Vec<Column> {
+    /// The chosen columns, or else those for how fast and those for how often wrong.
+    fn main_parts(&self) -> Vec<Vec<Column>> {
         if !self.chosen.is_empty() {
-            return self.chosen.iter().copied().map(Column::of).collect();
+            return vec![self.chosen.iter().copied().map(Column::of).collect()];
         }
-        let mut columns = vec![DETECTION, P99];
-        columns.extend(self.has_any(Metric::Undetected).then_some(UNDETECTED));
-        columns.extend(self.mistake_columns());
-        columns
+        let mut detection = vec![DETECTION, P99];
+        detection.extend(UNDETECTED.iter().filter(|_| self.has_any(Metric::Undetected)));
+        vec![detection, self.mistake_columns()]
+    }
+
+    pub(super) fn main_columns(&self) -> Vec<Column> {
+        self.main_parts().concat()
     }
 
     /// The false positives, and what they alone would hide.
     pub(in crate::answers) fn mistake_columns(&self) -> Vec<Column> {
-        let rows = || self.simulated();
+        let rows = || self.simulated().take(MAX_ROWS);
+        let any_two = |test: fn(&Alternative, &Alternative) -> bool| {
+            rows().any(|one| rows().any(|other| test(one, other)))
+        };
         // A larger cluster or a longer run has more false positives, with the same settings.
-        let differ_in_size =
-            rows().zip(rows().skip(1)).any(|(a, b)| a.node_seconds != b.node_seconds);
+        let differ_in_size = any_two(|a, b| a.node_seconds != b.node_seconds)
+            && self.common(&[PER_NODE_DAY]).is_some();
+        // A longer partition has no more false positives than a shorter one, but longer ones.
+        let differ_only_in_downtime = any_two(|a, b| {
+            a.has(FALSE_POSITIVES.metric)
+                && a.value(FALSE_POSITIVES.metric) == b.value(FALSE_POSITIVES.metric)
+                && a.value(Metric::FalseDowntime)
+                    > b.value(Metric::FalseDowntime).map(|time| 2.0 * time)
+        });
         // Single nodes may act on their opinions, although only that of the majority counts.
         let has_majority = rows().any(|one| one.is_by_majority);
         // Other flaps only repeat the false positives.
@@ -64,6 +74,7 @@ impl Alternatives<'_> {
 
         let further = [
             (PER_NODE_DAY, differ_in_size),
+            (FALSE_DOWNTIME, differ_only_in_downtime),
             (WRONG_OPINIONS, has_majority),
             (FLAPS, flaps_by_crashes),
         ];
@@ -110,10 +121,17 @@ impl Alternatives<'_> {
         )
     }
 
-    /// Sentences about the brackets, the zeros and the missing ones among these columns.
+    /// What one must know to read these columns.
     pub(super) fn reading_aids(&self, columns: &[Column]) -> Vec<String> {
         let rows = || self.all.iter().take(MAX_ROWS);
         let mut sentences = Vec::new();
+        let is_by_majority = rows().any(|one| one.is_by_majority);
+        if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
+            sentences.push(
+                "A wrong opinion of one node is a false positive only if most nodes share it."
+                    .to_owned(),
+            );
+        }
         if columns.iter().any(|column| rows().any(|one| one.cell(*column).ends_with(')'))) {
             sentences.push("Brackets give the 95 % interval.".to_owned());
         }
@@ -150,7 +168,7 @@ impl Alternatives<'_> {
         for key in &self.keys {
             let alignment = if key.is_numeric { "#" } else { "" };
             let labels = self.all.iter().map(|one| key.label(one).to_owned());
-            table.add_column(&format!("{alignment}{}", key.name.replace('.', ".\n")), labels);
+            table.add_column(&format!("{alignment}{}", key.name), labels);
         }
         ReportTable { key_columns: table.columns.len(), ..table }
     }
@@ -170,10 +188,13 @@ impl Alternatives<'_> {
     /// Adds what was observed in a row, and what was left out of its scenario.
     pub(in crate::answers) fn add_notes(&self, table: &mut ReportTable) {
         let note = |one: &Alternative| {
+            if let Some(reason) = &one.impossible {
+                return impossible_text(reason);
+            }
             let mark = one.problem.map(|problem| problem.mark);
             Vec::from_iter(mark.into_iter().chain(one.note.as_deref())).join("; ")
         };
-        table.add_column("note", self.all.iter().map(note));
+        table.add_notes(self.all.iter().map(note));
     }
 }
 

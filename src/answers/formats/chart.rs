@@ -134,7 +134,7 @@ pub struct Curve {
     /// Points where nothing was observed, at their upper limit. They are arrows, and not part of
     /// the line.
     pub upper_limits: Vec<[f64; 2]>,
-    /// The points of settings that do not work.
+    /// The points of settings that are marked in the table.
     pub problems: Vec<[f64; 2]>,
     /// The title of its panel, if the chart has several. They have the same axes.
     pub panel: String,
@@ -302,7 +302,7 @@ pub struct ScatterPoint {
     pub tooltip: String,
     /// Whether a line joins it with the other points of its group.
     pub is_on_line: bool,
-    /// Whether its setting does not work.
+    /// Whether its setting is marked in the table.
     pub has_problem: bool,
     /// The text next to the point, if any.
     pub label: String,

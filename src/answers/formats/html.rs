@@ -142,7 +142,6 @@ fn write_table(out: &mut String, table: &ReportTable) {
          <thead><tr>"
     ));
     let class = |column: usize| match table.columns.get(column) {
-        Some(column) if column.is_minor => "numeric minor",
         Some(column) if column.is_numeric => "numeric",
         _ => "",
     };
@@ -161,8 +160,17 @@ fn write_table(out: &mut String, table: &ReportTable) {
     out.push_str("</tr></thead>\n<tbody>\n");
     for row in &table.rows {
         out.push_str("<tr>");
-        for (position, cell) in row.iter().enumerate() {
+        // The note of a row without results takes their place.
+        let (keys, others) = row.split_at(table.key_columns);
+        let note = table.note_of(row);
+        let has_only_note = !note.is_empty() && others.concat() == note;
+        for (position, cell) in if has_only_note { keys } else { row }.iter().enumerate() {
             write_element(out, "td", class(position), cell);
+        }
+        if has_only_note {
+            out.push_str(&format!("<td colspan=\"{}\">", others.len()));
+            push_escaped(out, note);
+            out.push_str("</td>");
         }
         out.push_str("</tr>\n");
     }

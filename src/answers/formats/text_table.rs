@@ -9,7 +9,7 @@ use super::{ReportTable, TableColumn};
 
 /// Between two columns.
 const GAP: &str = "  ";
-/// The name of a metric is broken into lines of about this length, unless its cells are wider.
+/// The name of a metric or a key is broken into lines of about this length, unless its cells are wider.
 const HEADING_WIDTH: usize = 14;
 /// A sentence in a table has at least this much room, even if its line gets too long.
 const MIN_SENTENCE_WIDTH: usize = 30;
@@ -28,8 +28,9 @@ struct TextColumn<'a> {
 impl ReportTable {
     /// The table with aligned columns.
     pub(crate) fn to_text(&self, screen: Screen) -> String {
-        let columns =
-            Vec::from_iter((0..self.columns.len()).map(|position| self.measure(position)));
+        let positions =
+            (0..self.columns.len()).filter(|position| !self.columns[*position].has_notes);
+        let columns = Vec::from_iter(positions.map(|position| self.measure(position)));
         let (keys, others) = columns.split_at(self.key_columns);
         // Without keys, the rows of a second table could not be told apart.
         let can_continue = !keys.is_empty() || self.rows.len() == 1;
@@ -39,34 +40,29 @@ impl ReportTable {
         let mut tables = Vec::new();
         for part in split(others, room) {
             let columns = Vec::from_iter(keys.iter().chain(part));
-            let rows = self.rows.iter().filter(|row| tables.is_empty() || self.is_complete(row));
-            let rows: String = rows.map(|row| self.row_text(row, &columns, screen)).collect();
-            tables.push(screen.paint(STRONG, &heading_text(&columns)) + &rows);
+            let mut text = screen.paint(STRONG, &heading_text(&columns));
+            for row in &self.rows {
+                if tables.is_empty() {
+                    text += &self.row_text(row, &columns, self.note_of(row), screen);
+                } else if part.iter().any(|column| !row[column.position].is_empty()) {
+                    text += &self.row_text(row, &columns, "", screen);
+                }
+            }
+            tables.push(text);
         }
         tables.join("\n")
     }
 
-    fn is_complete(&self, row: &[String]) -> bool {
-        row.len() == self.columns.len()
-    }
-
-    /// The cells of a row, and the sentence that takes the place of the others.
-    fn cells_and_sentence<'a>(&self, row: &'a [String]) -> (&'a [String], &'a str) {
-        match row.split_last() {
-            Some((last, cells)) if self.ends_in_sentences || !self.is_complete(row) => {
-                (cells, last)
-            }
-            _ => (row, ""),
-        }
+    fn has_sentences(&self, position: usize) -> bool {
+        self.ends_in_sentences && position + 1 == self.columns.len()
     }
 
     fn measure(&self, position: usize) -> TextColumn<'_> {
         let column = &self.columns[position];
         let (mut value_width, mut interval_width) = (0, 0);
-        for cell in self.rows.iter().filter_map(|row| self.cells_and_sentence(row).0.get(position))
-        {
+        for cell in self.rows.iter().map(|row| row[position].as_str()) {
             let (value, interval) =
-                if column.is_numeric { split_interval(cell) } else { (&**cell, "") };
+                if column.is_numeric { split_interval(cell) } else { (cell, "") };
             value_width = value_width.max(length(value));
             interval_width = interval_width.max(length(interval));
         }
@@ -77,39 +73,57 @@ impl ReportTable {
         TextColumn { position, column, heading, width, value_width: width - interval_width }
     }
 
-    fn row_text(&self, row: &[String], columns: &[&TextColumn<'_>], screen: Screen) -> String {
-        let (cells, sentence) = self.cells_and_sentence(row);
-        let (mut line, mut indent) = (String::new(), 0);
-        for column in columns.iter().filter(|column| column.position < cells.len()) {
-            let cell = &cells[column.position];
-            let (value, interval) = split_interval(cell);
-            let before =
-                if column.column.is_numeric { column.value_width - length(value) } else { 0 };
-            line += &" ".repeat(before);
-            line += &screen.paint(self.style_of(value, column), value);
-            line += &screen.paint(FAINT, interval);
-            line += &" ".repeat(column.width - before - length(cell));
-            line += GAP;
+    fn row_text(
+        &self,
+        row: &[String],
+        columns: &[&TextColumn<'_>],
+        note: &str,
+        screen: Screen,
+    ) -> String {
+        // The note of a row without results takes their place.
+        let last_filled = columns.iter().rposition(|column| !row[column.position].is_empty());
+        let count = last_filled.map_or(0, |last| last + 1).max(self.key_columns);
+
+        let (mut text, mut indent) = (String::new(), 0);
+        for column in &columns[..count] {
+            text += &match self.has_sentences(column.position) {
+                true => hanging_text(&row[column.position], PLAIN, indent, screen),
+                false => self.cell_text(&row[column.position], column, screen) + GAP,
+            };
             indent += column.width + GAP.len();
         }
 
-        let style = if self.is_complete(row) { PLAIN } else { BAD };
-        let lines =
-            wrap_text(sentence, screen.width.saturating_sub(indent).max(MIN_SENTENCE_WIDTH));
-        let lines = Vec::from_iter(lines.iter().map(|line| screen.paint(style, line)));
-        line += &lines.join(&format!("\n{:indent$}", ""));
-        format!("{}\n", line.trim_end())
+        // A note without room beside its row goes below it, so that it stays with its numbers.
+        if indent + length(note).min(MIN_SENTENCE_WIDTH) > screen.width && !note.is_empty() {
+            indent = columns[..self.key_columns].iter().map(|key| key.width + GAP.len()).sum();
+            text = format!("{}\n{:indent$}", text.trim_end(), "");
+        }
+        text += &hanging_text(note, BAD, indent, screen);
+        format!("{}\n", text.trim_end())
     }
 
-    fn style_of(&self, cell: &str, column: &TextColumn<'_>) -> Style {
-        let is_beside_keys = self.key_columns > 0 && !column.column.is_numeric;
-        match cell {
+    /// A cell with the spaces that fill its column.
+    fn cell_text(&self, cell: &str, column: &TextColumn<'_>, screen: Screen) -> String {
+        let (value, interval) = split_interval(cell);
+        let style = match value {
             _ if column.position < self.key_columns => NAME,
-            _ if is_beside_keys || cell.ends_with(": not met") => BAD,
-            _ if cell.ends_with(": met") => GOOD,
+            _ if value.ends_with(": not met") => BAD,
+            _ if value.ends_with(": met") => GOOD,
             _ => PLAIN,
-        }
+        };
+        let before = if column.column.is_numeric { column.value_width - length(value) } else { 0 };
+        let after = column.width - before - length(cell);
+        let [value, interval] =
+            [(style, value), (FAINT, interval)].map(|(style, text)| screen.paint(style, text));
+        format!("{:before$}{value}{interval}{:after$}", "", "")
     }
+}
+
+/// A sentence that begins at `indent` in the current line, and goes on below that place.
+fn hanging_text(sentence: &str, style: Style, indent: usize, screen: Screen) -> String {
+    let lines = wrap_text(sentence, screen.width.saturating_sub(indent).max(MIN_SENTENCE_WIDTH));
+    let lines = Vec::from_iter(lines.iter().map(|line| screen.paint(style, line)));
+    lines.join(&format!("\n{:indent$}", ""))
 }
 
 fn heading_text(columns: &[&TextColumn<'_>]) -> String {
@@ -136,7 +150,7 @@ fn heading_lines(heading: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for written in heading.lines() {
         let mut line = String::new();
-        for word in written.split_inclusive('_') {
+        for word in written.split_inclusive(['_', '.']) {
             if !line.is_empty() && length(&line) + length(word) > width {
                 lines.push(std::mem::take(&mut line));
             }

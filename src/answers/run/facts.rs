@@ -143,13 +143,16 @@ impl RunReport<'_> {
         let Some(per_run) =
             self.summary.shown(Metric::FalsePositivesPerRun).filter(|_| count > 0.0)
         else {
-            return rate.map_or(format!("none in {runs}"), |rate| {
+            return rate.map_or(format!("0 in {runs}"), |rate| {
                 let limit = how_often_at_most(upper_bound(rate));
-                format!("none in {}: {limit} per node", self.node_days())
+                format!("0 in {}: {limit} per node", self.node_days())
             });
         };
         let per_run = match per_run.interval {
             None => format!("{} in every run", format_number(per_run.value)),
+            Some(_) if self.records.len() == 1 => {
+                format!("{} in 1 run", format_estimate(per_run, format_number))
+            }
             Some(_) => {
                 let per_run = format_estimate(per_run, short_number);
                 format!("{} in {runs}: {per_run} per run", format_number(count))

@@ -6,7 +6,7 @@ use super::declaration::{Key, KeySets, Table};
 use super::document::{Document, TableEntry, Value, ValueKind};
 use super::example::as_toml;
 use super::spelling::closest_match;
-use super::value_type::{Bounds, UNBOUNDED, ValueType};
+use super::value_type::{Bounds, MAX_LISTED_WORDS, UNBOUNDED, ValueType};
 use super::values::FromValue;
 use crate::base::error::{Diagnostics, Misfit, MisfitCause, SourceLocation, printable};
 
@@ -365,7 +365,9 @@ impl<'a> TableReader<'a> {
             }
         }
         for (key, entry) in unknown {
-            self.report_unknown_key(key, &entry.key);
+            // An option may have replaced the value of a key that the file has, too.
+            let is_option = matches!(entry.value.origin, SourceLocation::Argument(_));
+            self.report_unknown_key(key, if is_option { &entry.value.origin } else { &entry.key });
         }
     }
 
@@ -478,9 +480,12 @@ impl<'a> ValuePosition<'a> {
         if let Some(word) = words.iter().find(|word| *word == text) {
             return Some(word);
         }
+        // The most similar word can be the opposite of what was meant, as "pull" is of "push".
+        let all = format!("can be \"{}\"", words.join("\", \""));
         let help = match closest_match(text, words.iter().copied()) {
-            Some(suggestion) => format!("did you mean \"{suggestion}\"?"),
-            None => format!("it can be \"{}\"", words.join("\", \"")),
+            Some(meant) if words.len() > MAX_LISTED_WORDS => format!("did you mean \"{meant}\"?"),
+            Some(meant) => format!("did you mean \"{meant}\"? It {all}"),
+            None => format!("it {all}"),
         };
         self.report_with_help(value, format!("\"{}\" is not {what}", printable(text)), help)
     }

@@ -138,7 +138,7 @@ impl ValueType {
 }
 
 /// Sentences do not list more words than this.
-const MAX_LISTED_WORDS: usize = 12;
+pub(super) const MAX_LISTED_WORDS: usize = 12;
 
 impl Display for ValueType {
     /// Writes the type as in "expected a number from 0 to 1".

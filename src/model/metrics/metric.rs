@@ -280,6 +280,10 @@ impl Metric {
             let mut similar =
                 Vec::from_iter(Metric::names().filter(|known| known.contains(&short)));
             similar.extend(closest_match(name, Metric::names()).filter(|_| similar.is_empty()));
+            if similar.is_empty() {
+                let first_word = short.split('_').next().unwrap_or_default();
+                similar.extend(Metric::names().filter(|known| known.starts_with(first_word)));
+            }
             similar.truncate(MAX_SUGGESTIONS);
             let help = match similar.is_empty() {
                 true => "--all shows the metrics with their names, such as flaps or bytes_per_s"

@@ -121,7 +121,9 @@ fn right_table(name: &str) -> Option<String> {
 }
 
 fn similar_key(name: &str) -> Option<String> {
-    let meant = closest_match(name, ALL_KEYS.iter().map(|key| key.declaration.name))?;
+    let names = || ALL_KEYS.iter().map(|key| key.declaration.name);
+    let has_word = |key: &&str| key.split('_').any(|word| word == name);
+    let meant = names().find(has_word).or_else(|| closest_match(name, names()))?;
     Some(format!("did you mean `{meant}`?"))
 }
 

@@ -270,11 +270,15 @@ impl Request<'_> {
         // The wait for a confirmation has a key of its own.
         let confirmation = own.verdict.policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let timeout = rounded_up(Span::from_seconds(own.time_scale().timeout - confirmation));
-        // The detector of the file may not have taken it.
-        let given =
-            self.document.text_at(TIMEOUT_KEY).filter(|_| needs_timeout_detector(self.document));
-        let timeout = given.and_then(|text| text.parse().ok()).unwrap_or(timeout);
         Some((interval, timeout.max(interval)))
+    }
+
+    fn given_timeout(&self) -> Option<Span> {
+        self.document
+            .text_at(TIMEOUT_KEY)
+            .filter(|_| self.document.is_given(TIMEOUT_KEY))?
+            .parse()
+            .ok()
     }
 
     fn complete_topology(&self, change: &mut KindChange) {
@@ -304,7 +308,8 @@ impl Request<'_> {
         }
         if has_election {
             // As in Raft, the longest timeout is twice the shortest.
-            let shortest = timeout.max(interval.times(MIN_ELECTION_INTERVALS));
+            let usual = timeout.max(interval.times(MIN_ELECTION_INTERVALS));
+            let shortest = self.given_timeout().unwrap_or(usual);
             change.choose_if_missing(
                 "topology.election_timeout",
                 format!("[\"{shortest}\",\"{}\"]", shortest.times(2)),

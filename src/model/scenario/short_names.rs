@@ -55,8 +55,8 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&name)) {
         return Ok(format!("topology.{key}"));
     }
-    if let Some(path) = MAIN_KEYS.iter().find(|path| path.ends_with(&format!(".{name}"))) {
-        return own_name_of(name, document).map_or(Ok(format!("{path}{rest}")), Err);
+    if let Some(path) = main_key(name) {
+        return own_name_of(name, path, document).map_or(Ok(format!("{path}{rest}")), Err);
     }
 
     let mut paths = in_named_faults(document, name, rest);
@@ -79,16 +79,37 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     match &paths[..] {
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
-        _ => Err(format!("`{}` is ambiguous: write {}", printable(key), paths.join(" or "))),
+        _ => {
+            let choices =
+                Vec::from_iter(paths.iter().map(|path| with_kind_of_fault(path, document)));
+            Err(format!("`{}` is ambiguous: write {}", printable(key), choices.join(" or ")))
+        }
     }
 }
 
+/// `faults.1.for (pause)`; other paths stay as they are.
+fn with_kind_of_fault(path: &str, document: &Document) -> String {
+    let number = path.strip_prefix("faults.").and_then(|rest| rest.split('.').next());
+    let kind = number.and_then(|number| document.text_at(&format!("faults.{number}.kind")));
+    kind.map_or(path.to_owned(), |kind| format!("{path} ({})", printable(kind)))
+}
+
+/// The path for a name such as `interval`, whatever a real system calls it.
+pub(crate) fn main_key(name: &str) -> Option<&'static str> {
+    MAIN_KEYS.into_iter().find(|path| path.ends_with(&format!(".{name}")))
+}
+
 /// What to write instead of `interval` or `timeout`, if the scenario has its own name for that.
-fn own_name_of(name: &str, document: &Document) -> Option<String> {
-    let mut parameters = items_at(document.root(), "parameters");
-    if let Some(parameter) = parameters.find(|one| text_at(one, "role") == Some(name)) {
-        let own_name = printable(text_at(parameter, "name")?);
-        return Some(format!("this system has its own setting for the {name}: write {own_name}"));
+fn own_name_of(name: &str, path: &str, document: &Document) -> Option<String> {
+    let mut parameters = items_at(document.root(), "parameters").peekable();
+    if ["interval", "timeout"].contains(&name) && parameters.peek().is_some() {
+        let own = parameters.find(|one| text_at(one, "role") == Some(name));
+        return Some(match own.and_then(|own| text_at(own, "name")).map(printable) {
+            Some(own) => format!("this system has its own setting for the {name}: write {own}"),
+            None => format!(
+                "this system has no setting for the {name}: to change it anyway, write {path}"
+            ),
+        });
     }
     (name == "timeout" && document.text_at(TOPOLOGY_KIND) == Some("leader")).then(|| {
         "an election decides when a leader is dead: write election_timeout instead of timeout"

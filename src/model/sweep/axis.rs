@@ -19,7 +19,7 @@ pub(crate) struct SweepAxis {
     /// Where the path comes from.
     pub(super) key: SourceLocation,
     /// The columns of its values in tables.
-    pub(super) columns: Vec<String>,
+    pub columns: Vec<String>,
 }
 
 /// How the values of an axis change a scenario.
@@ -54,11 +54,6 @@ impl SweepAxis {
             });
         }
         SweepAxis { path, values, effect: AxisEffect::Path(steps), key, columns }
-    }
-
-    /// The number of columns of its values.
-    pub(crate) fn column_count(&self) -> usize {
-        self.columns.len()
     }
 
     /// The axis of named cases, located at `key`.

@@ -17,6 +17,8 @@ pub struct SweepCells<'a> {
     seen_paths: SeenPaths,
     /// Why the first cell that cannot be simulated is impossible.
     impossibility: Option<Error>,
+    /// The keys that have made a cell impossible, and so apply to it.
+    contradicted_keys: BTreeSet<String>,
     /// The keys that have applied to no cell so far, each with its error. `None` until a cell can
     /// be simulated.
     unused_keys: Option<Vec<(String, Error)>>,
@@ -38,8 +40,17 @@ impl<'a> SweepCells<'a> {
         input_files: &'a InputFiles,
     ) -> SweepCells<'a> {
         let seen_paths = SeenPaths::new(&sweep.filters);
-        let (impossibility, unused_keys) = (None, None);
-        SweepCells { sweep, base, input_files, next: 0, seen_paths, impossibility, unused_keys }
+        let (impossibility, contradicted_keys, unused_keys) = Default::default();
+        SweepCells {
+            sweep,
+            base,
+            input_files,
+            next: 0,
+            seen_paths,
+            impossibility,
+            contradicted_keys,
+            unused_keys,
+        }
     }
 
     /// Reports what is wrong with the sweep as a whole. That mostly takes only its first cell.
@@ -69,10 +80,11 @@ impl<'a> SweepCells<'a> {
                     self.note_unused_keys(cell.unused_keys);
                     return Ok(Some((position, scenario)));
                 }
-                Err(error) if self.impossibility.is_none() => {
-                    self.impossibility = Some(self.sweep.with_cell_name(error, position));
+                Err(error) => {
+                    self.contradicted_keys.extend(error.misfits().map(|key| key.path.clone()));
+                    self.impossibility
+                        .get_or_insert_with(|| self.sweep.with_cell_name(error, position));
                 }
-                Err(_) => (),
             }
         }
         self.check_whole_sweep().map(|()| None)
@@ -98,7 +110,9 @@ impl<'a> SweepCells<'a> {
                 self.base.error(diagnostics)
             }));
         };
-        if let Some((path, error)) = unused_keys.first() {
+        let mut useless =
+            unused_keys.iter().filter(|(path, _)| !self.contradicted_keys.contains(path));
+        if let Some((path, error)) = useless.next() {
             return Err(error.about_key(path));
         }
         for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {

@@ -8,6 +8,7 @@ use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
 use crate::base::error::{Diagnostics, SourceLocation, printable};
 use crate::model::scenario::{DETECTOR_KIND, TOPOLOGY_KIND, TriedKinds, full_path, with_kind};
+use crate::model::topologies::TopologyConfig;
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
@@ -28,6 +29,7 @@ pub(super) fn extract_sweep(
     diagnostics: &Diagnostics,
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
+    let document = &without_swept_topology(document, table.as_ref(), sweeps);
     let (mut raw_axes, mut filters, mut named_cases) = (Vec::new(), Vec::new(), Vec::new());
     if let Some(TableEntry { key, value, .. }) = &table {
         match &value.kind {
@@ -92,6 +94,27 @@ pub(super) fn extract_sweep(
         .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
     let swept = axes.iter().map(|axis| axis.path.clone()).collect();
     Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors, swept } })
+}
+
+/// The document by which short names are found. If the topology is swept, the kind in the file says
+/// nothing about which keys are meant.
+fn without_swept_topology(
+    document: &Document,
+    table: Option<&TableEntry>,
+    sweeps: &[Assignment],
+) -> Document {
+    let is_swept = |key: &str| {
+        sweeps.iter().any(|axis| axis.key == key)
+            || table.is_some_and(|table| table.value.get(&[key.to_owned()]).is_some())
+    };
+    let mut document = document.clone();
+    if (is_swept("topology") || is_swept(TOPOLOGY_KIND))
+        && !document.is_given(TOPOLOGY_KIND)
+        && document.text_at(TOPOLOGY_KIND).is_some_and(|kind| TopologyConfig::KINDS.contains(&kind))
+    {
+        document.remove(TOPOLOGY_KIND);
+    }
+    document
 }
 
 /// Adds the axis of named cases before the others.

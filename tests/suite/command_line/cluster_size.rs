@@ -1,13 +1,16 @@
 //! `hbsim sweep --sweep nodes=…`
 
 use crate::csv_table::CsvTable;
-use crate::program::hbsim_ok;
+use crate::program::{command, run};
 
 fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
     let (nodes, cases) = (format!("nodes={nodes}"), format!("case={cases}"));
     let arguments =
         ["sweep", "cluster-size", "--sweep", &nodes, "--sweep", &cases, "--replications", "2"];
-    hbsim_ok(&[&arguments, more].concat()).stdout
+    // In a wide table, each mark is at the end of its row.
+    let output = run(command(&[&arguments, more].concat()).env("COLUMNS", "200"));
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    output.stdout
 }
 
 /// The first word of each row that is marked as overloaded.

@@ -21,6 +21,13 @@ fn a_short_name_does_the_same_as_its_path() {
         ("run gc-pauses --nodes 9", "--set", "faults.mtbf", "faults.0.mtbf", "1m"),
         ("run hierarchical", "--set", "between_regions.loss", "network.between_regions.loss", "1"),
         ("sweep one-way", "--sweep", "partition.direction", "faults.0.direction", "in,out"),
+        (
+            "sweep game --sweep topology=pull,hierarchical",
+            "--sweep",
+            "groups",
+            "topology.groups",
+            "2,3",
+        ),
         ("run swim --nodes 30", "--set", "suspicion_mult", "topology.suspicion_mult", "2"),
         ("sweep first --nodes 30", "--sweep", "interval", "topology.interval", "1s,2s"),
         ("sweep first", "--sweep", "nodes", "cluster.nodes", "30,40"),
@@ -75,6 +82,13 @@ fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_
         ("run kafka-consumer --set interval=1s", "write heartbeat.interval.ms"),
         ("sweep leader --sweep timeout=1s,2s", "write election_timeout"),
         ("run one-way --set direction=in", "write topology.direction or faults.0.direction"),
+        ("run cassandra --set interval=2s", "no setting for the interval"),
+        (
+            "run game --set for=2s",
+            "faults.0.for (pause) or faults.2.for (pause) or faults.3.for (partition)",
+        ),
+        ("run first --set timeout=9s --set misses=2", "it was changed to a fixed timeout"),
+        ("run swim --set indirect=2", "did you mean `indirect_probes`?"),
         ("run first --set timout=9s", "did you mean `timeout`?"),
         ("run first --set retries=2", "it belongs in [clients]"),
     ] {
@@ -119,6 +133,15 @@ fn every_scenario_that_is_no_preset_can_be_swept_by_interval_and_timeout() {
             hbsim_ok(&["sweep", name, "--sweep", &intervals, "--sweep", &timeouts, "--dry-run"]);
         assert!(plan.stdout.contains("\n4 cells in "), "{name}: {}", plan.stdout);
     }
+}
+
+#[test]
+fn tune_can_keep_the_interval_of_a_preset_by_its_short_name() {
+    let [short, own] = ["interval", "heartbeat.interval.ms"].map(|key| {
+        let tune = ["tune", "kafka-consumer", "--nodes", "3", "--detect", "30s", "--keep", key];
+        hbsim_ok(&tune).stdout
+    });
+    assert_eq!(short, own);
 }
 
 #[test]

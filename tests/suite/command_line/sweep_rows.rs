@@ -31,6 +31,12 @@ fn an_impossible_combination_is_a_row_with_its_reason() {
         assert_eq!(text.matches("impossible: 1 monitor cannot").count(), 1, "{text}");
     }
 
+    let line = format!("{SMALL} --set quorum=3 --sweep topology=centralized,gossip");
+    assert_eq!(rows(&line, &["topology", "problem"]), ["centralized,impossible", "gossip,"]);
+    // An election has the swept timeout, too, or cannot be simulated.
+    let line = format!("{SMALL} --sweep topology=leader --sweep timeout=500ms,2s");
+    assert_eq!(rows(&line, &["timeout_s", "replications"]), ["0.5,0", "2,2"]);
+
     // The swept size is a core column, which no scenario fills here.
     assert_eq!(
         rows("sweep first --replications 1 --sweep nodes=10,30", &["nodes", "problem"]),
@@ -46,6 +52,7 @@ fn a_key_that_does_not_apply_is_empty_and_copies_are_merged() {
             &["detector_kind", "timeout", "threshold"][..],
             &["timeout,2s,", "timeout,3s,", "phi,,4", "phi,,8"][..],
         ),
+        ("topology=pull,hierarchical groups=2,3", &["groups"], &["", "2", "3"]),
         ("rto=1s,2s transport=udp,tcp", &["rto", "transport"], &[",udp", "1s,tcp", "2s,tcp"]),
         (
             "topology=pull,gossip fanout=1,2",

@@ -42,10 +42,21 @@ fn the_usual_columns_show_what_would_otherwise_mislead() {
     for (line, headings) in [
         (TOPOLOGIES.to_owned(), &["opinions", "messages", "bytes", "busiest"][..]),
         (format!("sweep game {flapping} --set loss=0 --sweep probation=0s,30s"), &["flaps"]),
+        ("sweep game --sweep partition.for=5s,20s".to_owned(), &["partition.for", "downtime"]),
         ("sweep game --set faults=[] --sweep nodes=10,20".to_owned(), &["per run", "node-day"]),
     ] {
         let text = text(&line);
         assert!(headings.iter().all(|heading| text.contains(heading)), "{text}");
+    }
+}
+
+#[test]
+fn a_note_stands_in_the_first_table_at_any_width() {
+    let line = format!("{TOPOLOGIES} --set faults.0.nodes=m0");
+    for width in ["70", "80", "200"] {
+        let text = with_variables(&line, &[("COLUMNS", width)]);
+        let first_table = text.split("\n\n").nth(1).expect("a table");
+        assert_eq!(first_table.matches("left out: pause of m0").count(), 2, "{text}");
     }
 }
 
@@ -73,7 +84,7 @@ fn show_chooses_the_columns_and_the_charts() {
     {
         let text = text(&format!("{start} --show flaps,bytes --report {}", utf8(&page)));
         assert!(text.contains("flaps") && text.contains("bytes_per_s"), "{text}");
-        assert!(!text.contains("busiest\n"), "{text}");
+        assert!(!text.contains("busiest node:"), "{text}");
         let page = std::fs::read_to_string(&page).expect("a report");
         assert!(page.contains(">bytes_per_s</th>") && page.contains("--show flaps,bytes_per_s"));
     }

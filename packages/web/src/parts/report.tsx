@@ -27,7 +27,7 @@ export function ChartView({ chart, canSave }: { chart: Chart; canSave?: boolean 
 }
 
 function TableView({ table: { columns, rows } }: { table: Table }) {
-  const classes = columns.map((column) => `${column.is_numeric ? "numeric" : ""} ${column.is_minor ? "minor" : ""}`);
+  const classes = columns.map((column) => (column.is_numeric ? "numeric" : ""));
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what can be scrolled must be reachable with the keyboard
     <div class="table" tabIndex={0}>
