@@ -70,7 +70,8 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
             stdout=output_file,
             stderr=subprocess.PIPE,
             encoding="utf-8",
-            env=os.environ | {"HBSIM_PROGRESS_LINES": "1"},
+            # Jupyter asks all programs for colours, but this output is read and not shown.
+            env=os.environ | {"HBSIM_PROGRESS_LINES": "1", "NO_COLOR": "1"},
         ) as process:
             try:
                 error = follow(process.stderr or [], show_progress)
