@@ -251,7 +251,8 @@ fn the_sweep_that_tune_prints_counts_the_same_setting_for_longer() {
         let command = format!("tune {question} --set duration=1h");
         let result = json("", &command);
         let sweep = result["sweep"].as_str().expect("a command");
-        assert!(sweep.contains("'faults=[]'"), "the crashes are only examples: {sweep}");
+        // Crashes are only examples. But the consumer also stalls again and again, and that stays.
+        assert_eq!(sweep.contains("'faults=[]'"), !question.starts_with("kafka"), "{sweep}");
 
         // With the crashes, the duration and the one run of `tune`, it has the same count.
         let duration = sweep.split(' ').find(|word| word.starts_with("duration="));

@@ -92,7 +92,9 @@ fn swim_keeps_the_promises_with_a_short_outage() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn a_fixed_election_timeout_gets_a_range() {
-    assert!(!check_promises([178])[0].is_empty());
+    // A fault to survive makes `tune` search the timeouts.
+    let promises = try_promises_for(&Generated::for_tuning(178), &["--survive", "6s"]);
+    assert!(!promises.is_empty());
 }
 
 #[test]
@@ -177,7 +179,7 @@ pub(super) struct Recommendation {
 }
 
 /// `None` if `tune` finds no setting, or says that the cluster does not work.
-fn recommendation_for(generated: &Generated) -> Option<Recommendation> {
+fn recommendation_for(generated: &Generated, goal: &[&str]) -> Option<Recommendation> {
     // With conditions of its own, `tune` adds no built-in ones.
     let generated = match generated.table.contains_key("conditions") {
         true => generated.clone(),
@@ -185,8 +187,6 @@ fn recommendation_for(generated: &Generated) -> Option<Recommendation> {
             .changed(&[], "conditions.name = 'own'")
             .expect("any scenario can have conditions"),
     };
-    let goal =
-        GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
     let answer = tune(&generated, goal);
     if answer["recommendation"].is_null() && !goal.is_empty() {
         assert_no_timeout_meets(&generated, goal);
@@ -215,9 +215,15 @@ fn assert_no_timeout_meets(generated: &Generated, goal: &[&str]) {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]
 fn try_promises(generated: &Generated) -> Vec<Promise> {
-    let Some(recommendation) = recommendation_for(generated) else { return Vec::new() };
+    let goal =
+        GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
+    try_promises_for(generated, goal)
+}
+
+#[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]
+fn try_promises_for(generated: &Generated, goal: &[&str]) -> Vec<Promise> {
+    let Some(recommendation) = recommendation_for(generated, goal) else { return Vec::new() };
     recommendation.assert_same_count();
     let promises = recommendation.try_times();
     println!("{promises:?}");
