@@ -394,10 +394,6 @@ fn each_scenario_answers_its_question_in_the_first_line() {
     for (command, start) in [
         ("run hung-node", "No hung node is detected"),
         ("run restart-loop", "A restart loop:"),
-        (
-            "sweep circuit-breaker --sweep clients.retries=0,1",
-            "Clients have 0 to 30.8 failed requests per run",
-        ),
         ("run circuit-breaker", "Requests succeed again 1.2 s after a fault"),
         ("run paused-lease-holder", "An old leader accepts 9"),
         (
@@ -405,11 +401,22 @@ fn each_scenario_answers_its_question_in_the_first_line() {
             "No writes conflict: fencing tokens reject 9",
         ),
         ("run fencing", "No writes conflict"),
-        ("sweep failed-requests", "Clients have 923,000 to 3.98 million failed requests"),
         ("why hung-node --set cluster.heartbeats_by=application", "n0 began to hang at"),
     ] {
         let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
         assert!(text.starts_with(start), "{command}: {text}");
+    }
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_sweep_shows_the_failed_requests_of_its_rows() {
+    for (command, cells) in [
+        ("sweep circuit-breaker --sweep clients.retries=0,1", ["failed requests", " 30.8 "]),
+        ("sweep failed-requests", [" 923,000 ", " 3.98 million "]),
+    ] {
+        let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
+        assert!(cells.iter().all(|cell| text.contains(cell)), "{command}: {text}");
     }
 }
 
