@@ -421,7 +421,7 @@ impl Generated {
         let broken_channel = "faults = [\
             { kind = 'partition', channel = 'a', at = '40s', for = '20s' }, \
             { kind = 'degrade', channel = 'b', nodes = 'n1', loss = 0.6, at = '50s', for = '40s' }]";
-        for (keys, period) in [(probes, 4), (broken_channel, 2), ("topology.groups = 2", 5)] {
+        for (keys, period) in [(probes, 4), (broken_channel, 2), ("topology.groups = 2", 7)] {
             if seed % period == period - 1 {
                 generated = generated.changed(&[], keys).unwrap_or(generated);
             }
