@@ -3,8 +3,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect } from "@playwright/test";
-import { open, PROJECT, test } from "./support";
+import { expect, test } from "@playwright/test";
+import { open, PROJECT, test as testOffline } from "./support";
 
 const SITE = join(PROJECT, "packages/web/dist/site");
 
@@ -41,7 +41,7 @@ test("each document is in the book", () => {
   expect(documents.filter((file) => file.endsWith(".md") && !summary.includes(`(docs/${file})`))).toEqual([]);
 });
 
-test("each link of the lecture shows a result", async ({ page }) => {
+testOffline("each link of the lecture shows a result", async ({ page }) => {
   const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
   expect(links.length).toBeGreaterThan(10);
   for (const link of links) {

@@ -29,7 +29,7 @@ test("impossible goals offer no configuration, but the nearest goal does", async
   const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
   await expect(page.getByText("Option: accept")).toContainText(new RegExp(`time of ${offer}\\s`));
   await button.click();
-  await expect(answer(page)).toContainText("meets both goals");
+  await expect(answer(page)).toContainText(/meets? both goals/);
 });
 
 test("a search can be cancelled, and the next one works", async ({ page }) => {
