@@ -154,7 +154,9 @@ impl ScenarioInput {
     pub(crate) fn read_first_cell(&self) -> Result<Scenario, Error> {
         let mut document = self.base_document()?;
         let sweep = Sweep::extract(&mut document, &[], &[])?;
-        let first = sweep.cells(&document, &self.input_files()).next();
+        let files = self.input_files();
+        sweep.cells(&document, &files).check()?;
+        let first = sweep.cells(&document, &files).next();
         Ok(first.expect("a sweep has a cell, or an error")?.1)
     }
 
