@@ -27,7 +27,7 @@ pub use crate::engine::protocol::Latency;
 pub use crate::engine::protocol::cluster::NodeId;
 pub use crate::engine::protocol::observers::Authority;
 pub use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
-pub use crate::engine::simulation::EngineOutput;
+pub use crate::engine::simulation::{EngineOutput, RunDetails};
 pub use crate::model::clients::{ClientOutcome, Collapse, FailureCause};
 pub use crate::model::detectors::DetectorKind;
 pub use crate::model::faults::FaultConfig;

@@ -13,7 +13,7 @@ use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
-use crate::engine::simulation::{EngineOutput, RestartPolicy, RunSetup};
+use crate::engine::simulation::{EngineOutput, RestartPolicy, RunDetails, RunSetup};
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::scenario::{Scenario, TimeScale};
 
@@ -229,7 +229,7 @@ impl<'a> Trials<'a> {
             random_streams: run.streams,
             count_from: time(run.measured.start),
             end: time(run.measured.end),
-            counts_by_second: false,
+            details: RunDetails::NONE,
             event_filter: None,
             keeps_history: true,
             restart: run.restart.clone(),

@@ -9,7 +9,9 @@ use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::protocol::{FaultEvent, Properties, Topology};
 use crate::engine::rng::RandomStreams;
-use crate::engine::simulation::{EngineOutput, Footprint, RunSetup, footprint, simulate};
+use crate::engine::simulation::{
+    EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate,
+};
 use crate::model::detectors::AnyDetector;
 use crate::model::faults::{apply_monitor_lease, plan_all};
 use crate::model::logs::ReplayKind;
@@ -20,7 +22,7 @@ use crate::model::topologies::own::ProtocolFailure;
 
 /// Simulates one run, and returns what is kept of it; `None` if it was stopped.
 pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
-    run_together(&[scenario], None, false, run, control)?.pop()
+    run_together(&[scenario], None, RunDetails::WRONG_OPINIONS, run, control)?.pop()
 }
 
 /// Simulates one run, and returns all that the engine knows of it, with the events that
@@ -31,7 +33,9 @@ pub fn run_in_detail(
     event_filter: Option<EventFilter>,
     control: &RunControl,
 ) -> Option<EngineOutput> {
-    let output = simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()?;
+    let details = RunDetails::WRONG_OPINIONS;
+    let output =
+        simulate_scenarios(&[scenario], None, details, event_filter, run, control)?.pop()?;
     unless_too_large(output, scenario).map_err(|error| control.fail(error)).ok()
 }
 
@@ -48,16 +52,15 @@ pub(crate) const MAX_TOGETHER: usize = 64;
 
 /// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
 /// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was
-/// stopped. `by_second` says whether to count messages for each second, and `detector` replaces
-/// those of the scenarios.
+/// stopped. `detector` replaces those of the scenarios.
 pub fn run_together(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
-    by_second: bool,
+    details: RunDetails,
     run: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
-    let results = simulate_scenarios(scenarios, detector, by_second, None, run, control)?;
+    let results = simulate_scenarios(scenarios, detector, details, None, run, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
@@ -78,7 +81,7 @@ pub(crate) fn run_planned(
 pub fn simulate_scenarios(
     scenarios: &[&Scenario],
     detector: Option<AnyDetector<'_>>,
-    counts_by_second: bool,
+    details: RunDetails,
     event_filter: Option<EventFilter>,
     run: u32,
     control: &RunControl,
@@ -96,7 +99,7 @@ pub fn simulate_scenarios(
         random_streams,
         count_from: Time::ZERO + scenario.warmup,
         end,
-        counts_by_second,
+        details,
         keeps_history: event_filter.is_some()
             || scenarios.iter().any(|scenario| scenario.clients.is_some()),
         event_filter,
@@ -183,6 +186,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     };
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
+        opinions_without_causes: scenario.topology_properties().has_tables(),
         dissemination: !scenario.topology_model().has_single_observer,
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),

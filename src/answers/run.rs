@@ -26,16 +26,16 @@ use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
 use headline::Question;
 
-/// The causes of wrong opinions in words, and the metrics that count them.
-pub(super) const WRONG_OPINION_CAUSES: [(&str, Metric); Cause::ALL.len()] = [
-    ("reports of others", Metric::WrongOpinionsRelay),
-    ("partitions", Metric::WrongOpinionsPartition),
-    ("paused nodes", Metric::WrongOpinionsPause),
-    ("paused observers", Metric::WrongOpinionsObserverPause),
-    ("overload", Metric::WrongOpinionsOverload),
-    ("packet loss", Metric::WrongOpinionsLoss),
-    ("slow starts", Metric::WrongOpinionsStartUp),
-    ("late heartbeats", Metric::WrongOpinionsLatency),
+/// A cause in words, and the metrics that count its false positives and its wrong opinions.
+pub(super) const CAUSES: [(&str, Metric, Metric); Cause::ALL.len()] = [
+    ("reports of others", Metric::FalsePositivesRelay, Metric::WrongOpinionsRelay),
+    ("partitions", Metric::FalsePositivesPartition, Metric::WrongOpinionsPartition),
+    ("paused nodes", Metric::FalsePositivesPause, Metric::WrongOpinionsPause),
+    ("paused observers", Metric::FalsePositivesObserverPause, Metric::WrongOpinionsObserverPause),
+    ("overload", Metric::FalsePositivesOverload, Metric::WrongOpinionsOverload),
+    ("packet loss", Metric::FalsePositivesLoss, Metric::WrongOpinionsLoss),
+    ("slow starts", Metric::FalsePositivesStartUp, Metric::WrongOpinionsStartUp),
+    ("late heartbeats", Metric::FalsePositivesLatency, Metric::WrongOpinionsLatency),
 ];
 
 /// The results of all runs of a scenario.
@@ -60,6 +60,12 @@ impl RunReport<'_> {
     /// Whether the timeline of a run is the chart that answers the question.
     pub(crate) fn needs_timeline(&self) -> bool {
         matches!(self.question(), Question::Leader | Question::Partition)
+    }
+
+    /// Whether single wrong opinions can be the chart that answers the question. In gossip, they
+    /// are everywhere, and say little about the verdicts.
+    pub(crate) fn may_begin_with_wrong_opinions(scenario: &Scenario) -> bool {
+        !scenario.topology_properties().has_tables()
     }
 
     /// The report. Its details take time to calculate, so they are optional.
@@ -101,10 +107,10 @@ impl RunReport<'_> {
             Question::Leader => timeline.map(Timeline::leaders),
             Question::Partition => timeline.map(Timeline::first_partition),
             Question::Spread | Question::Undetected => self.detection_curves(),
-            Question::FalsePositives => {
+            Question::FalsePositives if Self::may_begin_with_wrong_opinions(self.scenario) => {
                 self.wrong_opinions_over_time().or_else(|| self.wrong_opinion_durations())
             }
-            Question::Detection | Question::Membership => None,
+            Question::FalsePositives | Question::Detection | Question::Membership => None,
         };
         chart.or_else(|| self.detection_histogram())
     }

@@ -151,6 +151,14 @@ impl<'a> Incident<'a> {
                     }
                     None => Time::ZERO,
                 };
+                // In gossip, a fault can end before its silence reaches the observer.
+                let is_after_fault = [Cause::Pause, Cause::Partition].contains(&origin.cause);
+                let from = if is_after_fault && self.scenario.topology_properties().has_tables() {
+                    let rounds = self.scenario.cluster().rounds_to_spread();
+                    from.min(earlier(origin.start, rounds.into()))
+                } else {
+                    from
+                };
                 let is_corrected = wrong_opinion.ending == WrongOpinionEnd::Corrected;
                 let after =
                     if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };

@@ -26,7 +26,7 @@ impl CostEstimate {
 pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEstimate, Error> {
     let scenario = session.with_protocols(input.clone()).read()?;
     scenario.too_large_message().map_or(Ok(()), Err)?;
-    let plan = Plan::of_scenarios(vec![scenario.clone()], false);
+    let plan = Plan::of_scenarios(vec![scenario.clone()]);
     let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
     let seconds = plan.seconds(0, *threads.as_ref().unwrap_or(&1));
     let cluster = scenario.cluster();

@@ -53,7 +53,7 @@ pub(super) fn describe(
         _ => 0,
     };
     let plan = if axes.is_empty() && document.root().get(&["sweep".to_owned()]).is_none() {
-        Plan::of_scenarios(vec![input.read()?], false)
+        Plan::of_scenarios(vec![input.read()?])
     } else {
         let sweep = Sweep::extract(&mut document, axes, &[])?;
         Plan::of_sweep(document, input.input_files(), sweep)?

@@ -12,6 +12,7 @@ use crate::answers::{
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
+use crate::engine::simulation::RunDetails;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::{NODES_KEY, Scenario};
 
@@ -65,13 +66,27 @@ impl RunCommand {
         Ok(report)
     }
 
+    /// Whether a file or a chart shows single wrong opinions.
+    fn shows_wrong_opinions(&self, workspace: &Workspace) -> bool {
+        let has_chart = match workspace.detail {
+            Detail::Data => false,
+            Detail::Overview => RunReport::may_begin_with_wrong_opinions(&self.scenario),
+            Detail::Sections | Detail::Everything => true,
+        };
+        has_chart || workspace.folder.is_some() || workspace.journal.is_on_disk()
+    }
+
     /// Simulates the runs that are not finished, and writes the details of all.
     fn simulate(
         &self,
         workspace: &mut Workspace,
         chart_data: &mut ChartData,
     ) -> Result<(CellResult, Vec<Remark>), Error> {
-        let plan = Plan::of_scenarios(vec![self.scenario.clone()], self.counts_by_second);
+        let details = RunDetails {
+            wrong_opinions: self.shows_wrong_opinions(workspace),
+            messages_by_second: self.counts_by_second,
+        };
+        let plan = Plan::with_details(self.scenario.clone(), details);
         let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
         let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
         workspace.simulate(Runner::new(&plan), &mut [&mut files, chart_data])?;

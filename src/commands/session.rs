@@ -72,7 +72,7 @@ impl Session {
     ) -> Result<RunControl, Error> {
         const WORK_OF_A_RUN: u64 = 1_000;
         self.threads_for(
-            &Plan::of_scenarios(vec![Scenario { replications: 1, ..scenario.clone() }], false),
+            &Plan::of_scenarios(vec![Scenario { replications: 1, ..scenario.clone() }]),
             false,
         )?;
         let control = self.control().with_work(WORK_OF_A_RUN);
@@ -83,7 +83,7 @@ impl Session {
     /// The number of threads for many short runs of a scenario, which are not kept.
     pub(super) fn threads_for_trials(&self, scenario: &Scenario) -> Result<usize, Error> {
         let many = Scenario { replications: u32::MAX, ..scenario.clone() };
-        self.threads_for(&Plan::of_scenarios(vec![many], false), false)
+        self.threads_for(&Plan::of_scenarios(vec![many]), false)
     }
 
     /// The number of threads for a plan. Returns an error if its runs need too much time or memory.

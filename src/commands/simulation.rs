@@ -61,7 +61,7 @@ pub(super) fn simulate_all(
     session: &Session,
 ) -> Result<Vec<RunRecord>, Error> {
     let (plan, mut workspace) =
-        (Plan::of_scenarios(vec![scenario.clone()], false), Workspace::new(session));
+        (Plan::of_scenarios(vec![scenario.clone()]), Workspace::new(session));
     workspace.simulate(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
     Ok(workspace.result(&plan, 0)?.records)
 }

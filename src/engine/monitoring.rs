@@ -11,8 +11,7 @@
 //! with all of them, and one simulation of the messages can serve several detectors.
 //!
 //! Where all members watch each other, a `WatchedSubject` per pair would need too much memory.
-//! There, each observer has a compact table, and only suspected and dead subjects have a
-//! `WatchedSubject`.
+//! There, each observer has a table: see `tables`.
 
 mod channels;
 mod clocks;
@@ -26,11 +25,12 @@ mod policy;
 mod quiet_pairs;
 mod rate_limit;
 mod recovery;
+mod reports;
 mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
-use super::event_log::{Event, OpinionChange};
+use super::event_log::Event;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
@@ -42,6 +42,7 @@ use crate::base::units::time::{Span, Time};
 use channels::Channels;
 use clocks::Clocks;
 use closed_connections::ClosedConnections;
+pub(crate) use membership::Check;
 use membership::Returns;
 pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
@@ -53,7 +54,7 @@ pub(crate) use quiet_pairs::QuietPair;
 use rate_limit::VerdictQueues;
 pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
-use tables::HeartbeatTables;
+use tables::{Deadlines, Table};
 pub(crate) use verdict_policy::{PauseGuard, VerdictLimit, VerdictPolicy};
 use watched_pairs::WatchedPairs;
 
@@ -93,8 +94,10 @@ pub(crate) struct FailureDetector<D: Detector> {
     cluster: Cluster,
     watched_pairs: WatchedPairs,
     subjects: Vec<WatchedSubject<D::History>>,
-    /// Used instead of `subjects` where all members watch each other.
-    tables: HeartbeatTables<D::History>,
+    /// Used instead of `subjects` where all members watch each other. By observer.
+    tables: Vec<Table>,
+    /// The deadlines of the subjects in these tables.
+    deadlines: Deadlines<D::History>,
     /// Empty if one heartbeat is enough to trust a dead subject again.
     recovery_progress: Vec<Recovery>,
     /// When each observer's scans begin. Empty unless deadlines are checked by scans.
@@ -158,9 +161,6 @@ impl IndexPair {
 impl<D: Detector> FailureDetector<D> {
     /// Bytes for each watched pair.
     pub(crate) const BYTES_PER_PAIR: usize = size_of::<WatchedSubject<D::History>>();
-    /// Bytes for each suspected or dead subject of a table, in vectors that are two thirds full.
-    pub(crate) const BYTES_PER_SUSPECTED_ENTRY: usize =
-        size_of::<(IndexPair, WatchedSubject<D::History>, Recovery)>() * 3 / 2;
 
     /// Creates a detector in which no node watches any other yet.
     pub(crate) fn new(
@@ -173,6 +173,7 @@ impl<D: Detector> FailureDetector<D> {
     ) -> FailureDetector<D> {
         let watched_pairs = WatchedPairs::new(cluster, &properties.watches);
         let pair_count = watched_pairs.pair_count();
+        let table_count = if properties.has_tables() { cluster.members as usize } else { 0 };
         let requires_recovery = policy.verdict.requires_recovery();
         let uses_scans = matches!(policy.check, CheckSchedule::Scan { .. });
 
@@ -184,11 +185,8 @@ impl<D: Detector> FailureDetector<D> {
             subjects: (0..pair_count)
                 .map(|_| WatchedSubject::unwatched(&policy.detector))
                 .collect(),
-            tables: HeartbeatTables::new(if watched_pairs.has_tables() {
-                cluster.members
-            } else {
-                0
-            }),
+            tables: (0..table_count).map(|_| Table::empty()).collect(),
+            deadlines: Deadlines::new(policy, table_count),
             recovery_progress: if requires_recovery {
                 vec![NOT_RECOVERING; pair_count]
             } else {
@@ -223,26 +221,6 @@ impl<D: Detector> FailureDetector<D> {
             max_heartbeats: None,
             scorer,
         }
-    }
-
-    /// Records a new opinion of an observer, if this run records events.
-    #[inline]
-    pub(super) fn log_opinion(
-        &self,
-        pair: Pair,
-        opinion: Opinion,
-        reported_by: Option<NodeId>,
-        now: Time,
-    ) {
-        if self.facts.records_events() {
-            let change = OpinionChange { reported_by, ..self.opinion_change(pair, opinion) };
-            self.facts.log(now, Event::OpinionChanged(change));
-        }
-    }
-
-    /// A new opinion of an observer, to be recorded.
-    fn opinion_change(&self, pair: Pair, opinion: Opinion) -> OpinionChange {
-        OpinionChange::new(pair, opinion, self.scorer.has_failed(pair.subject))
     }
 
     /// The nodes that watch a subject now.
@@ -301,7 +279,9 @@ impl<D: Detector> FailureDetector<D> {
             }
         }
 
-        self.tables.observer_crashed(observer);
+        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
+            table.cancel_checks();
+        }
         if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, 0);
         }
@@ -362,8 +342,8 @@ impl<D: Detector> FailureDetector<D> {
         if !was_watched {
             self.scorer.watched(ids.subject, now);
         }
-        self.reset_recovery(pair, Some(slot));
-        self.schedule_check(pair, Some(slot), now)
+        self.reset_recovery(slot);
+        self.schedule_check(pair, slot, now)
     }
 
     /// An observer stops watching a subject and forgets its opinion.
@@ -429,14 +409,14 @@ impl<D: Detector> FailureDetector<D> {
                 now,
             );
         }
-        self.record_heartbeat(node_order, pair, Some(slot), (exchange_started, sent), now)
+        self.record_heartbeat(node_order, pair, slot, (exchange_started, sent), now)
     }
 
     /// Whether the deadline of a subject has passed, but it was not declared dead yet.
     #[cold]
     fn awaits_verdict(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
         let WatchedSubject { history, opinion, .. } = &self.subjects[slot];
-        *opinion != Opinion::Dead && now > self.deadline(pair, Some(slot), history)
+        *opinion != Opinion::Dead && now > self.deadline(pair, slot, history)
     }
 
     /// A heartbeat has arrived on one of several channels.
@@ -469,10 +449,10 @@ impl<D: Detector> FailureDetector<D> {
         subject.has_heartbeat = true;
 
         let opinion = subject.opinion;
-        self.log_deadline(node_order, pair, Some(slot), now);
+        self.log_deadline(node_order, pair, slot, now);
         match opinion {
-            Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
-            _ => self.heartbeat_from_untrusted(node_order, pair, Some(slot), (sent, now)),
+            Opinion::Trusted => self.schedule_check(pair, slot, now),
+            _ => self.heartbeat_from_untrusted(node_order, pair, slot, (sent, now)),
         }
     }
 
@@ -482,7 +462,7 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         (exchange_started, sent): (Time, Time),
         now: Time,
     ) -> Option<Time> {
@@ -495,7 +475,7 @@ impl<D: Detector> FailureDetector<D> {
             Time::ZERO
         };
 
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        let subject = &mut self.subjects[slot];
         if subject.has_heartbeat && sent <= subject.newest_sent {
             // A newer heartbeat has overtaken this one.
             return None;
@@ -551,15 +531,15 @@ impl<D: Detector> FailureDetector<D> {
 
         self.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
-            Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
+            Opinion::Trusted => self.schedule_check(pair, slot, now),
             // The check that confirms the suspicion is pending already.
             Opinion::Suspected => None,
             Opinion::Dead => {
                 // A recovery needs replies without a gap.
-                self.reset_recovery(pair, Some(slot));
+                self.reset_recovery(slot);
                 // A dead subject only needs a check while the observer waits for its start.
                 if self.returns.is_timed(pair) {
-                    self.schedule_check(pair, Some(slot), now)
+                    self.schedule_check(pair, slot, now)
                 } else {
                     None
                 }
@@ -589,13 +569,13 @@ impl<D: Detector> FailureDetector<D> {
         detector.next_heartbeat_announced(history, period);
         match opinion {
             Opinion::Suspected => None,
-            Opinion::Trusted | Opinion::Dead => self.schedule_check(pair, Some(slot), now),
+            Opinion::Trusted | Opinion::Dead => self.schedule_check(pair, slot, now),
         }
     }
 
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
-    fn deadline(&self, pair: IndexPair, slot: Option<usize>, history: &D::History) -> Time {
+    fn deadline(&self, pair: IndexPair, slot: usize, history: &D::History) -> Time {
         if self.clocks.are_plain() && self.channels.is_none() {
             return self.policy.detector.deadline(history);
         }
@@ -605,46 +585,17 @@ impl<D: Detector> FailureDetector<D> {
     /// The deadline by the clock of the observer. With several channels, their histories replace
     /// `history`.
     #[cold]
-    fn adjusted_deadline(
-        &self,
-        observer: NodeIndex,
-        slot: Option<usize>,
-        history: &D::History,
-    ) -> Time {
+    fn adjusted_deadline(&self, observer: NodeIndex, slot: usize, history: &D::History) -> Time {
         let detector = self.clocks.adjusted(&self.policy.detector, observer);
-        match self.channels.as_ref().zip(slot) {
-            Some((channels, slot)) => channels.deadline(&detector, slot),
+        match &self.channels {
+            Some(channels) => channels.deadline(&detector, slot),
             None => detector.deadline(history),
         }
     }
 
     /// Since when too few of several channels have had a heartbeat. `None` if there is one channel.
-    fn channels_silent_from(&self, slot: Option<usize>) -> Option<Time> {
-        Some(self.channels.as_ref()?.silent_from(slot?))
-    }
-
-    /// The state of a pair, for reading. See [`Self::subject_mut`].
-    #[inline]
-    fn subject(&self, pair: IndexPair, slot: Option<usize>) -> &WatchedSubject<D::History> {
-        match slot {
-            Some(slot) => &self.subjects[slot],
-            None => self.tables.untrusted_subject(pair),
-        }
-    }
-
-    /// The state of a pair: in its slot or, without a slot, among the untrusted subjects of a
-    /// table.
-    #[inline]
-    fn subject_mut<'w>(
-        subjects: &'w mut [WatchedSubject<D::History>],
-        tables: &'w mut HeartbeatTables<D::History>,
-        pair: IndexPair,
-        slot: Option<usize>,
-    ) -> &'w mut WatchedSubject<D::History> {
-        match slot {
-            Some(slot) => &mut subjects[slot],
-            None => tables.untrusted_subject_mut(pair),
-        }
+    fn channels_silent_from(&self, slot: usize) -> Option<Time> {
+        Some(self.channels.as_ref()?.silent_from(slot))
     }
 }
 

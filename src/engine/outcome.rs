@@ -12,12 +12,16 @@ mod crashes;
 pub(crate) mod digest;
 mod dissemination;
 pub(crate) mod history;
+mod in_bulk;
 mod leadership;
 mod membership;
 pub(crate) mod message_counts;
+mod opinions;
 pub(crate) mod peak_load;
+mod recent_faults;
 mod restarts;
 pub(crate) mod run_outcome;
+mod votes;
 mod wrong_opinions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,17 +36,22 @@ use availability::SplitBrain;
 use crashes::OpenCrash;
 use history::{History, Status};
 pub(crate) use leadership::{ElectionRole, Leaders};
-use run_outcome::{Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
-use wrong_opinions::LastOpinion;
+use opinions::{LastOpinion, Opinions, RowOf};
+use recent_faults::RecentFaults;
+use run_outcome::{Cause, Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
+use votes::Votes;
+use wrong_opinions::Details;
 
 /// A node that is declared dead again within this time counts as flapping.
 pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);
 
 /// What an observer knew when it suspected a node or declared it dead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SilenceEvidence {
     /// When the last heartbeat that it received had been sent.
     pub last_heartbeat: Option<Time>,
+    /// Whether it has waited for the first heartbeat since the run began.
+    pub is_since_start: bool,
     /// What prevented further heartbeats.
     pub missing: MissingCounts,
     /// Whether another node reported the death.
@@ -51,52 +60,31 @@ pub(crate) struct SilenceEvidence {
 
 impl SilenceEvidence {
     /// The evidence of an observer that took over the opinion of another node.
-    pub(crate) fn reported_by_other() -> SilenceEvidence {
-        SilenceEvidence {
-            last_heartbeat: None,
-            missing: MissingCounts::default(),
-            reported_by_other: true,
-        }
-    }
+    pub(crate) const REPORTED_BY_OTHER: SilenceEvidence = SilenceEvidence {
+        last_heartbeat: None,
+        is_since_start: false,
+        missing: MissingCounts::NONE,
+        reported_by_other: true,
+    };
 }
 
-/// All opinions of a subject that an observer has ever considered dead.
+/// What the observers together think of a subject that one of them has found silent.
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
-    by_observer: NodeMap<LastOpinion>,
-    /// The observers whose verdicts mark the subject down. Unless the protocol has the
-    /// [`Authority`], these are all that consider it dead.
-    declared_by: NodeMap<()>,
     /// Since when the subject has been marked down without a break.
     marked_down_since: Option<Time>,
     /// Since when the subject has been marked down although it is up.
     falsely_down_since: Option<Time>,
     /// How often that has happened.
     false_positives: u64,
-    /// How many wrong opinions about it have been counted.
+    /// How many wrong opinions about it have been counted. Only a sample needs that.
     wrong_opinion_count: u64,
     /// Observers that started to watch the subject when it was already down, and when they did.
     watched_since: BTreeMap<NodeId, Time>,
-}
-
-impl SubjectOpinions {
-    /// The observers that have a wrong opinion now.
-    fn wrong_observers(&self) -> Vec<NodeId> {
-        let wrong = self
-            .by_observer
-            .iter()
-            .filter(|(_, opinion)| matches!(opinion, LastOpinion::Wrong { .. }));
-        wrong.map(|(observer, _)| observer).collect()
-    }
-
-    /// The verdicts of observers that are down end.
-    fn drop_verdicts_of(&mut self, down: &[bool]) {
-        for observer in
-            self.declared_by.nodes().into_iter().filter(|observer| down[observer.index()])
-        {
-            self.declared_by.remove(observer);
-        }
-    }
+    /// Why an observer last found it silent while it was alive.
+    last_cause: Option<Cause>,
+    /// The causes of the wrong opinions that observers have now, as far as they are needed.
+    details: NodeMap<Box<Details>>,
 }
 
 /// Compares the opinions of the observers in one run with the truth.
@@ -106,7 +94,9 @@ pub(crate) struct Scorer {
     authority: Authority,
     /// The end of the warm-up. Results count from here on.
     count_from: Time,
-    /// Opinions of all nodes that an observer has ever considered dead.
+    opinions: Opinions,
+    votes: Votes,
+    /// All nodes that an observer has ever found silent, and all that are in tables.
     subjects: NodeMap<Box<SubjectOpinions>>,
     /// All observers that have ever considered a node dead.
     declaring_observers: NodeMap<()>,
@@ -134,7 +124,7 @@ pub(crate) struct Scorer {
     /// Until when node time and pair time have been added up.
     counted_until: Time,
     /// Crashes and hangs that have not ended, by node.
-    open_crashes: BTreeMap<NodeId, OpenCrash>,
+    open_crashes: NodeMap<Box<OpenCrash>>,
     /// The nodes that have been marked down and wait for their restart to be scheduled.
     new_verdicts: Vec<NodeId>,
     /// The nodes that an action has killed, and since when they are down.
@@ -149,27 +139,44 @@ pub(crate) struct Scorer {
     too_slow: BTreeSet<NodeId>,
     /// Those that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
+    /// See [`Properties::time_to_spread`].
+    time_to_spread: Span,
+    /// Set where heartbeats arrive in tables. These faults then explain the false positives, and a
+    /// single wrong opinion only gets a cause if it is listed.
+    pub recent_faults: Option<RecentFaults>,
+    /// Whether the outcome has a record of each wrong opinion.
+    pub lists_wrong_opinions: bool,
     /// Set if the run keeps it.
     pub history: Option<History>,
     /// What happens to a followed subject counts for all members that it stands for.
-    pub followed: Rc<FollowedMembers>,
+    followed: Rc<FollowedMembers>,
+    /// When an observer last gave up on a subject of which it had not heard in the whole run.
+    first_timeout_expired: Option<Time>,
+    /// A list that `in_bulk` reuses, to save an allocation for each message.
+    scratch: Vec<usize>,
     outcome: Outcome,
 }
 
 impl Scorer {
     /// Memory in bytes per node.
     pub(crate) const BYTES_PER_NODE: usize =
-        1 + size_of::<u32>() + size_of::<Option<Box<SubjectOpinions>>>();
-    /// Memory in bytes per opinion that a node is dead, in trees that are two thirds full.
+        1 + size_of::<u32>() + 3 * size_of::<Option<Box<SubjectOpinions>>>();
+    /// Memory in bytes per opinion that a node is dead, in maps that are half full.
     pub(crate) const BYTES_PER_OPINION: usize =
-        (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 3 / 2;
+        (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 2;
 
     /// Creates a scorer. Results count from `count_from` on.
-    pub(crate) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
+    pub(crate) fn new(
+        cluster: Cluster,
+        properties: &Properties,
+        followed: Rc<FollowedMembers>,
+        count_from: Time,
+    ) -> Scorer {
         let (counted_nodes, pairs) =
             (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
+        let has_tables = properties.has_tables();
         let can_split = cluster.members == cluster.nodes();
         let outcome = Outcome {
             unmonitored_nanos: watched.then_some(0),
@@ -177,11 +184,22 @@ impl Scorer {
             silent_regions: (cluster.globals > 0).then(Default::default),
             ..Outcome::default()
         };
+        let (mut subjects, mut votes, mut row_of) =
+            (NodeMap::table(), Votes::sparse(), RowOf::Subject);
+        if has_tables {
+            row_of = RowOf::Observer(Rc::clone(&followed));
+            votes = Votes::dense(Rc::clone(&followed), cluster.members);
+            for entry in 0..followed.count(cluster.members) {
+                subjects.insert(followed.member_at(entry), Box::default());
+            }
+        }
         Scorer {
             counted_nodes,
             authority: properties.authority,
             count_from,
-            subjects: NodeMap::table(),
+            opinions: Opinions::new(row_of),
+            votes,
+            subjects,
             declaring_observers: NodeMap::default(),
             down: vec![false; cluster.nodes() as usize],
             frozen: BTreeSet::new(),
@@ -195,7 +213,7 @@ impl Scorer {
             elects_leader: properties.elects_leader,
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
-            open_crashes: BTreeMap::new(),
+            open_crashes: if has_tables { NodeMap::table() } else { NodeMap::default() },
             new_verdicts: Vec::new(),
             killed: BTreeMap::new(),
             false_verdicts: BTreeMap::new(),
@@ -203,21 +221,28 @@ impl Scorer {
             starting: BTreeSet::new(),
             too_slow: BTreeSet::new(),
             joining: BTreeMap::new(),
+            time_to_spread: properties.time_to_spread(cluster),
+            recent_faults: has_tables.then(|| RecentFaults::new(cluster, properties)),
+            lists_wrong_opinions: true,
             history: None,
-            followed: Rc::default(),
+            followed,
+            first_timeout_expired: None,
+            scratch: Vec::new(),
             outcome,
         }
     }
 
     /// Whether crashes of `node` count.
+    #[inline]
     fn counts(&self, node: NodeId) -> bool {
         node.0 < self.counted_nodes
     }
 
     /// Whether a node is down, hangs, leaves or starts. Then an observer that considers it dead is
     /// right.
+    #[inline]
     pub(crate) fn has_failed(&self, node: NodeId) -> bool {
-        self.down[node.index()] || self.open_crashes.contains_key(&node)
+        self.down[node.index()] || self.open_crashes.contains(node)
     }
 
     /// Whether the process of a node is gone.
@@ -264,9 +289,7 @@ impl Scorer {
     /// The opinion of an observer no longer counts. Its verdict for the cluster still does if the
     /// protocol has the authority.
     fn drop_opinion(&mut self, pair: Pair, now: Time) {
-        if let Some(opinions) = self.subjects.get_mut(pair.subject) {
-            opinions.by_observer.remove(pair.observer);
-        }
+        self.opinions.remove(pair);
         if self.authority.counts_opinions() {
             self.end_verdict(pair, now);
         }
@@ -329,15 +352,15 @@ impl Scorer {
     /// count.
     pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
         self.add_time_until(end);
-        for ((_, crash), observers) in
-            std::mem::take(&mut self.open_crashes).into_iter().zip(observers_by_node)
-        {
-            self.close_crash(crash, observers, end);
+        for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
+            if let Some(crash) = self.open_crashes.remove(node) {
+                self.close_crash(*crash, observers, end);
+            }
+        }
+        for pair in self.opinions.wrong_pairs() {
+            self.end_wrong_opinion(pair, end, WrongOpinionEnd::RunEnded);
         }
         for subject in self.subjects.nodes() {
-            for observer in self.subjects.get_or_default(subject).wrong_observers() {
-                self.end_wrong_opinion(Pair { observer, subject }, end, WrongOpinionEnd::RunEnded);
-            }
             self.count_if_stuck_down(subject, end);
             self.cut_off_false_downtime(subject, end);
         }
@@ -397,6 +420,7 @@ impl Scorer {
     }
 
     /// The part of the time from `start` to `end` that is after the warm-up.
+    #[inline]
     fn counted_span(&self, start: Time, end: Time) -> Span {
         let start = start.max(self.count_from);
         if end > start { end - start } else { Span::ZERO }

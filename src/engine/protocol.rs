@@ -9,6 +9,7 @@
 pub(crate) mod cluster;
 mod context;
 mod detector;
+pub(crate) mod entry_set;
 pub(crate) mod exchange;
 mod fault;
 pub(crate) mod fault_effect;
@@ -28,6 +29,7 @@ pub(crate) use super::outcome::ElectionRole;
 pub(crate) use super::simulation::periodic_timers::MissedTimers;
 pub(crate) use context::Context;
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
+pub(crate) use entry_set::EntrySet;
 pub(crate) use fault::{Fault, FaultContext};
 pub(crate) use fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultId, FaultTarget,

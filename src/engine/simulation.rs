@@ -82,8 +82,8 @@ pub(crate) struct RunSetup<'a> {
     pub count_from: Time,
     /// The end of the run.
     pub end: Time,
-    /// Whether to count the messages of each second.
-    pub counts_by_second: bool,
+    /// What to keep besides the counts.
+    pub details: RunDetails,
     /// The events to record, if any. Then there is only one detector.
     pub event_filter: Option<EventFilter>,
     /// Whether to keep the history of the nodes.
@@ -96,6 +96,24 @@ pub(crate) struct RunSetup<'a> {
     /// Set if messages for the application wait behind the requests of clients. Then there is no
     /// fast path, and only one detector.
     pub load: Option<&'a dyn Load>,
+}
+
+/// What a run keeps only on request, because it takes time and memory. It changes no result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunDetails {
+    /// A record of each wrong opinion.
+    pub wrong_opinions: bool,
+    /// The number of messages in each second.
+    pub messages_by_second: bool,
+}
+
+impl RunDetails {
+    /// Only what the metrics need.
+    pub const NONE: RunDetails = RunDetails { wrong_opinions: false, messages_by_second: false };
+    /// Also the wrong opinions.
+    pub const WRONG_OPINIONS: RunDetails = RunDetails { wrong_opinions: true, ..RunDetails::NONE };
+    /// Everything.
+    pub const ALL: RunDetails = RunDetails { wrong_opinions: true, messages_by_second: true };
 }
 
 impl RunSetup<'_> {
@@ -192,7 +210,10 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
 
     let detector =
         |(id, settings)| failure_detector(setup, &properties, &facts, DetectorId(id), settings);
-    let detectors = (0..).zip(settings).map(detector).collect();
+    let mut detectors = Vec::from_iter((0..).zip(settings).map(detector));
+    if properties.has_tables() {
+        FailureDetector::share_messages(&mut detectors);
+    }
     let state =
         SimulationState::new(topology, properties, setup, facts, detectors, !control.no_fast_path);
 
@@ -209,8 +230,11 @@ fn failure_detector<D: Detector>(
     settings: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
     let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
-    let mut scorer = Scorer::new(cluster, properties, count_from);
-    scorer.followed = Rc::clone(&facts.followed);
+    let mut scorer = Scorer::new(cluster, properties, Rc::clone(&facts.followed), count_from);
+    scorer.lists_wrong_opinions = setup.details.wrong_opinions;
+    if let Some(recent_faults) = &mut scorer.recent_faults {
+        recent_faults.partitions = Rc::clone(&facts.partitions);
+    }
     scorer.history = setup.needs_history().then(|| History::new(&facts.followed));
     if setup.restart.is_some() {
         scorer.count_restarts();
@@ -248,7 +272,6 @@ pub(crate) fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
         table_entry: FailureDetector::bytes_per_entry(detector),
         opinion: Scorer::BYTES_PER_OPINION,
-        suspected_entry: FailureDetector::<D>::BYTES_PER_SUSPECTED_ENTRY,
         event: Queue::<EventOf<T>>::BYTES_PER_EVENT,
         periodic_timer: PeriodicTimers::<T::Timer>::BYTES_PER_TIMER,
     }
@@ -265,8 +288,6 @@ pub(crate) struct Footprint {
     pub table_entry: usize,
     /// Per opinion that a node is dead.
     pub opinion: usize,
-    /// Per table entry whose subject is suspected, in addition to the entry.
-    pub suspected_entry: usize,
     /// Per event in the queue.
     pub event: usize,
     /// Per periodic timer.
@@ -404,19 +425,32 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     #[inline(always)]
     fn prefetch_receivers(&self) {
         let SimulationState { agenda, node_states, detectors, transit, .. } = &self.state;
-        if let Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) =
-            agenda.queue.upcoming(1)
-        {
-            prefetch(&node_states[to.as_usize()]);
-            prefetch(&self.nodes[to.as_usize()]);
-            for detector in detectors {
-                detector.prefetch_table(*to);
+        match agenda.queue.upcoming(1) {
+            Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) => {
+                prefetch(&node_states[to.as_usize()]);
+                prefetch(&self.nodes[to.as_usize()]);
+                for detector in detectors {
+                    detector.prefetch_table(*to);
+                }
             }
+            Some(ScheduledEvent::CheckTable(id, observer)) => {
+                detectors[id.index()].prefetch_table(*observer)
+            }
+            _ => (),
         }
-        if let Some(ScheduledEvent::Arrival { in_flight, .. }) = agenda.queue.upcoming(0)
-            && let Some(payload_id) = T::payload_of(&in_flight.message)
-        {
-            T::prefetch(&self.nodes[in_flight.to.as_usize()], transit.payloads.get(payload_id));
+        // Of the detectors that share their messages, the first one stores them.
+        match agenda.queue.upcoming(0) {
+            Some(ScheduledEvent::Arrival { in_flight, .. }) => {
+                if let Some(payload_id) = T::payload_of(&in_flight.message) {
+                    let payload = transit.payloads.get(payload_id);
+                    T::prefetch(&self.nodes[in_flight.to.as_usize()], payload);
+                    detectors[0].prefetch_deadlines(in_flight.to);
+                }
+            }
+            Some(ScheduledEvent::CheckTable(_, observer)) => {
+                detectors[0].prefetch_deadlines(*observer)
+            }
+            _ => (),
         }
     }
 

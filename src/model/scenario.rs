@@ -458,6 +458,7 @@ impl Scenario {
             application_sends: heartbeats_by == NodePart::Application
                 && of_protocol.application_message.is_none(),
             capacity,
+            heartbeat_interval: self.heartbeat_timing().interval,
             // In a queue, heartbeats delay each other.
             has_exchanges: of_protocol.has_exchanges && capacity.is_none(),
             ..of_protocol

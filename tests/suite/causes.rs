@@ -4,6 +4,7 @@
 //! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says
 //! which cause counts if several apply.
 
+mod false_positives;
 mod latency;
 mod loss;
 mod observer;
@@ -110,6 +111,10 @@ impl WrongOpinions {
     }
 }
 
+fn is_gossip(scenario: &Scenario) -> bool {
+    scenario.topology.kind() == "gossip"
+}
+
 /// Runs each case and compares the wrong opinions.
 fn check(cases: &[Case]) {
     let mut failures = String::new();
@@ -122,8 +127,10 @@ fn check(cases: &[Case]) {
         let suspicions = outcome.false_suspicions_by_cause;
         let has_other_cause =
             causes.iter().zip(suspicions).any(|(opinions, count)| *opinions == 0 && count > 0);
+        // Gossip only finds these causes for the list, so its results do not count them.
+        let counted = if is_gossip(&scenario) { [0; Cause::ALL.len()] } else { causes };
         let is_correct = wrong_opinions.matches(&scenario, &outcome.wrong_opinions)
-            && causes == outcome.wrong_opinions_by_cause
+            && counted == outcome.wrong_opinions_by_cause
             && !has_other_cause;
         if !is_correct {
             let rows =

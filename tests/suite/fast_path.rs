@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use hbsim::internals::{
-    Document, EngineOutput, FileLoader, RunControl, Scenario, built_in, simulate_scenarios,
+    Document, EngineOutput, FileLoader, RunControl, RunDetails, Scenario, built_in,
+    simulate_scenarios,
 };
 
 /// Simulates with and without the fast path, and compares the results. Returns those of the fast
@@ -13,7 +14,7 @@ use hbsim::internals::{
 pub(crate) fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
-        simulate_scenarios(&[scenario], None, true, None, 0, &control)
+        simulate_scenarios(&[scenario], None, RunDetails::ALL, None, 0, &control)
             .expect("nothing stops it")
             .remove(0)
     });

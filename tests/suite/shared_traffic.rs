@@ -8,7 +8,8 @@ use std::fs;
 use std::path::Path;
 
 use hbsim::internals::{
-    Cause, Document, FileLoader, RunControl, RunRecord, Scenario, built_in, run_alone, run_together,
+    Cause, Document, FileLoader, RunControl, RunDetails, RunRecord, Scenario, built_in, run_alone,
+    run_together,
 };
 
 use crate::program::project;
@@ -182,7 +183,8 @@ impl Totals {
         let group: Vec<&Scenario> = scenarios.iter().collect();
         assert!(scenarios.iter().all(|other| scenarios[0].shares_traffic_with(other)), "{name}");
         let shared =
-            run_together(&group, None, false, 1, &RunControl::default()).expect("nothing stops it");
+            run_together(&group, None, RunDetails::WRONG_OPINIONS, 1, &RunControl::default())
+                .expect("nothing stops it");
         assert_eq!(shared.len(), scenarios.len());
         for (scenario, shared) in scenarios.iter().zip(&shared) {
             let alone: RunRecord =

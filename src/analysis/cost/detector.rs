@@ -91,8 +91,7 @@ impl DetectorCost {
             + pending_checks * (footprint.event + size_of::<u64>()) as f64
             + optional_state_bytes(scenario, pair_slots, nodes)
             + rate_limit_bytes(scenario, nodes, opinions)
-            + opinions * (footprint.opinion as f64 + protocol_opinion_bytes)
-            + opinions.min(fault_changes * cost.table_entries) * footprint.suspected_entry as f64;
+            + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
         let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
         let seconds = table_cost.seconds + learned * SECONDS_TO_LEARN;

@@ -19,9 +19,10 @@ pub(super) struct TableCost {
     pub(super) seconds: f64,
 }
 
-/// The time for a wrong opinion: with a fixed timeout, and if the detector learns its timeout.
-const SECONDS_PER_WRONG_OPINION: f64 = 5e-6;
-const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 15e-6;
+/// The time for a wrong opinion beyond that of an event: with a fixed timeout, and if the detector
+/// learns its timeout.
+const SECONDS_PER_WRONG_OPINION: f64 = 50e-9;
+const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 700e-9;
 /// The time in which a learning detector adds a heartbeat to a history.
 const SECONDS_PER_HEARTBEAT: f64 = 80e-9;
 /// The time for the cache misses of a table among 5000 members.

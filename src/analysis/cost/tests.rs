@@ -104,13 +104,13 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     for (sets, memory, message) in [
         (&[][..], 1e9, None),
-        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 12.1 GB")),
+        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 12.9 GB")),
         (&["cluster.nodes=50000000"][..], 1e11, None),
         // Each of 20,000 nodes keeps a table of all nodes.
         (
             &["topology={kind='gossip',follow='all'}", "cluster.nodes=20000"][..],
             1e9,
-            Some("need about 1.9 GB"),
+            Some("need about 3.4 GB"),
         ),
         (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e8, None),
         // With a latency of one hour, each node has 3600 messages in flight.
@@ -170,7 +170,7 @@ fn optional_state_is_counted_only_where_settings_need_it() {
     let opinions = estimate(&[small, "cluster.nodes=1000", crashes], false).memory_bytes
         - estimate(&[small, "cluster.nodes=1000"], false).memory_bytes;
     assert!(
-        opinions > 100.0 * 1000.0 * 100.0,
+        opinions > 100.0 * 1000.0 * 20.0,
         "a thousand opinions of each crashed node: {opinions}"
     );
 }
@@ -206,7 +206,7 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
         (true, "kind = \"partition\", isolate = \"m0\""),
     ] {
         let more = estimate(faults).memory_bytes - one;
-        assert_eq!(more > 998.0 * 40.0, affects_observers, "{faults}: {more} bytes more");
+        assert_eq!(more > 998.0 * 20.0, affects_observers, "{faults}: {more} bytes more");
     }
 }
 
@@ -217,7 +217,7 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
     let with_timeout =
         |timeout: u32| scenario("plain", plain, &[&format!("detector.timeout={timeout}s")]);
     let scenarios: Vec<Scenario> = (3..19).map(with_timeout).collect();
-    let together = |scenarios: &[Scenario]| *Plan::of_scenarios(scenarios.to_vec(), false).cost(0);
+    let together = |scenarios: &[Scenario]| *Plan::of_scenarios(scenarios.to_vec()).cost(0);
     let alone = |scenario| RunCost::of(scenario);
     assert_eq!(together(&scenarios[..1]), alone(&scenarios[0]));
     let all = together(&scenarios);

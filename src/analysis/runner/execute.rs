@@ -139,13 +139,8 @@ impl Runner<'_> {
         let scenarios: Vec<&Scenario> =
             current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
         let control = control.with_work(self.work(unit.group));
-        let records = run_together(
-            &scenarios,
-            self.detector,
-            self.plan.counts_by_second(),
-            unit.run,
-            &control,
-        );
+        let records =
+            run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
         let records = records.ok_or_else(|| control.reason_to_stop())?;
         match records[0].traffic.too_large {
             Some(bytes) if !self.marks_too_large => Err(scenarios[0].too_large_error(bytes)),

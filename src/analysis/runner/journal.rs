@@ -19,7 +19,7 @@ use crate::model::metrics::RunRecord;
 use crate::model::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 16;
+const FORMAT: u32 = 17;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 

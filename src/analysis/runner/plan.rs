@@ -13,6 +13,7 @@ use crate::analysis::single_run::MAX_TOGETHER;
 use crate::base::config::{Document, InputFile, InputFiles};
 use crate::base::error::Error;
 use crate::engine::outcome::digest::Digest;
+use crate::engine::simulation::RunDetails;
 use crate::model::scenario::Scenario;
 use crate::model::sweep::{Cell, Combination, Sweep, SweepAxis};
 
@@ -26,7 +27,7 @@ pub(crate) struct Plan {
     /// The cell numbers, ordered by group.
     grouped_cells: Vec<u32>,
     files: Vec<InputFile>,
-    by_second: bool,
+    details: RunDetails,
     /// The different [`Scenario::notes`] of all cells.
     pub notes: BTreeSet<String>,
 }
@@ -105,9 +106,14 @@ enum TrafficKey {
 const CELLS_PER_STEP: u64 = 64;
 
 impl Plan {
-    /// Plans a list of scenarios. `by_second` says whether to count messages for each second.
-    pub(crate) fn of_scenarios(scenarios: Vec<Scenario>, by_second: bool) -> Plan {
-        Plan::numbered_from(0, scenarios, by_second)
+    /// Plans a list of scenarios.
+    pub(crate) fn of_scenarios(scenarios: Vec<Scenario>) -> Plan {
+        Plan::of_step(0, scenarios)
+    }
+
+    /// Plans one scenario, whose runs keep these details.
+    pub(crate) fn with_details(scenario: Scenario, details: RunDetails) -> Plan {
+        Plan::numbered_from(0, vec![scenario], details)
     }
 
     /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported
@@ -136,16 +142,16 @@ impl Plan {
     /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
     /// apart from earlier ones.
     pub(crate) fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
-        Plan::numbered_from(first, scenarios, false)
+        Plan::numbered_from(first, scenarios, RunDetails::NONE)
     }
 
-    fn numbered_from(first: u32, scenarios: Vec<Scenario>, by_second: bool) -> Plan {
-        let may_share = scenarios.len() > 1;
+    fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
+        let (may_share, by_second) = (scenarios.len() > 1, details.messages_by_second);
         let cells = (first..).map(Combination::at).zip(&scenarios);
         let cells =
             cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
         let cells = cells.collect();
-        Plan { by_second, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
+        Plan { details, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
     }
 
     /// Groups the cells that share their traffic.
@@ -194,7 +200,7 @@ impl Plan {
             groups: planned_groups,
             grouped_cells,
             files,
-            by_second: false,
+            details: RunDetails::NONE,
             notes,
         }
     }
@@ -299,9 +305,9 @@ impl Plan {
         self.cost(group).seconds(self.replications(group), threads)
     }
 
-    /// Whether to count messages for each second.
-    pub(crate) fn counts_by_second(&self) -> bool {
-        self.by_second
+    /// What the runs keep besides their counts.
+    pub(crate) fn details(&self) -> RunDetails {
+        self.details
     }
 
     /// All simulations, group by group.

@@ -63,6 +63,11 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
         (outcome.leadership.unwrap_or_default(), outcome.restarts.unwrap_or_default());
     are_counts(&outcome.wrong_opinions_by_cause)
         && are_counts(&outcome.false_suspicions_by_cause)
+        && are_counts(&outcome.false_positives_by_cause)
+        && are_counts(&[
+            outcome.wrong_opinions_without_cause,
+            outcome.false_suspicions_without_cause,
+        ])
         && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
         && are_counts(&[leadership.elections, leadership.unnecessary_elections])
         && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])

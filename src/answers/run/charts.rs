@@ -2,7 +2,7 @@
 //! does not vary.
 
 use super::distribution::{confidence_band, cumulative_steps, histogram};
-use super::{RunReport, WRONG_OPINION_CAUSES};
+use super::{CAUSES, RunReport};
 use crate::answers::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
 use crate::answers::formats::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
 use crate::base::statistics::PooledSamples;
@@ -113,7 +113,7 @@ impl RunReport<'_> {
         let all = Some(data.wrong_opinion_count() as f64)
             .filter(|count| *count == self.total(Metric::WrongOpinions))?;
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
-        let causes: Vec<usize> = (0..WRONG_OPINION_CAUSES.len()).filter(occurs).collect();
+        let causes: Vec<usize> = (0..CAUSES.len()).filter(occurs).collect();
         let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| StackedBar {
             from,
             until,
@@ -144,10 +144,7 @@ impl RunReport<'_> {
                     "wrong opinions per {}, all runs",
                     short_duration(data.bin_width.seconds())
                 )),
-                categories: causes
-                    .iter()
-                    .map(|cause| WRONG_OPINION_CAUSES[*cause].0.to_owned())
-                    .collect(),
+                categories: causes.iter().map(|cause| CAUSES[*cause].0.to_owned()).collect(),
                 bars,
                 vertical_lines: Vec::new(),
             },

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{RunReport, WRONG_OPINION_CAUSES};
+use super::{CAUSES, RunReport};
 use crate::analysis::theory::Prediction;
 use crate::base::units::numbers::{
     counted, format_number, how_often, percent, short_duration, short_number,
@@ -48,7 +48,7 @@ impl RunReport<'_> {
         let properties = self.scenario.topology_properties();
         let false_positives = self.total(Metric::FalsePositives);
         let only_partitions_matter =
-            false_positives == 0.0 || self.share_of_cause(Metric::WrongOpinionsPartition) > 0.5;
+            false_positives == 0.0 || self.share_of_cause(Metric::FalsePositivesPartition) > 0.5;
         let spreads = properties.relays_heartbeats
             || (properties.relays_opinions && self.scenario.cluster().globals == 0);
         if properties.elects_leader {
@@ -334,8 +334,6 @@ impl RunReport<'_> {
             };
         }
         let cause = match self.main_cause() {
-            // Most wrong opinions stay those of a few nodes, so their cause says little.
-            _ if self.is_by_majority() => String::new(),
             // A global monitor does not know why a region is silent.
             _ if self.reaction_to_silence() == Some(SilentRegion::Dead) => String::new(),
             Some((cause, 1.0)) => format!(", because of {cause}"),
@@ -364,18 +362,22 @@ impl RunReport<'_> {
         }
     }
 
-    /// The cause of more than half of the wrong opinions, and its share.
+    /// The cause of more than half of the false positives, and its share.
     fn main_cause(&self) -> Option<(&'static str, f64)> {
-        let mut shares = WRONG_OPINION_CAUSES[1..]
-            .iter()
-            .map(|(cause, count)| (*cause, self.share_of_cause(*count)));
-        shares.find(|(_, share)| *share > 0.5)
+        let mut causes =
+            CAUSES.into_iter().filter(|(_, count, _)| *count != Metric::FalsePositivesRelay);
+        let (cause, count, _) = causes.find(|(_, count, _)| self.share_of_cause(*count) > 0.5)?;
+        let is_slow_gossip = count == Metric::FalsePositivesLatency
+            && self.scenario.topology_properties().has_tables();
+        let cause = if is_slow_gossip { "heartbeats that spread too slowly" } else { cause };
+        Some((cause, self.share_of_cause(count)))
     }
 
-    /// The share of the wrong opinions that a metric counts. Reports of others only pass them on.
+    /// The share of the false positives that a metric counts. Reports of others only pass a cause
+    /// on.
     fn share_of_cause(&self, count: Metric) -> f64 {
         self.total(count)
-            / (self.total(Metric::WrongOpinions) - self.total(Metric::WrongOpinionsRelay))
+            / (self.total(Metric::FalsePositives) - self.total(Metric::FalsePositivesRelay))
     }
 
     fn partition_sentence(&self) -> String {

@@ -1,6 +1,6 @@
 //! The table of metrics: name, estimate and 95 % interval.
 
-use super::{RunReport, WRONG_OPINION_CAUSES};
+use super::{CAUSES, RunReport};
 use crate::answers::clients::FAILURE_CAUSES;
 use crate::answers::formats::{Block, ReportTable};
 use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
@@ -82,7 +82,13 @@ impl RunReport<'_> {
             }
             rows.extend(self.row(label, metric));
             match metric {
-                Metric::WrongOpinions => rows.extend(self.causes(&WRONG_OPINION_CAUSES)),
+                Metric::FalsePositives => {
+                    rows.extend(self.causes(&CAUSES.map(|(cause, count, _)| (cause, count))))
+                }
+                // With a single observer, they are the false positives again.
+                Metric::WrongOpinions if value != self.value(Metric::FalsePositives) => {
+                    rows.extend(self.causes(&CAUSES.map(|(cause, _, count)| (cause, count))))
+                }
                 Metric::FailedRequests => {
                     rows.extend(self.causes(&FAILURE_CAUSES.map(|cause| (cause.name, cause.total))))
                 }

@@ -316,7 +316,7 @@ impl WrongOpinionExplanation<'_, '_> {
         };
         let verb = if number == 1 { "was" } else { "were" };
         let count = count_text(number, &common_kind(&lost));
-        if !lost.iter().all(is_direct) {
+        if self.context.scenario.topology_properties().has_tables() || !lost.iter().all(is_direct) {
             return format!(
                 "{count} from or to {observer} or {subject} {verb} lost. Heartbeats may also \
                  arrive through other nodes."
@@ -342,6 +342,13 @@ impl WrongOpinionExplanation<'_, '_> {
 
     fn latency(&self) -> String {
         let (context, suspected, subject) = (self.context, self.suspected_at(), &self.subject);
+        if context.scenario.topology_properties().has_tables() {
+            return format!(
+                "No fault was serious enough to explain it. Heartbeats spread on random paths, and \
+                 this time none of these brought a newer one of {subject} to {} in time.",
+                self.observer
+            );
+        }
         let from_subject = context.events.iter().filter_map(|logged| match logged.event {
             Event::Message { message, step } if message.from == context.subject => {
                 Some((logged.at, message, step))

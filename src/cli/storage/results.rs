@@ -86,7 +86,7 @@ impl StoredResults {
 
     /// Adds the runs to the journal of a comparison, as those of this cell.
     pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
-        let plan = Plan::of_scenarios(vec![self.scenario()?.read()?], false);
+        let plan = Plan::of_scenarios(vec![self.scenario()?.read()?]);
         let records = CellResult::read(&plan, 0, &mut self.journal)?.records;
         records
             .iter()

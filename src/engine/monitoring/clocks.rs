@@ -89,7 +89,7 @@ impl<D: Detector> FailureDetector<D> {
             {
                 continue;
             }
-            checks.extend(self.schedule_check(pair, Some(slot), now).map(|check| (pair, check)));
+            checks.extend(self.schedule_check(pair, slot, now).map(|check| (pair, check)));
         }
         checks
     }
@@ -109,6 +109,7 @@ pub(super) struct AdjustedDetector<'a, D> {
 impl<D: Detector> Detector for AdjustedDetector<'_, D> {
     type History = D::History;
 
+    #[inline]
     fn start(&self, now: Time) -> D::History {
         self.detector.start(now)
     }

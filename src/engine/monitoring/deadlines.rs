@@ -1,12 +1,9 @@
 //! Checks deadlines, and suspects or declares a subject dead when its deadline has passed.
 
-use super::{
-    CheckSchedule, FailureDetector, IndexPair, Notification, WatchedSubject, grid_at_or_after,
-};
+use super::{CheckSchedule, FailureDetector, IndexPair, WatchedSubject, grid_at_or_after};
 use crate::base::units::time::{Span, Time};
-use crate::engine::event_log::{Event, OpinionChange, Silence};
+use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::{Detector, Opinion};
 
 impl<D: Detector> FailureDetector<D> {
@@ -17,19 +14,15 @@ impl<D: Detector> FailureDetector<D> {
         pair: IndexPair,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.slot(node_order, pair);
-        if slot.is_none() && !self.tables.is_untrusted(pair) {
-            // The subject is trusted again, so the check of the whole table covers it.
-            return None;
-        }
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        let slot = self.slot(node_order, pair)?;
+        let subject = &mut self.subjects[slot];
         if subject.next_check > now {
             // Checks are never removed from the queue. This one is outdated.
             return None;
         }
         subject.next_check = Time::NEVER;
 
-        let subject = self.subject(pair, slot);
+        let subject = &self.subjects[slot];
         let opinion = subject.opinion;
         let deadline = self.deadline(pair, slot, &subject.history);
         let is_closed = opinion == Opinion::Trusted
@@ -46,7 +39,7 @@ impl<D: Detector> FailureDetector<D> {
             && opinion != Opinion::Dead
             && let Some(until) = self.pause_guards.active_until(pair.observer, now)
         {
-            Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).next_check = until;
+            self.subjects[slot].next_check = until;
             return Some(until);
         }
 
@@ -60,10 +53,8 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Trusted => self.suspect(node_order, pair, slot, now),
             Opinion::Dead => {
                 // It has fallen silent during its recovery, or has not started in time.
-                self.reset_recovery(pair, slot);
-                if self.returns.stop_timeout(pair) {
-                    self.scorer.start_timed_out(node_order.node_at(pair.subject));
-                }
+                self.reset_recovery(slot);
+                self.dead_subject_expired(pair, pair.ids(node_order));
                 None
             }
         }
@@ -81,26 +72,19 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Vec<NodeIndex> {
         let missed_scan = matches!(self.policy.check, CheckSchedule::Scan { .. })
             && self.scan_at_or_after(observer, paused_since) <= now;
-        if missed_scan {
-            self.tables.check_now(observer, now);
+        if missed_scan && let Some(table) = self.tables.get_mut(observer.as_usize()) {
+            table.check_now(now);
         }
 
-        let in_table =
-            self.tables.untrusted_of(observer).to_vec().into_iter().map(|subject| (None, subject));
-        let in_slots = self
-            .watched_pairs
-            .slots_of(node_order, observer)
-            .map(|(slot, subject)| (Some(slot), subject));
-
         let mut due = Vec::new();
-        for (slot, subject) in in_slots.chain(in_table) {
+        for (slot, subject) in self.watched_pairs.slots_of(node_order, observer) {
             let pair = IndexPair { observer, subject };
-            let watched = self.subject(pair, slot);
+            let watched = &self.subjects[slot];
             // A suspicion is confirmed by a timer, not by a scan.
             let is_scanned =
                 missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
             let is_overdue = is_scanned && now > self.deadline(pair, slot, &watched.history);
-            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+            let watched = &mut self.subjects[slot];
             if is_overdue {
                 watched.next_check = now;
             }
@@ -118,18 +102,13 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) -> Option<Time> {
         let evidence = self.evidence_of_silence(node_order, pair, slot);
-        self.scorer.suspect(pair.ids(node_order), now, evidence);
-        self.log_suspicion(node_order, pair, slot, now);
-
-        Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).opinion =
-            Opinion::Suspected;
-        if let Some(queues) = &mut self.verdict_queues {
-            queues.suspected(pair.observer);
-        }
+        self.report_suspicion(pair.observer, pair.ids(node_order), &evidence, now);
+        self.log_reason_for_suspicion(node_order, pair, slot, now);
+        self.subjects[slot].opinion = Opinion::Suspected;
 
         let confirm_after = self.policy.verdict.confirm_after;
         if confirm_after == Span::ZERO {
@@ -137,18 +116,18 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         let check = now + confirm_after;
-        Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).next_check = check;
+        self.subjects[slot].next_check = check;
         Some(check)
     }
 
     /// Records a suspicion and its reason, if this run records events: a long silence or a closed
     /// connection.
     #[inline]
-    fn log_suspicion(
+    fn log_reason_for_suspicion(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) {
         if !self.facts.records_events() {
@@ -156,15 +135,14 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         let ids = pair.ids(node_order);
-        let newest_sent = self.subject(pair, slot).newest_sent;
+        let newest_sent = self.subjects[slot].newest_sent;
         let silence = if self.closed_connections.is_closed(pair, newest_sent) {
             self.facts.log(now, Event::ConnectionClosed(ids));
             None
         } else {
             Some(self.silence(pair, slot))
         };
-        let change = self.opinion_change(ids, Opinion::Suspected);
-        self.facts.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
+        self.log_suspicion(ids, silence, now);
     }
 
     /// Records the deadline after a heartbeat, if this run records events.
@@ -173,10 +151,10 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) {
-        if self.facts.records_events() && slot.is_some() {
+        if self.facts.records_events() {
             let silence = self.silence(pair, slot);
             self.facts.log(now, Event::DeadlineSet { pair: pair.ids(node_order), silence });
         }
@@ -184,8 +162,8 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The present silence of a subject.
     #[cold]
-    fn silence(&self, pair: IndexPair, slot: Option<usize>) -> Silence {
-        let WatchedSubject { history, .. } = self.subject(pair, slot);
+    fn silence(&self, pair: IndexPair, slot: usize) -> Silence {
+        let WatchedSubject { history, .. } = &self.subjects[slot];
         let since = self
             .channels_silent_from(slot)
             .unwrap_or_else(|| self.policy.detector.silent_since(history));
@@ -226,32 +204,38 @@ impl<D: Detector> FailureDetector<D> {
             // The check at the end of the guard will find the closed connection.
             return guarded_until;
         }
-        self.suspect(node_order, pair, Some(slot), now)
+        self.suspect(node_order, pair, slot, now)
     }
 
-    /// An observer declares a subject dead.
-    pub(super) fn declare(
+    /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
+    fn declare_or_enqueue(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) {
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
-        subject.opinion = Opinion::Dead;
-        self.reset_recovery(pair, slot);
-
-        let evidence = self.evidence_of_silence(node_order, pair, slot);
-        self.scorer.declare(pair.ids(node_order), now, evidence);
-        self.log_opinion(pair.ids(node_order), Opinion::Dead, None, now);
-        self.notify(pair.ids(node_order), Opinion::Dead);
+        if self.verdict_queues.is_some() {
+            self.enqueue_death(pair.observer, pair.ids(node_order), now);
+        } else {
+            self.declare_in_slot(node_order, pair, slot, now);
+        }
     }
 
-    /// Notifies an observer of its new opinion, if the topology reacts to it.
-    pub(super) fn notify(&mut self, pair: Pair, opinion: Opinion) {
-        if self.notifies_observers {
-            self.notifications.push(Notification::OpinionChanged(pair, opinion));
+    /// An observer declares a subject dead, whether that has a slot or is in a table.
+    pub(super) fn declare(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
+        if let Some(slot) = self.slot(node_order, pair) {
+            self.declare_in_slot(node_order, pair, slot, now);
+        } else if let Some(entry) = self.entry_of(node_order, pair) {
+            self.declare_in_table(node_order, entry, now);
         }
+    }
+
+    fn declare_in_slot(&mut self, node_order: &NodeOrder, pair: IndexPair, slot: usize, now: Time) {
+        self.subjects[slot].opinion = Opinion::Dead;
+        self.reset_recovery(slot);
+        let evidence = self.evidence_of_silence(node_order, pair, slot);
+        self.report_death(pair.ids(node_order), &evidence, now);
     }
 
     /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
@@ -260,10 +244,10 @@ impl<D: Detector> FailureDetector<D> {
     pub(super) fn schedule_check(
         &mut self,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) -> Option<Time> {
-        let subject = self.subject(pair, slot);
+        let subject = &self.subjects[slot];
         let deadline = self.deadline(pair, slot, &subject.history);
         if deadline.just_after() >= subject.next_check {
             return None; // The usual case after a heartbeat.
@@ -276,11 +260,11 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         deadline: Time,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         now: Time,
     ) -> Option<Time> {
         let check = self.first_check_after(pair.observer, deadline).max(now);
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        let subject = &mut self.subjects[slot];
         if check >= subject.next_check {
             // With scans, an earlier deadline can still fall on the pending check.
             return None;

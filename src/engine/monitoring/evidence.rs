@@ -18,7 +18,7 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) {
         let evidence = self.evidence(node_order, pair, reason);
-        self.scorer.declare(pair.ids(node_order), now, evidence);
+        self.scorer.declare(pair.ids(node_order), now, &evidence);
     }
 
     /// The topology's protocol suspects a subject, instead of the detector.
@@ -30,7 +30,7 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) {
         let evidence = self.evidence(node_order, pair, reason);
-        self.scorer.suspect(pair.ids(node_order), now, evidence);
+        self.scorer.suspect(pair.ids(node_order), now, &evidence);
     }
 
     /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
@@ -43,9 +43,22 @@ impl<D: Detector> FailureDetector<D> {
         reason: DropReason,
         sent: Time,
     ) {
+        if let Some(recent_faults) = &mut self.scorer.recent_faults {
+            let [from, to] = [from, to].map(|node| node_order.node_at(node));
+            match reason {
+                DropReason::Lost => recent_faults.message_lost([from, to], sent),
+                DropReason::Queued => recent_faults.message_queued(to, sent),
+                // Pauses and partitions are known as such.
+                DropReason::ReceiverPaused | DropReason::Blocked => (),
+            }
+        }
+        if !self.scorer.wants_evidence() {
+            return;
+        }
+
         let slot_and_silence = |observer, subject| {
             let slot = self.watched_pairs.slot(node_order, observer, subject)?;
-            let silent_from = self.channels_silent_from(Some(slot));
+            let silent_from = self.channels_silent_from(slot);
             Some((slot, silent_from.unwrap_or_else(|| self.subjects[slot].silent_from())))
         };
         // A message from the observer matters only if the subject answers requests.
@@ -57,7 +70,9 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A node is paused and could not act at `due`.
     pub(crate) fn action_delayed(&mut self, node: NodeIndex, due: Time) {
-        self.missing_messages.action_delayed(node, due);
+        if self.scorer.wants_evidence() {
+            self.missing_messages.action_delayed(node, due);
+        }
     }
 
     /// The evidence for a decision of the detector.
@@ -65,12 +80,12 @@ impl<D: Detector> FailureDetector<D> {
         &self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
     ) -> SilenceEvidence {
-        let subject = self.subject(pair, slot);
+        let subject = &self.subjects[slot];
         let last_heartbeat = subject.has_heartbeat.then_some(subject.newest_sent);
         let silent_from = self.channels_silent_from(slot).unwrap_or_else(|| subject.silent_from());
-        self.evidence_from(node_order, pair, slot, (last_heartbeat, silent_from))
+        self.evidence_from(node_order, pair, Some(slot), (last_heartbeat, silent_from))
     }
 
     /// The evidence for a decision of the protocol.
@@ -86,13 +101,13 @@ impl<D: Detector> FailureDetector<D> {
                 let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject);
                 self.evidence_from(node_order, pair, slot, (Some(since), since))
             }
-            SuspicionReason::ReportedByOther => SilenceEvidence::reported_by_other(),
+            SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
         }
     }
 
     /// The last heartbeat, and the messages sent since `silent_from` that went missing. Messages
     /// from before the subject's last restart do not count.
-    fn evidence_from(
+    pub(super) fn evidence_from(
         &self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -109,7 +124,8 @@ impl<D: Detector> FailureDetector<D> {
         {
             missing.blocked = 0;
         }
-        SilenceEvidence { last_heartbeat, missing, reported_by_other: false }
+        let is_since_start = last_heartbeat.is_none() && silent_from == Time::ZERO;
+        SilenceEvidence { last_heartbeat, is_since_start, missing, reported_by_other: false }
     }
 }
 

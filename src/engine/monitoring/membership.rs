@@ -10,7 +10,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::{Detector, Opinion};
+
+/// What an observer must check.
+pub(crate) enum Check {
+    Pair(IndexPair),
+    Table(NodeIndex),
+}
 
 /// The subjects that have left, or have started again.
 #[derive(Default)]
@@ -28,11 +35,17 @@ impl Returns {
         self.0.insert(subject, Return { first_check, timed_by: BTreeSet::new() });
     }
 
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(super) fn is_timed(&self, pair: IndexPair) -> bool {
         self.0.get(&pair.subject).is_some_and(|awaited| awaited.timed_by.contains(&pair.observer))
     }
 
     /// Returns whether the timeout for a start was running.
+    #[inline]
     pub(super) fn stop_timeout(&mut self, pair: IndexPair) -> bool {
         self.0.get_mut(&pair.subject).is_some_and(|awaited| awaited.timed_by.remove(&pair.observer))
     }
@@ -44,6 +57,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Whether a subject is away as planned at this time, or within the initial delay.
+    #[inline]
     pub(crate) fn is_awaited(&self, subject: NodeIndex, time: Time) -> bool {
         self.returns.0.get(&subject).is_some_and(|awaited| time < awaited.first_check)
     }
@@ -60,22 +74,29 @@ impl<D: Detector> FailureDetector<D> {
 
     /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
     pub(crate) fn subject_left(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        let slot = self.slot(node_order, pair);
-        if slot.is_none() && !self.take_from_table(node_order, pair) {
+        let Some(opinion @ (Opinion::Trusted | Opinion::Suspected)) =
+            self.opinion(node_order, pair)
+        else {
             return;
+        };
+        if let Some(slot) = self.slot(node_order, pair) {
+            self.subjects[slot].next_check = Time::NEVER;
         }
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
-        if !subject.is_watched || subject.opinion == Opinion::Dead {
-            return;
-        }
-        subject.next_check = Time::NEVER;
         if let Some(queues) = &mut self.verdict_queues {
-            if subject.opinion == Opinion::Suspected {
+            if opinion == Opinion::Suspected {
                 queues.trusted(pair.observer, node_order.node_at(pair.subject));
             }
             queues.suspected(pair.observer);
         }
-        self.declare(node_order, pair, slot, now);
+        self.declare(node_order, pair, now);
+    }
+
+    /// What an observer thinks of a subject, if it watches it.
+    fn opinion(&self, node_order: &NodeOrder, pair: IndexPair) -> Option<Opinion> {
+        match self.slot(node_order, pair) {
+            Some(slot) => self.subjects[slot].is_watched.then_some(self.subjects[slot].opinion),
+            None => Some(self.opinion_in_table(self.entry_of(node_order, pair)?)),
+        }
     }
 
     /// A new process of a subject runs. Returns when the initial delay is over.
@@ -94,32 +115,49 @@ impl<D: Detector> FailureDetector<D> {
         node_order: &NodeOrder,
         subject: NodeIndex,
         now: Time,
-    ) -> Vec<(IndexPair, Time)> {
+    ) -> Vec<(Check, Time)> {
         if self.is_awaited(subject, now) {
             return Vec::new(); // It has left or started again in the meantime.
         }
         let (mut timed_by, mut checks) = (BTreeSet::new(), Vec::new());
         for observer in (0..self.cluster.nodes()).map(NodeIndex) {
             let pair = IndexPair { observer, subject };
-            let slot = self.slot(node_order, pair);
-            if slot.is_none() && !self.tables.is_untrusted(pair)
-                || self.scorer.is_down(node_order.node_at(observer))
+            if self.opinion(node_order, pair) == Some(Opinion::Dead)
+                && !self.scorer.is_down(node_order.node_at(observer))
             {
-                continue;
-            }
-            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
-            if watched.is_watched && watched.opinion == Opinion::Dead {
-                watched.history = self.policy.detector.start(now);
-                if let Some((channels, slot)) = self.channels.as_mut().zip(slot) {
-                    channels.start(&self.policy.detector, slot, now);
-                }
                 timed_by.insert(observer);
-                checks.extend(self.schedule_check(pair, slot, now).map(|time| (pair, time)));
+                checks.extend(self.restart_timeout(node_order, pair, now));
             }
         }
         let first_check =
             self.returns.0.get(&subject).map_or(Time::ZERO, |awaited| awaited.first_check);
         self.returns.0.insert(subject, Return { first_check, timed_by });
         checks
+    }
+
+    /// One observer does that. Returns its check, if that is earlier than the pending one.
+    fn restart_timeout(
+        &mut self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        now: Time,
+    ) -> Option<(Check, Time)> {
+        let Some(slot) = self.slot(node_order, pair) else {
+            let time = self.restart_timeout_in_table(self.entry_of(node_order, pair)?, now)?;
+            return Some((Check::Table(pair.observer), time));
+        };
+        self.subjects[slot].history = self.policy.detector.start(now);
+        if let Some(channels) = &mut self.channels {
+            channels.start(&self.policy.detector, slot, now);
+        }
+        Some((Check::Pair(pair), self.schedule_check(pair, slot, now)?))
+    }
+
+    /// The deadline of a dead subject has passed. That matters if the observer waited for its
+    /// start.
+    pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {
+        if self.returns.stop_timeout(indices) {
+            self.scorer.start_timed_out(pair.subject);
+        }
     }
 }

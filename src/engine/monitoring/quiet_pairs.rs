@@ -89,12 +89,12 @@ impl<D: Detector> FailureDetector<D> {
     /// A dead subject will not reply to these probes.
     pub(crate) fn misses_counted(
         &mut self,
-        QuietPair { pair, slot }: QuietPair,
+        QuietPair { slot, .. }: QuietPair,
         probes: impl Iterator<Item = MissedReply>,
     ) {
         let history = &mut self.subjects[slot].history;
         probes.for_each(|missed| self.policy.detector.reply_missed(history, missed));
-        self.reset_recovery(pair, Some(slot));
+        self.reset_recovery(slot);
     }
 
     /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new
@@ -107,6 +107,6 @@ impl<D: Detector> FailureDetector<D> {
         if self.subjects[slot].next_check <= arrived {
             self.subjects[slot].next_check = Time::NEVER;
         }
-        self.schedule_check(pair, Some(slot), arrived)
+        self.schedule_check(pair, slot, arrived)
     }
 }

@@ -140,22 +140,13 @@ impl VerdictQueue {
 }
 
 impl<D: Detector> FailureDetector<D> {
-    /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
-    #[inline]
-    pub(super) fn declare_or_enqueue(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        slot: Option<usize>,
-        now: Time,
-    ) {
-        let Some(queues) = &mut self.verdict_queues else {
-            return self.declare(node_order, pair, slot, now);
-        };
-        queues.by_observer[pair.observer.as_usize()].enqueue(node_order.node_at(pair.subject), now);
-        self.schedule_verdicts(pair.observer, now);
-        if self.next_verdict(pair.observer) > Some(now) {
-            self.facts.log(now, Event::VerdictDelayed(pair.ids(node_order)));
+    /// A suspicion is confirmed, and the death waits for the limit.
+    pub(super) fn enqueue_death(&mut self, observer: NodeIndex, pair: Pair, now: Time) {
+        let Some(queues) = &mut self.verdict_queues else { return };
+        queues.by_observer[observer.as_usize()].enqueue(pair.subject, now);
+        self.schedule_verdicts(observer, now);
+        if self.next_verdict(observer) > Some(now) {
+            self.facts.log(now, Event::VerdictDelayed(pair));
         }
     }
 
@@ -218,12 +209,7 @@ impl<D: Detector> FailureDetector<D> {
                 break;
             };
             let pair = IndexPair { observer, subject: node_order.index_of(subject) };
-            self.declare(
-                node_order,
-                pair,
-                self.watched_pairs.slot(node_order, observer, pair.subject),
-                now,
-            );
+            self.declare(node_order, pair, now);
         }
         self.log_delayed_verdicts(node_order.node_at(observer), observer, now);
         self.schedule_verdicts(observer, now);

@@ -1,9 +1,10 @@
 //! How a suspected or dead subject becomes trusted again.
 
-use super::{FailureDetector, IndexPair};
+use super::{FailureDetector, IndexPair, VerdictPolicy};
 use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
 use crate::engine::node_order::NodeOrder;
+use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::{Detector, Opinion};
 
 /// The heartbeats received from a dead subject so far.
@@ -15,6 +16,15 @@ pub(super) struct Recovery {
 
 pub(super) const NOT_RECOVERING: Recovery = Recovery { since: Time::NEVER, successes: 0 };
 
+impl Recovery {
+    /// Counts a heartbeat. Returns whether the subject can be trusted again.
+    pub(super) fn count_heartbeat(&mut self, policy: &VerdictPolicy, now: Time) -> bool {
+        self.since = self.since.min(now);
+        self.successes += 1;
+        self.successes >= policy.successes && now - self.since >= policy.probation
+    }
+}
+
 impl<D: Detector> FailureDetector<D> {
     /// A heartbeat from a suspected or dead subject has arrived. Returns the time of the next
     /// check.
@@ -22,64 +32,52 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        slot: Option<usize>,
+        slot: usize,
         (sent, now): (Time, Time),
     ) -> Option<Time> {
-        let opinion = self.subject(pair, slot).opinion;
-        if opinion == Opinion::Dead {
-            self.scorer.heartbeat_from_dead(pair.ids(node_order), sent, now);
-            if self.is_awaited(pair.subject, sent) {
-                return None;
-            }
+        let opinion = self.subjects[slot].opinion;
+        let ids = pair.ids(node_order);
+        if opinion == Opinion::Dead && !self.accepts_heartbeat_from_dead(pair, ids, sent, now) {
+            return None;
         }
-        if now > self.deadline(pair, slot, &self.subject(pair, slot).history) {
+        if now > self.deadline(pair, slot, &self.subjects[slot].history) {
             return None; // The heartbeat is so old that its deadline has passed.
         }
-        self.facts.log(now, Event::HeartbeatReceived { pair: pair.ids(node_order), sent });
-        if opinion == Opinion::Dead && !self.has_recovered(pair, slot, now) {
+        self.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        if opinion == Opinion::Dead
+            && let Some(recovery) = self.recovery_progress.get_mut(slot)
+            && !recovery.count_heartbeat(&self.policy.verdict, now)
+        {
             return self.schedule_check(pair, slot, now);
         }
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        let subject = &mut self.subjects[slot];
         subject.opinion = Opinion::Trusted;
         self.policy.detector.trusted_again(&mut subject.history);
         // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a
         // normal one.
         subject.next_check = Time::NEVER;
-        self.reset_recovery(pair, slot);
-        self.returns.stop_timeout(pair);
-        if let Some(queues) = &mut self.verdict_queues {
-            queues.trusted(pair.observer, node_order.node_at(pair.subject));
-            self.schedule_verdicts(pair.observer, now);
-        }
-        self.scorer.trust(pair.ids(node_order), now);
-        self.log_opinion(pair.ids(node_order), Opinion::Trusted, None, now);
-        if opinion == Opinion::Dead {
-            self.notify(pair.ids(node_order), Opinion::Trusted);
-        }
+        self.reset_recovery(slot);
+        self.report_trust(pair, ids, opinion, now);
         self.schedule_check(pair, slot, now)
     }
 
-    /// Counts a heartbeat from a dead subject. Returns whether the subject can be trusted again.
-    fn has_recovered(&mut self, pair: IndexPair, slot: Option<usize>, now: Time) -> bool {
-        let verdict = &self.policy.verdict;
-        let recovery = match slot {
-            Some(slot) => self.recovery_progress.get_mut(slot),
-            None => Some(self.tables.recovery(pair)),
-        };
-        let Some(recovery) = recovery else { return true };
-        recovery.since = recovery.since.min(now);
-        recovery.successes += 1;
-        recovery.successes >= verdict.successes && now - recovery.since >= verdict.probation
+    /// A heartbeat from a dead subject has arrived. Returns false if it does not count, because
+    /// the subject is away as planned or within its initial delay.
+    #[inline]
+    pub(super) fn accepts_heartbeat_from_dead(
+        &mut self,
+        indices: IndexPair,
+        pair: Pair,
+        sent: Time,
+        now: Time,
+    ) -> bool {
+        self.scorer.heartbeat_from_dead(pair, sent, now);
+        !self.is_awaited(indices.subject, sent)
     }
 
-    pub(super) fn reset_recovery(&mut self, pair: IndexPair, slot: Option<usize>) {
-        match slot {
-            Some(slot) => {
-                if let Some(recovery) = self.recovery_progress.get_mut(slot) {
-                    *recovery = NOT_RECOVERING;
-                }
-            }
-            None => *self.tables.recovery(pair) = NOT_RECOVERING,
+    pub(super) fn reset_recovery(&mut self, slot: usize) {
+        if let Some(recovery) = self.recovery_progress.get_mut(slot) {
+            *recovery = NOT_RECOVERING;
         }
     }
 }

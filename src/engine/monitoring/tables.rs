@@ -1,140 +1,161 @@
-//! Compact tables for topologies in which all members watch each other.
+//! Failure detection for topologies in which all members watch each other.
 //!
-//! A table has one row with the histories of all subjects, so that a message about many nodes is
-//! processed in one linear pass. One check serves the whole table: it runs at the earliest
-//! deadline. A subject that is suspected leaves the row and has a [`WatchedSubject`] until it is
-//! trusted again.
+//! A [`WatchedSubject`](super::WatchedSubject) and a check for each pair would be far too slow: a
+//! message brings news of hundreds of members, and a short timeout expires millions of times. So
+//! each observer has a table with a few bits for each subject, and one check that runs at its
+//! earliest deadline. Only a subject that waits for something, such as the end of its probation,
+//! needs more than bits.
+//!
+//! The rules are the same as for single pairs, and a test compares the two.
 
-mod row;
+mod deadlines;
+mod last_messages;
 
-use std::cell::Cell;
+use std::collections::BTreeMap;
 
-use row::{HistoryRow, Received};
+pub(super) use deadlines::Deadlines;
+use last_messages::LastMessages;
 
-use super::{
-    FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject,
-};
-use crate::base::units::time::Time;
+use super::{FailureDetector, IndexPair, NOT_RECOVERING, Recovery};
+use crate::base::units::time::{Span, Time};
+use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::outcome::SilenceEvidence;
+use crate::engine::protocol::cluster::Pair;
+use crate::engine::protocol::entry_set::SetBits;
+use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
-use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
+use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival, Opinion};
 
-/// The tables of all members, by [`NodeIndex`].
-pub(super) struct HeartbeatTables<M> {
-    tables: Vec<HeartbeatTable<M>>,
-}
-
-/// The table of one observer.
-struct HeartbeatTable<M> {
-    row: HistoryRow<M>,
+/// What one observer thinks of all other members. Each followed member has an entry.
+pub(super) struct Table {
+    /// The other subjects are dead, unless they wait for that.
+    trusted: EntrySet,
+    waiting: BTreeMap<usize, Waiting>,
+    /// The subjects of which no heartbeat had arrived in the whole run when they last expired,
+    /// if there are any.
+    never_heard: Option<Box<EntrySet>>,
+    /// The last silence of each subject that has expired, but only if the details are wanted.
+    silences: NodeMap<Silence>,
     started: Time,
-    /// The pending check. Any other scheduled check is outdated and does nothing.
+    /// When to check the deadlines, and when to confirm suspicions. A check at any other time is
+    /// outdated and does nothing.
     next_check: Time,
-    /// The suspected and dead subjects.
-    untrusted: Vec<NodeIndex>,
-    /// Their entries in the row.
-    untrusted_entries: Vec<u32>,
-    /// What it knows of them.
-    untrusted_states: Vec<(WatchedSubject<M>, Recovery)>,
-    /// The position of the subject that is being handled. One change of opinion asks for it a dozen
-    /// times.
-    recent: Cell<usize>,
+    next_confirmation: Time,
 }
 
-impl<M> HeartbeatTable<M> {
-    /// The position of a subject among the untrusted ones.
-    #[inline]
-    fn position_of(&self, subject: NodeIndex) -> Option<usize> {
-        if self.untrusted.get(self.recent.get()) != Some(&subject) {
-            self.recent.set(self.untrusted.iter().position(|other| *other == subject)?);
-        }
-        Some(self.recent.get())
-    }
+/// What a subject that is not trusted waits for.
+#[derive(Clone, Copy)]
+enum Waiting {
+    /// It is suspected, and will be declared dead at this time.
+    Confirmation(Time),
+    /// It is suspected, and will be declared dead when the rate limit allows that.
+    RateLimit,
+    /// It is dead, but its heartbeats have returned.
+    Recovery(Recovery),
 }
 
-impl<M> HeartbeatTables<M> {
-    pub(super) fn new(members: u32) -> HeartbeatTables<M> {
-        let table = |_| HeartbeatTable {
-            row: HistoryRow::Histories(Vec::new()),
+/// A subject in the table of an observer.
+#[derive(Clone, Copy)]
+pub(super) struct TableEntry {
+    indices: IndexPair,
+    ids: Pair,
+    number: usize,
+}
+
+impl Table {
+    /// The table of an observer that has not started yet.
+    pub(super) fn empty() -> Table {
+        Table {
+            trusted: EntrySet::default(),
+            waiting: BTreeMap::new(),
+            never_heard: None,
+            silences: NodeMap::default(),
             started: Time::ZERO,
             next_check: Time::NEVER,
-            untrusted: Vec::new(),
-            untrusted_entries: Vec::new(),
-            untrusted_states: Vec::new(),
-            recent: Cell::new(0),
-        };
-        HeartbeatTables { tables: (0..members).map(table).collect() }
-    }
-
-    /// Whether a subject is suspected or dead.
-    pub(super) fn is_untrusted(&self, pair: IndexPair) -> bool {
-        self.tables
-            .get(pair.observer.as_usize())
-            .is_some_and(|table| table.position_of(pair.subject).is_some())
-    }
-
-    /// The state of a suspected or dead subject.
-    #[inline]
-    pub(super) fn untrusted_subject(&self, pair: IndexPair) -> &WatchedSubject<M> {
-        let table = &self.tables[pair.observer.as_usize()];
-        &table.untrusted_states
-            [table.position_of(pair.subject).expect("the subject is suspected or dead")]
-        .0
-    }
-
-    /// The same, to change it.
-    #[inline]
-    pub(super) fn untrusted_subject_mut(&mut self, pair: IndexPair) -> &mut WatchedSubject<M> {
-        &mut self.untrusted_entry(pair).0
-    }
-
-    /// The recovery of a suspected or dead subject.
-    #[inline]
-    pub(super) fn recovery(&mut self, pair: IndexPair) -> &mut Recovery {
-        &mut self.untrusted_entry(pair).1
-    }
-
-    #[inline]
-    fn untrusted_entry(&mut self, pair: IndexPair) -> &mut (WatchedSubject<M>, Recovery) {
-        let table = &mut self.tables[pair.observer.as_usize()];
-        let position = table.position_of(pair.subject).expect("the subject is suspected or dead");
-        &mut table.untrusted_states[position]
-    }
-
-    /// The suspected and dead subjects of an observer.
-    pub(super) fn untrusted_of(&self, observer: NodeIndex) -> &[NodeIndex] {
-        self.tables.get(observer.as_usize()).map_or(&[], |table| &table.untrusted)
-    }
-
-    /// Makes the check of a table due.
-    pub(super) fn check_now(&mut self, observer: NodeIndex, now: Time) {
-        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
-            table.next_check = now;
+            next_confirmation: Time::NEVER,
         }
     }
 
-    /// Cancels all checks of an observer that crashed.
-    pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
-        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
-            table.next_check = Time::NEVER;
-            table
-                .untrusted_states
-                .iter_mut()
-                .for_each(|(subject, _)| subject.next_check = Time::NEVER);
+    #[inline]
+    fn opinion(&self, entry: usize) -> Opinion {
+        if self.trusted.contains(entry) {
+            return Opinion::Trusted;
         }
+        match self.waiting.get(&entry) {
+            Some(Waiting::Confirmation(_) | Waiting::RateLimit) => Opinion::Suspected,
+            Some(Waiting::Recovery(_)) | None => Opinion::Dead,
+        }
+    }
+
+    /// The deadline of the subjects in these words has passed.
+    #[cold]
+    fn update_never_heard(&mut self, words: &[u64], silence: Silence) {
+        let subjects = &mut EntrySet::with_words(words.len());
+        subjects.insert_words(words);
+        match (&mut self.never_heard, silence.since == Time::ZERO) {
+            (None, false) => (),
+            (None, true) => self.never_heard = Some(Box::new(subjects.clone())),
+            (Some(never_heard), true) => never_heard.insert_all(subjects),
+            (Some(never_heard), false) => {
+                never_heard.remove_all(subjects);
+                self.never_heard.take_if(|never_heard| never_heard.is_empty());
+            }
+        }
+    }
+
+    /// Makes the check of the deadlines due.
+    pub(super) fn check_now(&mut self, now: Time) {
+        self.next_check = now;
+    }
+
+    /// The observer has crashed.
+    pub(super) fn cancel_checks(&mut self) {
+        self.next_check = Time::NEVER;
+        self.next_confirmation = Time::NEVER;
     }
 }
 
 impl<D: Detector> FailureDetector<D> {
     /// Bytes for each entry of a table.
     pub(crate) fn bytes_per_entry(detector: &D) -> usize {
-        HistoryRow::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
+        Deadlines::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
+    }
+
+    /// Lets all detectors with a fixed timeout that ignore no message remember the messages
+    /// together. No observer may have started.
+    pub(crate) fn share_messages(detectors: &mut [Self]) {
+        let is_plain = |one: &&mut Self| {
+            matches!(one.deadlines, Deadlines::ByMessage(_))
+                && one.policy.max_latency == Span::LONGEST
+        };
+        let mut plain = Vec::from_iter(detectors.iter_mut().filter(is_plain));
+        for group in plain.chunks_mut(LastMessages::MAX_DETECTORS) {
+            let views = LastMessages::shared_by(group.len(), group[0].tables.len());
+            for (detector, view) in group.iter_mut().zip(views) {
+                detector.deadlines = Deadlines::ByMessage(view);
+            }
+        }
     }
 
     #[inline(always)]
     pub(crate) fn prefetch_table(&self, observer: NodeIndex) {
-        if let Some(table) = self.tables.tables.get(observer.as_usize()) {
-            prefetch(table);
+        if let Some(table) = self.tables.get(observer.as_usize()) {
+            prefetch(&table.trusted);
+            prefetch(&table.next_check);
+            if let Deadlines::ByMessage(messages) = &self.deadlines {
+                messages.prefetch(observer);
+            }
+        }
+    }
+
+    /// The second step, when what the first has loaded is there.
+    #[inline(always)]
+    pub(crate) fn prefetch_deadlines(&self, observer: NodeIndex) {
+        if let Deadlines::ByMessage(messages) = &self.deadlines
+            && observer.as_usize() < self.tables.len()
+        {
+            messages.prefetch_next(observer);
         }
     }
 
@@ -146,185 +167,388 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) -> Option<Time> {
         let (members, followed) = (self.cluster.members, &self.facts.followed);
-        let entries = (followed.count(members), followed.entry_of(node_order.node_at(observer)));
-        let table = self.tables.tables.get_mut(observer.as_usize())?;
-        table.untrusted.clear();
-        table.untrusted_states.clear();
-        table.untrusted_entries.clear();
-        // If silence is measured from the send time, a later arrival can have an earlier deadline.
-        let in_order = self.policy.timestamp != HeartbeatTimestamp::Sent;
-        table.row = HistoryRow::start(&self.policy.detector, in_order, entries, now);
-        if let Some(count) = self.max_heartbeats {
-            table.row.limit_heartbeats(&self.policy.detector, count);
-        }
-        table.started = now;
+        let (entries, me) =
+            (followed.count(members), followed.entry_of(node_order.node_at(observer)));
+        let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
+
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let table = self.tables.get_mut(observer.as_usize())?;
+        let earliest = self.deadlines.start(
+            (observer, &detector),
+            (&others, entries),
+            self.max_heartbeats,
+            now,
+        );
+        *table = Table { trusted: others, started: now, ..Table::empty() };
+
         if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, members - 1);
         }
-        table.next_check = Time::NEVER;
-        self.schedule_earliest_table_check(observer, now)
+        self.schedule_table_check(observer, earliest, now)
     }
 
-    /// An observer has received heartbeats from the `marked` members; the first mark belongs to the
-    /// entry `first`. Returns the time of the next table check if it is earlier than the pending
-    /// one. Calls `schedule_check` for suspected and dead subjects that need a check.
+    /// An observer has received the heartbeats of several subjects in one message. Returns the time
+    /// of the next check if it is earlier than the pending one.
     #[inline]
     pub(crate) fn heartbeats_received(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[u16]),
+        subjects: &EntrySet,
         (sent, now): (Time, Time),
-        schedule_check: impl FnMut(IndexPair, Time),
     ) -> Option<Time> {
         if now > sent.saturating_add(self.policy.max_latency) {
             return None;
         }
         let counts_from = self.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
-        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
-        let table = self.tables.tables.get_mut(observer.as_usize())?;
-        if adjusted_detector.resets_after_restart() {
-            let followed = &self.facts.followed;
-            table.row.reset_restarted(
-                &adjusted_detector,
-                self.scorer
-                    .restarted_nodes()
-                    .filter_map(|(node, time)| Some((followed.entry_of(node)?, time))),
-                (first as usize, marked),
-                counts_from,
-            );
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+
+        if detector.resets_after_restart()
+            && let Some(row) = self.deadlines.row(observer)
+        {
+            // The downtime before the first heartbeat of a new process is no interval.
+            for (node, restarted) in self.scorer.restarted_nodes() {
+                let entry = self.facts.followed.entry_of(node);
+                row.update(&detector, entry.filter(|entry| subjects.contains(*entry)), |history| {
+                    if detector.silent_since(history) < restarted {
+                        *history = detector.start(counts_from);
+                    }
+                });
+            }
         }
-        // If deadlines only move to later times, the pending check is early enough.
-        let Received { earliest_deadline, may_have_untrusted } =
-            table.row.heartbeats_received(&adjusted_detector, first as usize, marked, arrival);
-        let any_trusted_again = may_have_untrusted
-            && self.heartbeats_received_from_untrusted(
-                node_order,
-                observer,
-                (first, marked),
-                arrival,
-                schedule_check,
-            );
-        if any_trusted_again {
-            return self.schedule_earliest_table_check(observer, now);
+
+        let mut earliest =
+            self.deadlines.heartbeats_received((observer, &detector), subjects, arrival);
+        let trusted = &self.tables[observer.as_usize()].trusted;
+        if !trusted.contains_all(subjects) {
+            let untrusted = &mut subjects.without(trusted);
+            earliest =
+                self.heartbeats_from_untrusted(node_order, observer, untrusted, arrival, earliest);
         }
-        self.schedule_table_check(observer, earliest_deadline?, now)
+        self.schedule_table_check(observer, earliest, now)
     }
 
-    /// Processes the heartbeats of suspected and dead subjects. Returns whether any of them is
-    /// trusted again.
-    fn heartbeats_received_from_untrusted(
+    /// Whether a deadline that has passed means death and a heartbeat means trust, and only the
+    /// scorer needs to know. Then all subjects of a message can be handled at once.
+    #[inline]
+    fn has_plain_opinions(&self) -> bool {
+        self.policy.verdict.confirm_after == Span::ZERO
+            && !self.policy.verdict.requires_recovery()
+            && self.returns.is_empty()
+            && !self.can_notify()
+            && !self.wants_silences()
+    }
+
+    #[inline]
+    fn wants_silences(&self) -> bool {
+        self.scorer.wants_evidence() || self.facts.records_events()
+    }
+
+    /// Trusts these subjects again if their heartbeats are enough for that. `earliest` is the
+    /// earliest deadline of the message. Returns what it is afterwards.
+    #[inline(never)]
+    fn heartbeats_from_untrusted(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[u16]),
-        arrival: HeartbeatArrival,
-        mut schedule_check: impl FnMut(IndexPair, Time),
-    ) -> bool {
-        // The subjects that stay untrusted move to the front, in their order.
-        let (count, mut kept) = (self.tables.tables[observer.as_usize()].untrusted.len(), 0);
-        for position in 0..count {
-            let table = &mut self.tables.tables[observer.as_usize()];
-            let (subject, entry) = (table.untrusted[position], table.untrusted_entries[position]);
-            if is_marked((first, marked), entry) {
-                table.recent.set(position);
-                // Only the `WatchedSubject` counts for now.
-                table.row.take(&self.policy.detector, entry as usize);
-                let (pair, sent) = (IndexPair { observer, subject }, (arrival.sent, arrival.sent));
-                if let Some(time) =
-                    self.record_heartbeat(node_order, pair, None, sent, arrival.arrived)
-                {
-                    schedule_check(pair, time);
-                }
-                if self.tables.untrusted_subject(pair).opinion == Opinion::Trusted {
-                    continue;
+        subjects: &mut EntrySet,
+        HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
+        earliest: Time,
+    ) -> Time {
+        if self.has_plain_opinions() && earliest >= now {
+            self.scorer.trust_all(node_order.node_at(observer), subjects, now);
+        } else {
+            for number in Vec::from_iter(subjects.iter()) {
+                let entry = self.entry(node_order, observer, number);
+                let deadline = self.deadlines.row(observer).map(|row| row.deadline(number));
+                if !self.trust_if_recovered(entry, (sent, now), deadline.unwrap_or(earliest)) {
+                    subjects.remove(number);
                 }
             }
-            let table = &mut self.tables.tables[observer.as_usize()];
-            if kept < position {
-                table.untrusted.swap(kept, position);
-                table.untrusted_entries.swap(kept, position);
-                table.untrusted_states.swap(kept, position);
-            }
-            kept += 1;
         }
-        let table = &mut self.tables.tables[observer.as_usize()];
-        table.untrusted.truncate(kept);
-        for (entry, (trusted, _)) in
-            table.untrusted_entries.drain(kept..).zip(table.untrusted_states.drain(kept..))
-        {
-            table.row.put_back(entry as usize, trusted.history);
-        }
-        kept < count
+        self.tables[observer.as_usize()].trusted.insert_all(subjects);
+
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let Some(row) = self.deadlines.row(observer) else { return earliest };
+        earliest.min(row.update(&detector, subjects.iter(), |one| detector.trusted_again(one)))
     }
 
-    /// Runs a table check that was scheduled for now. Returns the time of the next one. Calls
-    /// `schedule_check` for subjects that are now suspected.
+    /// A heartbeat with this deadline has come from a subject that is not trusted. Returns whether
+    /// that has changed.
+    fn trust_if_recovered(
+        &mut self,
+        TableEntry { indices, ids, number }: TableEntry,
+        (sent, now): (Time, Time),
+        deadline: Time,
+    ) -> bool {
+        let opinion = self.tables[indices.observer.as_usize()].opinion(number);
+        if opinion == Opinion::Dead && !self.accepts_heartbeat_from_dead(indices, ids, sent, now) {
+            return false;
+        }
+        if now > deadline {
+            return false; // The heartbeat is too old.
+        }
+        self.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+
+        let table = &mut self.tables[indices.observer.as_usize()];
+        if opinion == Opinion::Dead
+            && self.policy.verdict.requires_recovery()
+            && let Waiting::Recovery(recovery) =
+                table.waiting.entry(number).or_insert(Waiting::Recovery(NOT_RECOVERING))
+            && !recovery.count_heartbeat(&self.policy.verdict, now)
+        {
+            return false;
+        }
+
+        table.waiting.remove(&number);
+        self.report_trust(indices, ids, opinion, now);
+        true
+    }
+
+    /// Runs a check of a table that was scheduled for now. Returns the time of the next one.
     pub(crate) fn check_table(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
         now: Time,
-        mut schedule_check: impl FnMut(IndexPair, Time),
     ) -> Option<Time> {
-        let table = self.tables.tables.get_mut(observer.as_usize())?;
-        if table.next_check > now {
+        let Table { next_check, next_confirmation, .. } = *self.tables.get(observer.as_usize())?;
+        if next_check.min(next_confirmation) > now {
             return None;
         }
-        table.next_check = Time::NEVER;
-        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
-        let earliest = table.row.earliest_deadline(&adjusted_detector)?;
-        if earliest >= now {
-            // No deadline has passed yet.
-            return self.schedule_table_check(observer, earliest, now);
+
+        if next_check <= now {
+            self.check_deadlines_in_table(node_order, observer, now);
         }
-        if let Some(until) = self.pause_guards.active_until(observer, now) {
-            table.next_check = until;
-            return Some(until);
+        if next_confirmation <= now {
+            self.confirm_suspicions(node_order, observer, now);
         }
-        for number in table.row.overdue(&adjusted_detector, now) {
-            let pair = IndexPair {
-                observer,
-                subject: node_order.index_of(self.facts.followed.member_at(number)),
-            };
-            self.move_to_untrusted(pair, number);
-            if let Some(time) = self.suspect(node_order, pair, None, now) {
-                schedule_check(pair, time);
+
+        let table = &self.tables[observer.as_usize()];
+        Some(table.next_check.min(table.next_confirmation))
+    }
+
+    /// Acts on the deadlines that have passed, and plans the next check.
+    fn check_deadlines_in_table(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+        // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
+        let guarded_until = self.pause_guards.active_until(observer, now);
+        let wants_silences = self.wants_silences();
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let table = &mut self.tables[observer.as_usize()];
+
+        let mut overdue = EntrySet::with_words(table.trusted.words().len());
+        let found = |words: &[u64], silence: Silence| {
+            overdue.insert_words(words);
+            if silence.since == Time::ZERO || table.never_heard.is_some() {
+                table.update_never_heard(words, silence);
+            }
+            if wants_silences {
+                for entry in SetBits::of(words) {
+                    table.silences.insert(self.facts.followed.member_at(entry), silence);
+                }
+            }
+        };
+        let earliest =
+            self.deadlines.find_overdue((observer, &detector), now, guarded_until.is_none(), found);
+        table.next_check = guarded_until.filter(|_| !overdue.is_empty()).unwrap_or(Time::NEVER);
+
+        if !table.trusted.contains_all(&overdue) {
+            let untrusted = overdue.without(&table.trusted);
+            overdue.remove_all(&untrusted);
+            self.untrusted_subjects_expired(node_order, observer, &untrusted);
+        }
+        self.schedule_table_check(observer, earliest, now);
+        if guarded_until.is_none() && !overdue.is_empty() {
+            self.suspect_all(node_order, observer, &overdue, now);
+        }
+    }
+
+    /// Dead subjects have fallen silent during their recovery, or have not started in time.
+    fn untrusted_subjects_expired(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        subjects: &EntrySet,
+    ) {
+        for number in subjects.iter() {
+            let TableEntry { indices, ids, .. } = self.entry(node_order, observer, number);
+            let table = &mut self.tables[observer.as_usize()];
+            if table.opinion(number) == Opinion::Dead {
+                table.waiting.remove(&number);
+                self.dead_subject_expired(indices, ids);
             }
         }
-        self.schedule_earliest_table_check(observer, now)
     }
 
-    /// Gives a subject a state of its own, unless it has one. Returns false if it is in no table.
-    pub(super) fn take_from_table(&mut self, node_order: &NodeOrder, pair: IndexPair) -> bool {
-        let entry = self.facts.followed.entry_of(node_order.node_at(pair.subject));
-        let Some(entry) = entry else { return false };
-        if !self.watched_pairs.has_tables() {
-            return false;
+    /// Suspects subjects that were trusted so far.
+    fn suspect_all(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        silent: &EntrySet,
+        now: Time,
+    ) {
+        let has_plain_opinions = self.has_plain_opinions();
+        let table = &mut self.tables[observer.as_usize()];
+        table.trusted.remove_all(silent);
+
+        if has_plain_opinions {
+            let observer = node_order.node_at(observer);
+            let Some(never_heard) = &table.never_heard else {
+                return self.scorer.declare_all(observer, silent, false, now);
+            };
+            // The two kinds only mix if the detector learns, or the observer was paused.
+            let heard = silent.without(never_heard);
+            if heard.is_empty() || heard == *silent {
+                return self.scorer.declare_all(observer, silent, heard != *silent, now);
+            }
         }
-        if !self.tables.is_untrusted(pair) {
-            self.move_to_untrusted(pair, entry);
+
+        let confirm_after = self.policy.verdict.confirm_after;
+        for number in silent.iter() {
+            let entry = self.entry(node_order, observer, number);
+            let evidence = self.evidence_in_table(node_order, entry, now);
+            self.report_suspicion(observer, entry.ids, &evidence, now);
+            if self.facts.records_events() {
+                let silence =
+                    self.tables[observer.as_usize()].silences.get(entry.ids.subject).copied();
+                self.log_suspicion(entry.ids, silence, now);
+            }
+
+            if confirm_after == Span::ZERO {
+                self.confirm_suspicion(entry, &evidence, now);
+            } else {
+                let table = &mut self.tables[observer.as_usize()];
+                table.waiting.insert(number, Waiting::Confirmation(now + confirm_after));
+                table.next_confirmation = table.next_confirmation.min(now + confirm_after);
+            }
         }
-        true
     }
 
-    fn move_to_untrusted(&mut self, pair: IndexPair, number: usize) {
-        let detector = &self.policy.detector;
-        let table = &mut self.tables.tables[pair.observer.as_usize()];
-        let history = table.row.take(detector, number);
-        let newest_sent = detector.silent_since(&history);
-        let has_heartbeat = newest_sent > table.started;
-        let watched = WatchedSubject {
-            newest_sent,
-            has_heartbeat,
-            is_watched: true,
-            ..WatchedSubject::with_history(history)
+    /// Confirms the suspicions that have lasted long enough, and plans the next confirmation.
+    fn confirm_suspicions(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+        let table = &mut self.tables[observer.as_usize()];
+        if let Some(until) = self.pause_guards.active_until(observer, now) {
+            table.next_confirmation = until;
+            return;
+        }
+
+        let mut due = Vec::new();
+        table.next_confirmation = Time::NEVER;
+        table.waiting.retain(|number, waiting| match *waiting {
+            Waiting::Confirmation(time) if time <= now => {
+                due.push(*number);
+                false
+            }
+            Waiting::Confirmation(time) => {
+                table.next_confirmation = table.next_confirmation.min(time);
+                true
+            }
+            Waiting::RateLimit | Waiting::Recovery(_) => true,
+        });
+
+        for number in due {
+            let entry = self.entry(node_order, observer, number);
+            self.confirm_suspicion(entry, &self.evidence_in_table(node_order, entry, now), now);
+        }
+    }
+
+    /// Declares a suspected subject dead, or queues it if there is a rate limit.
+    #[inline(always)]
+    fn confirm_suspicion(&mut self, entry: TableEntry, evidence: &SilenceEvidence, now: Time) {
+        let observer = entry.indices.observer;
+        if self.verdict_queues.is_some() {
+            self.tables[observer.as_usize()].waiting.insert(entry.number, Waiting::RateLimit);
+            self.enqueue_death(observer, entry.ids, now);
+        } else {
+            self.report_death(entry.ids, evidence, now);
+        }
+    }
+
+    /// An observer declares a subject dead, whatever it has thought of it so far.
+    pub(super) fn declare_in_table(
+        &mut self,
+        node_order: &NodeOrder,
+        entry: TableEntry,
+        now: Time,
+    ) {
+        let table = &mut self.tables[entry.indices.observer.as_usize()];
+        table.trusted.remove(entry.number);
+        table.waiting.remove(&entry.number);
+        self.report_death(entry.ids, &self.evidence_in_table(node_order, entry, now), now);
+    }
+
+    /// An observer gives a dead subject one timeout from now on. Returns the time of the next check
+    /// if it is earlier than the pending one.
+    pub(super) fn restart_timeout_in_table(
+        &mut self,
+        entry: TableEntry,
+        now: Time,
+    ) -> Option<Time> {
+        let observer = entry.indices.observer;
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let deadline = match self.deadlines.row(observer) {
+            Some(row) => row.update(&detector, [entry.number], |one| *one = detector.start(now)),
+            // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
+            // because a run with restarts has only one.
+            None => {
+                let entries = self.facts.followed.count(self.cluster.members);
+                let subject = EntrySet::of(entries, [entry.number]);
+                let arrival = HeartbeatArrival {
+                    sent: now,
+                    arrived: now,
+                    counts_from: now,
+                    exchange_started: now,
+                };
+                self.deadlines.heartbeats_received((observer, &detector), &subject, arrival)
+            }
         };
-        table.recent.set(table.untrusted.len());
-        table.untrusted.push(pair.subject);
-        table.untrusted_entries.push(number as u32);
-        table.untrusted_states.push((watched, NOT_RECOVERING));
+        self.schedule_table_check(observer, deadline, now)
+    }
+
+    pub(super) fn opinion_in_table(&self, entry: TableEntry) -> Opinion {
+        self.tables[entry.indices.observer.as_usize()].opinion(entry.number)
+    }
+
+    /// The entry of a pair, if the observer has a table and the subject is in it.
+    pub(super) fn entry_of(&self, node_order: &NodeOrder, pair: IndexPair) -> Option<TableEntry> {
+        self.tables.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
+        let number = self.facts.followed.entry_of(node_order.node_at(pair.subject))?;
+        Some(self.entry(node_order, pair.observer, number))
+    }
+
+    #[inline(always)]
+    fn entry(&self, node_order: &NodeOrder, observer: NodeIndex, number: usize) -> TableEntry {
+        let subject = self.facts.followed.member_at(number);
+        TableEntry {
+            indices: IndexPair { observer, subject: node_order.index_of(subject) },
+            ids: Pair { observer: node_order.node_at(observer), subject },
+            number,
+        }
+    }
+
+    /// What an observer knows of a silence. That is little, unless the details are wanted.
+    #[inline(always)]
+    fn evidence_in_table(
+        &self,
+        node_order: &NodeOrder,
+        TableEntry { indices, ids, number }: TableEntry,
+        now: Time,
+    ) -> SilenceEvidence {
+        let table = &self.tables[indices.observer.as_usize()];
+        let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
+        let silence = table.silences.get(ids.subject).filter(|_| self.scorer.wants_evidence());
+        let Some(&Silence { since, .. }) = silence else {
+            return SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
+        };
+
+        // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
+        let matters_from = since.min(self.scorer.spreading_since(now));
+        let last_heartbeat = (since > table.started).then_some(since);
+        let evidence =
+            self.evidence_from(node_order, indices, None, (last_heartbeat, matters_from));
+        SilenceEvidence { is_since_start, ..evidence }
     }
 
     /// The speed of an observer's clock has changed. Returns when to check its table, if it has
@@ -334,43 +558,37 @@ impl<D: Detector> FailureDetector<D> {
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        self.tables.tables.get(observer.as_usize())?;
-        self.schedule_earliest_table_check(observer, now)
-    }
-
-    /// Schedules a table check for when the earliest deadline has passed.
-    fn schedule_earliest_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
-        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        self.tables.get(observer.as_usize())?;
+        if let Some(row) = self.deadlines.row(observer) {
+            row.update(&detector, row.pending(), |_| ());
+        }
+        // No deadline lies before the start of the run.
         let earliest =
-            self.tables.tables[observer.as_usize()].row.earliest_deadline(&adjusted_detector)?;
+            self.deadlines.find_overdue((observer, &detector), Time::ZERO, false, |_, _| ());
         self.schedule_table_check(observer, earliest, now)
     }
 
-    /// Schedules a table check for when `earliest` has passed.
+    /// Schedules a check for when `deadline` has passed. Returns its time if it is earlier than the
+    /// pending one.
+    #[inline]
     fn schedule_table_check(
         &mut self,
         observer: NodeIndex,
-        earliest: Time,
+        deadline: Time,
         now: Time,
     ) -> Option<Time> {
-        let next_check = self.tables.tables[observer.as_usize()].next_check;
-        if earliest >= Time::AFTER_ANY_RUN || earliest.just_after() >= next_check {
+        let pending = self.tables[observer.as_usize()].next_check;
+        if deadline >= Time::AFTER_ANY_RUN || deadline.just_after() >= pending {
             return None;
         }
-        let check = self.first_check_after(observer, earliest).max(now);
-        let table = &mut self.tables.tables[observer.as_usize()];
-        if check >= table.next_check {
+        let check = self.first_check_after(observer, deadline).max(now);
+        if check >= pending {
             return None;
         }
-        table.next_check = check;
+        self.tables[observer.as_usize()].next_check = check;
         Some(check)
     }
-}
-
-/// Whether a part of a table, which begins with the entry `first`, has a heartbeat for an entry.
-#[inline]
-fn is_marked((first, marked): (u32, &[u16]), entry: u32) -> bool {
-    marked.get(entry.wrapping_sub(first) as usize).is_some_and(|mark| *mark != 0)
 }
 
 #[cfg(test)]

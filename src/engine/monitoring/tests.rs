@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
-use crate::engine::protocol::Watches;
+use crate::engine::protocol::{EntrySet, Watches};
 
 /// Each heartbeat sets the deadline itself.
 #[derive(Clone)]
@@ -63,7 +63,7 @@ fn failure_detector<D: Detector>(
     channels: u8,
 ) -> FailureDetector<D> {
     let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
-    let scorer = Scorer::new(cluster, &properties, Time::ZERO);
+    let scorer = Scorer::new(cluster, &properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
         cluster,
@@ -199,13 +199,8 @@ fn a_detector_can_reset_its_history_after_a_restart() {
                 detector.scorer.node_restarted(NodeId(0), 0, &[], at(7));
             }
             let again = if is_table {
-                detector.heartbeats_received(
-                    &node_order,
-                    PAIR.observer,
-                    (0, &[1]),
-                    (at(sent), at(now)),
-                    |_, _| (),
-                )
+                let n0 = EntrySet::of(3, [0]);
+                detector.heartbeats_received(&node_order, PAIR.observer, &n0, (at(sent), at(now)))
             } else {
                 detector.heartbeat_received(&node_order, PAIR, 0, (at(sent), at(sent)), at(now))
             };
@@ -222,9 +217,8 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         };
         let mut suspected = None;
         while let (Some(now), None) = (check, suspected) {
-            let mut schedule_check = |_, _| ();
             check = if is_table {
-                detector.check_table(&node_order, PAIR.observer, now, &mut schedule_check)
+                detector.check_table(&node_order, PAIR.observer, now)
             } else {
                 detector.check_deadline(&node_order, PAIR, now)
             };

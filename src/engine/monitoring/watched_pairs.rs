@@ -79,11 +79,6 @@ impl WatchedPairs {
         self.pair_count
     }
 
-    /// Whether all members watch each other and use tables instead of slots.
-    pub(in crate::engine) fn has_tables(&self) -> bool {
-        self.by_members == MemberWatches::Table
-    }
-
     /// All nodes that may watch others.
     pub(in crate::engine) fn observers(&self) -> impl Iterator<Item = NodeIndex> {
         let first = if self.by_members == MemberWatches::Nobody { self.cluster.members } else { 0 };

@@ -10,7 +10,7 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 #[derive(Debug, Default)]
 pub(super) struct SplitBrain {
     /// The number of such pairs.
-    pairs: u64,
+    pub pairs: u64,
     counted_until: Time,
 }
 
@@ -19,31 +19,51 @@ impl Scorer {
     /// verdicts have been withdrawn, so a new leader continues the verdict of the previous one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
-        let opinions = self.subjects.get_or_default(pair.subject);
-        if opinions.declared_by.insert(pair.observer, ()).is_none() && self.is_mutual(pair) {
-            self.add_split_brain_time(now);
-            self.split_brain.pairs += 1;
+        self.subjects.get_or_default(pair.subject);
+        self.add_vote(pair, now);
+    }
+
+    /// The verdict of one observer begins.
+    #[inline(always)]
+    pub(super) fn add_vote(&mut self, pair: Pair, now: Time) {
+        if self.votes.insert(pair) && self.is_mutual(pair) {
+            self.set_split_pairs(self.split_brain.pairs + 1, now);
         }
         self.follow_verdicts(pair.subject, now);
     }
 
     /// Marks a subject down if it has enough verdicts now, or up if it no longer has.
-    fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
+    #[inline]
+    pub(super) fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
-        let needed = match self.authority {
-            Authority::Majority => {
-                let cannot_vote =
-                    |node: &&NodeId| **node != subject && !opinions.declared_by.contains(**node);
-                let others_up = self.subjects_up - u32::from(!self.down[subject.index()]);
-                (others_up - self.frozen.iter().filter(cannot_vote).count() as u32) / 2 + 1
-            }
-            Authority::FirstObserver | Authority::Protocol => 1,
-        };
-        match (opinions.declared_by.len() >= needed as usize, opinions.marked_down_since) {
+        let mut voters = self.subjects_up.saturating_sub((!self.down[subject.index()]).into());
+        if self.authority == Authority::Majority && !self.frozen.is_empty() {
+            let cannot_vote = |observer: &&NodeId| {
+                **observer != subject
+                    && !self.votes.contains(Pair { observer: **observer, subject })
+            };
+            voters -= self.frozen.iter().filter(cannot_vote).count() as u32;
+        }
+        match (self.votes.count(subject) >= self.votes_needed(voters), opinions.marked_down_since) {
             (true, None) => self.mark_down(subject, now),
             (false, Some(_)) => self.mark_up(subject, now),
             _ => (),
         }
+    }
+
+    /// How many of these voters must agree to mark a subject down.
+    #[inline]
+    fn votes_needed(&self, voters: u32) -> u32 {
+        match self.authority {
+            Authority::Majority => voters / 2 + 1,
+            Authority::FirstObserver | Authority::Protocol => 1,
+        }
+    }
+
+    /// The same for all subjects that are up, unless it differs because some members hang.
+    #[inline]
+    pub(super) fn votes_needed_by_all(&self) -> Option<u32> {
+        self.frozen.is_empty().then(|| self.votes_needed(self.subjects_up - 1))
     }
 
     /// The whole protocol of a node hangs, or works again.
@@ -68,44 +88,41 @@ impl Scorer {
     /// An observer withdraws its verdict. This also ends the verdicts of observers that have
     /// crashed.
     pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
-        if let Some(opinions) = self.subjects.get_mut(pair.subject) {
-            opinions.drop_verdicts_of(&self.down);
-        }
+        self.drop_votes_of_crashed(pair.subject);
         self.end_verdict(pair, now);
     }
 
     /// The verdict of one observer ends.
+    #[inline]
     pub(super) fn end_verdict(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
-        let had_declared = opinions.declared_by.remove(pair.observer).is_some();
+        let had_declared = self.votes.remove(pair);
         self.follow_verdicts(pair.subject, now);
         if had_declared && self.is_mutual(pair) {
-            self.add_split_brain_time(now);
-            self.split_brain.pairs -= 1;
+            self.set_split_pairs(self.split_brain.pairs - 1, now);
         }
     }
 
     /// Whether both nodes are up and the subject has also marked the observer down.
-    fn is_mutual(&self, Pair { observer, subject }: Pair) -> bool {
-        let both_up = !self.down[observer.index()] && !self.down[subject.index()];
-        both_up
-            && observer != subject
-            && self
-                .subjects
-                .get(observer)
-                .is_some_and(|opinions| opinions.declared_by.contains(subject))
+    #[inline(always)]
+    fn is_mutual(&self, pair: Pair) -> bool {
+        let both_up = !self.down[pair.observer.index()] && !self.down[pair.subject.index()];
+        both_up && pair.observer != pair.subject && self.votes.contains(pair.reversed())
     }
 
     /// A node crashes, which ends its part in a split brain.
     pub(super) fn leave_split_brain(&mut self, node: NodeId, now: Time) {
-        let Some(opinions) = self.subjects.get(node) else { return };
-        let marked_down_by = opinions.declared_by.nodes().into_iter().filter(|observer| {
-            self.subjects.get(*observer).is_some_and(|opinions| opinions.declared_by.contains(node))
-        });
-        let is_other_and_up = |observer: &NodeId| *observer != node && !self.down[observer.index()];
-        let pairs = marked_down_by.filter(is_other_and_up).count() as u64;
-        self.add_split_brain_time(now);
-        self.split_brain.pairs -= pairs;
+        let is_mutual =
+            |observer: &NodeId| self.is_mutual(Pair { observer: *observer, subject: node });
+        let pairs = self.votes.voters(node).into_iter().filter(is_mutual).count() as u64;
+        self.set_split_pairs(self.split_brain.pairs - pairs, now);
+    }
+
+    #[inline]
+    pub(super) fn set_split_pairs(&mut self, pairs: u64, now: Time) {
+        if (pairs == 0) != (self.split_brain.pairs == 0) {
+            self.add_split_brain_time(now);
+        }
+        self.split_brain.pairs = pairs;
     }
 
     /// Adds up the time with a split brain until `now`.
@@ -122,8 +139,16 @@ impl Scorer {
     /// Verdicts by crashed observers end.
     pub(super) fn drop_verdicts_of_crashed(&mut self, now: Time) {
         for subject in self.subjects.nodes() {
-            self.subjects.get_or_default(subject).drop_verdicts_of(&self.down);
+            self.drop_votes_of_crashed(subject);
             self.follow_verdicts(subject, now);
+        }
+    }
+
+    fn drop_votes_of_crashed(&mut self, subject: NodeId) {
+        for observer in self.votes.voters(subject) {
+            if self.down[observer.index()] {
+                self.votes.remove(Pair { observer, subject });
+            }
         }
     }
 
@@ -133,19 +158,22 @@ impl Scorer {
         self.add_verdict(subject);
         let opinions = self.subjects.get_or_default(subject);
         opinions.marked_down_since = Some(now);
-        if let Some(crash) = self.open_crashes.get_mut(&subject) {
+        if let Some(crash) = self.open_crashes.get_mut(subject) {
             crash.marked_down(now);
         } else if !self.down[subject.index()] {
             opinions.falsely_down_since = Some(now);
             if self.counts(subject) && now >= self.count_from {
-                self.count_false_positive(subject);
+                self.count_false_positive(subject, now);
             }
         }
     }
 
-    fn count_false_positive(&mut self, subject: NodeId) {
+    fn count_false_positive(&mut self, subject: NodeId, now: Time) {
         self.subjects.get_or_default(subject).false_positives += 1;
-        self.outcome.false_positives += self.followed.weight_of(subject);
+        let (weight, cause) =
+            (self.followed.weight_of(subject), self.cause_of_false_positive(subject, now));
+        self.outcome.false_positives += weight;
+        self.outcome.false_positives_by_cause[cause as usize] += weight;
     }
 
     /// Whether the cluster has marked a node down.
@@ -161,7 +189,7 @@ impl Scorer {
         self.subjects.get_or_default(subject).marked_down_since = None;
         self.record(subject, Status::MarkedDown, false, now);
         self.count_if_joined(subject, now);
-        if let Some(crash) = self.open_crashes.get_mut(&subject) {
+        if let Some(crash) = self.open_crashes.get_mut(subject) {
             crash.marked_up(now);
         }
         self.end_false_downtime(subject, now);
@@ -186,7 +214,7 @@ impl Scorer {
         let is_from_warm_up =
             self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
         if is_from_warm_up && now > self.count_from {
-            self.count_false_positive(subject);
+            self.count_false_positive(subject, now);
         }
         self.end_false_downtime(subject, now);
     }

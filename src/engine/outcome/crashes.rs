@@ -76,6 +76,9 @@ impl Scorer {
         self.leave_split_brain(node, now);
         self.down[node.index()] = true;
         self.frozen.remove(&node);
+        if let Some(recent_faults) = &mut self.recent_faults {
+            recent_faults.set_paused(node, false, now);
+        }
         self.subjects_up -= u32::from(self.counts(node));
         self.pairs_up -= pairs + self.watched_pairs_of(node);
         for subject in self.subjects_of(node) {
@@ -109,23 +112,18 @@ impl Scorer {
     }
 
     pub(super) fn open_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
-        if !self.counts(node) || self.open_crashes.contains_key(&node) {
+        if !self.counts(node) || self.open_crashes.contains(node) {
             return;
         }
         let already_declared = self.is_marked_down(node);
         if already_declared {
             self.add_verdict(node);
         }
-        if let Some(opinions) = self.subjects.get(node) {
-            for observer in opinions.wrong_observers() {
-                self.end_wrong_opinion(
-                    Pair { observer, subject: node },
-                    now,
-                    WrongOpinionEnd::SubjectCrashed,
-                );
-            }
-            self.cut_off_false_downtime(node, now);
+        for observer in self.opinions.observers_of(node) {
+            let pair = Pair { observer, subject: node };
+            self.end_wrong_opinion(pair, now, WrongOpinionEnd::SubjectCrashed);
         }
+        self.cut_off_false_downtime(node, now);
         let crash = CrashRecord {
             node,
             at: now,
@@ -136,7 +134,7 @@ impl Scorer {
             all_detected: None,
             declared: None,
         };
-        self.open_crashes.insert(node, OpenCrash::new(crash, kind));
+        self.open_crashes.insert(node, Box::new(OpenCrash::new(crash, kind)));
     }
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are
@@ -168,22 +166,17 @@ impl Scorer {
         if self.absent.contains(&node) || self.starting.contains(&node) {
             return;
         }
-        let Some(mut crash) = self.open_crashes.remove(&node) else { return };
+        let Some(mut crash) = self.open_crashes.remove(node) else { return };
         crash.record.restarted = Some(now);
-        self.close_crash(crash, observers, now);
+        self.close_crash(*crash, observers, now);
         if let Some(opinions) = self.subjects.get_mut(node) {
             opinions.watched_since.clear();
         }
         if !self.is_unwatched(node) {
-            let observers = self
-                .subjects
-                .get(node)
-                .into_iter()
-                .flat_map(|opinions| opinions.by_observer.nodes());
-            let crashed_observers: Vec<NodeId> =
-                observers.filter(|observer| self.down[observer.index()]).collect();
-            for observer in crashed_observers {
-                self.drop_opinion(Pair { observer, subject: node }, now);
+            for observer in self.opinions.observers_of(node) {
+                if self.down[observer.index()] {
+                    self.drop_opinion(Pair { observer, subject: node }, now);
+                }
             }
         }
         if let Some(opinions) =
@@ -195,16 +188,13 @@ impl Scorer {
 
     /// The nodes that are down or hang.
     pub(crate) fn open_crashes(&self) -> Vec<NodeId> {
-        self.open_crashes.keys().copied().collect()
+        self.open_crashes.nodes()
     }
 
     /// An observer is about to lose what it knows. If it has detected a crash of the subject, that
     /// is final.
     pub(super) fn keep_detection_by(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get(pair.subject) else { return };
-        if opinions.declared_by.contains(pair.observer)
-            || self.considered_dead_since(pair).is_some()
-        {
+        if self.votes.contains(pair) || self.considered_dead_since(pair).is_some() {
             self.keep_detection(pair.subject, now);
         }
     }
@@ -212,7 +202,7 @@ impl Scorer {
     /// If the node is down, all detections so far are final.
     pub(super) fn keep_detection(&mut self, node: NodeId, now: Time) {
         let declared = self.marked_down_since(node);
-        if let Some(crash) = self.open_crashes.get_mut(&node) {
+        if let Some(crash) = self.open_crashes.get_mut(node) {
             crash.final_until = Some(now);
             crash.record.declared = crash.record.declared.or(declared);
         }
@@ -221,15 +211,15 @@ impl Scorer {
     /// An observer trusts a subject that it has considered dead since `detected`.
     pub(super) fn withdraw_detection(&mut self, pair: Pair, detected: Time) {
         let detection = Detection { watched_since: self.watched_since(pair), at: Some(detected) };
-        if let Some(crash) = self.open_crashes.get_mut(&pair.subject)
+        if let Some(crash) = self.open_crashes.get_mut(pair.subject)
             && crash.final_until.is_some_and(|until| detected <= until)
         {
             crash.forgotten.entry(pair.observer).or_insert(detection);
         }
     }
 
-    fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
-        self.subjects.get(subject)?.by_observer.get(observer)?.dead_since()
+    fn considered_dead_since(&self, pair: Pair) -> Option<Time> {
+        self.opinions.get(pair)?.dead_since()
     }
 
     /// When an observer started, or started to watch a subject that is down.
@@ -253,11 +243,7 @@ impl Scorer {
                 },
             )
         };
-        let with_opinion = self
-            .subjects
-            .get(subject)
-            .into_iter()
-            .flat_map(|opinions| opinions.by_observer.nodes());
+        let with_opinion = self.opinions.observers_of(subject).into_iter();
         let detected = with_opinion
             .map(|observer| detection(&observer))
             .filter(|(_, detection)| detection.at.is_some());

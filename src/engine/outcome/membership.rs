@@ -38,7 +38,7 @@ impl Scorer {
     /// verdict.
     pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
         self.joining.remove(&node);
-        if self.open_crashes.get(&node).is_some_and(|open| open.kind != FailureKind::Crash) {
+        if self.open_crashes.get(node).is_some_and(|open| open.kind != FailureKind::Crash) {
             self.start_failed(node, observers, now);
         } else if self.is_marked_down(node) {
             self.add_verdict(node);

@@ -4,10 +4,11 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::digest::Digest;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
-/// Why an observer suspected a living node or considered it dead.
+/// Why an observer suspected a living node or considered it dead, or why the cluster marked it
+/// down.
 ///
 /// If several causes apply, the first one in this list counts. "Missing" means that it would have
-/// arrived after the last heartbeat.
+/// arrived after the last heartbeat. In gossip, only serious faults count: see `recent_faults`.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
@@ -79,6 +80,16 @@ pub struct MissingCounts {
 }
 
 impl MissingCounts {
+    /// No message is missing.
+    pub(crate) const NONE: MissingCounts = MissingCounts {
+        lost: 0,
+        blocked: 0,
+        queued: 0,
+        receiver_paused: 0,
+        not_sent: 0,
+        observer_paused: false,
+    };
+
     /// Messages that reached the observer but were not read.
     pub fn waiting(&self) -> u32 {
         self.queued + self.receiver_paused
@@ -224,16 +235,23 @@ pub struct Outcome {
     pub end: Time,
     /// All crashes after the warm-up, in the order in which they happened.
     pub crashes: Vec<CrashRecord>,
-    /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended.
+    /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended. Empty
+    /// unless they were asked for.
     pub wrong_opinions: Vec<WrongOpinion>,
     /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of those in gossip, which are too many to find their causes.
+    pub wrong_opinions_without_cause: u64,
     /// How often the cluster marked a living node down.
     pub false_positives: u64,
+    /// The same by cause, in the order of [`Cause::ALL`].
+    pub false_positives_by_cause: [u64; Cause::ALL.len()],
     /// Living nodes that were marked down from the first half of the measured time until its end.
     pub stuck_down: u64,
     /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
     pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of those in gossip.
+    pub false_suspicions_without_cause: u64,
     /// Wrong opinions that began after the warm-up and whose duration is known.
     pub wrong_opinions_ended: u64,
     /// The sum of these durations.
@@ -374,12 +392,23 @@ impl WrongOpinion {
 impl Outcome {
     /// The number of all wrong opinions.
     pub fn wrong_opinions_total(&self) -> u64 {
-        self.wrong_opinions_by_cause.iter().sum()
+        self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
     }
 
     /// The number of all wrong suspicions.
     pub fn false_suspicions_total(&self) -> u64 {
-        self.false_suspicions_by_cause.iter().sum()
+        self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
+    }
+
+    /// Adds wrong opinions that began after the warm-up, and have lasted this long together.
+    #[inline]
+    pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
+        self.wrong_opinion_nanos += nanos;
+        if ending.is_known() {
+            self.wrong_opinion_ends += count;
+            self.wrong_opinions_ended += count;
+            self.ended_wrong_opinion_nanos += nanos;
+        }
     }
 
     /// Completes the digest at the end of the run.
@@ -388,6 +417,11 @@ impl Outcome {
         self.crashes.iter().for_each(|crash| crash.add_to(&mut digest));
         for counts in [self.wrong_opinions_by_cause, self.false_suspicions_by_cause] {
             counts.into_iter().for_each(|count| digest.add(count));
+        }
+        for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
+            if count > 0 {
+                digest.add(count);
+            }
         }
         for count in [self.false_positives, self.wrong_opinions_ended, self.flaps] {
             digest.add(count);

@@ -29,7 +29,7 @@ fn scorer(count_from: u64) -> Scorer {
 fn scorer_with_authority(authority: Authority, count_from: u64) -> Scorer {
     let properties =
         Properties { authority, watches: Watches::group(2..5, 0..2), ..Properties::default() };
-    let mut scorer = Scorer::new(CLUSTER, &properties, at(count_from));
+    let mut scorer = Scorer::new(CLUSTER, &properties, Default::default(), at(count_from));
     for member in CLUSTER.all_members() {
         let watch = |_observer| scorer.watched(member, Time::ZERO);
         CLUSTER.all_monitors().for_each(watch);
@@ -39,11 +39,7 @@ fn scorer_with_authority(authority: Authority, count_from: u64) -> Scorer {
 
 /// The last heartbeat was received at this second.
 fn evidence(second: Option<u64>) -> SilenceEvidence {
-    SilenceEvidence {
-        last_heartbeat: second.map(at),
-        missing: MissingCounts::default(),
-        reported_by_other: false,
-    }
+    SilenceEvidence { last_heartbeat: second.map(at), ..SilenceEvidence::default() }
 }
 
 /// A monitor crashes and stops watching all members.
@@ -62,7 +58,7 @@ fn finish(scorer: Scorer, end: u64) -> Outcome {
 fn scorer_of_peers() -> Scorer {
     let properties =
         Properties { relays_opinions: true, elects_leader: true, ..Properties::default() };
-    Scorer::new(Cluster::of_peers(3), &properties, at(0))
+    Scorer::new(Cluster::of_peers(3), &properties, Default::default(), at(0))
 }
 
 fn peers(observer: u32, subject: u32) -> Pair {
@@ -74,7 +70,7 @@ fn a_crash_is_detected_by_the_first_the_majority_and_all_observers() {
     let mut scorer = scorer(0);
     scorer.node_crashed(N0, 0, at(10));
     for (monitor, declared) in [(2, 14), (0, 17), (1, 21)] {
-        scorer.declare(pair(monitor, 0), at(declared), evidence(Some(9)));
+        scorer.declare(pair(monitor, 0), at(declared), &evidence(Some(9)));
     }
     let outcome = finish(scorer, 100);
     let crash = outcome.crashes[0];
@@ -91,9 +87,9 @@ fn a_crash_is_detected_by_the_first_the_majority_and_all_observers() {
 fn a_detection_that_is_withdrawn_during_the_crash_does_not_count() {
     let mut scorer = scorer(0);
     scorer.node_crashed(N0, 0, at(10));
-    scorer.declare(pair(0, 0), at(12), evidence(None));
+    scorer.declare(pair(0, 0), at(12), &evidence(None));
     scorer.trust(pair(0, 0), at(13)); // A late heartbeat.
-    scorer.declare(pair(0, 0), at(20), evidence(None));
+    scorer.declare(pair(0, 0), at(20), &evidence(None));
     let outcome = finish(scorer, 100);
     assert_eq!(outcome.crashes[0].first_detected, Some(at(20)));
     assert_eq!(outcome.crashes[0].all_detected, None, "the other observers never detected it");
@@ -116,7 +112,7 @@ fn an_undetected_crash_is_missed_if_the_node_restarts_and_pending_if_the_run_end
 #[test]
 fn a_crash_of_a_node_that_is_already_marked_down_is_detected_at_once() {
     let mut scorer = scorer(0);
-    scorer.declare(pair(0, 0), at(5), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(5), &evidence(Some(1)));
     scorer.node_crashed(N0, 0, at(10));
     let outcome = finish(scorer, 40);
     let crash = outcome.crashes[0];
@@ -155,8 +151,8 @@ fn the_first_cause_in_the_list_counts() {
     ] {
         let mut scorer = scorer(0);
         let evidence = SilenceEvidence { missing, reported_by_other, ..evidence(second) };
-        scorer.suspect(pair(0, 0), at(5), evidence);
-        scorer.declare(pair(0, 0), at(5), evidence);
+        scorer.suspect(pair(0, 0), at(5), &evidence);
+        scorer.declare(pair(0, 0), at(5), &evidence);
         let outcome = finish(scorer, 9);
         assert_eq!(outcome.wrong_opinions[0].cause, cause, "{second:?} {missing:?}");
         assert_eq!(outcome.wrong_opinions[0].missing, missing);
@@ -183,7 +179,7 @@ fn the_first_heartbeat_sent_before_the_verdict_says_how_late_it_is() {
         (&[(10, 14)], None),
     ] {
         let mut scorer = scorer(0);
-        scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
+        scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
         for (sent, arrived) in heartbeats {
             scorer.heartbeat_from_dead(pair(0, 0), at(*sent), at(*arrived));
         }
@@ -204,11 +200,11 @@ fn an_observer_that_starts_to_watch_a_crashed_node_does_not_delay_the_detection_
         crash_of_monitor(&mut scorer, monitor, 1);
     }
     scorer.node_crashed(N0, 0, at(10));
-    scorer.declare(pair(0, 0), at(13), evidence(Some(9)));
+    scorer.declare(pair(0, 0), at(13), &evidence(Some(9)));
     crash_of_monitor(&mut scorer, 0, 20);
     scorer.node_restarted(CLUSTER.monitor(1), 0, &[], at(26));
     scorer.reset_opinion(pair(1, 0), at(26)); // It starts to watch.
-    scorer.declare(pair(1, 0), at(29), evidence(None));
+    scorer.declare(pair(1, 0), at(29), &evidence(None));
     let outcome = finish(scorer, 40);
     assert_eq!(
         (outcome.crashes[0].first_detected, outcome.crashes[0].all_detected),
@@ -232,7 +228,7 @@ fn the_cause_is_start_up_until_the_first_heartbeat_after_a_restart() {
         let mut scorer = scorer(0);
         scorer.node_crashed(N0, 0, at(10));
         scorer.node_restarted(N0, 0, &[], at(20));
-        scorer.declare(pair(0, 0), at(25), evidence(Some(second)));
+        scorer.declare(pair(0, 0), at(25), &evidence(Some(second)));
         assert_eq!(finish(scorer, 30).wrong_opinions[0].cause, cause);
     }
 }
@@ -240,11 +236,11 @@ fn the_cause_is_start_up_until_the_first_heartbeat_after_a_restart() {
 #[test]
 fn overlapping_wrong_opinions_are_one_false_positive() {
     let mut scorer = scorer(0);
-    scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
-    scorer.declare(pair(1, 0), at(11), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
+    scorer.declare(pair(1, 0), at(11), &evidence(Some(1)));
     scorer.trust(pair(0, 0), at(12));
     scorer.trust(pair(1, 0), at(13));
-    scorer.declare(pair(0, 0), at(20), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(20), &evidence(Some(1)));
     let outcome = finish(scorer, 30);
     assert_eq!((outcome.false_positives, outcome.wrong_opinions_total()), (2, 3));
     assert_eq!(
@@ -261,8 +257,8 @@ fn overlapping_wrong_opinions_are_one_false_positive() {
 #[test]
 fn nothing_counts_before_the_end_of_the_warm_up() {
     let mut scorer = scorer(100);
-    scorer.suspect(pair(0, 0), at(10), evidence(Some(1)));
-    scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
+    scorer.suspect(pair(0, 0), at(10), &evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
     scorer.node_crashed(NodeId(1), 0, at(20));
     scorer.node_restarted(NodeId(1), 0, &[], at(40));
     scorer.trust(pair(0, 0), at(103));
@@ -293,9 +289,9 @@ fn time_counts_only_while_both_nodes_are_up() {
 #[test]
 fn a_crash_of_an_observer_ends_its_wrong_opinions_but_not_its_detections() {
     let mut scorer = scorer(0);
-    scorer.declare(pair(0, 0), at(5), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(5), &evidence(Some(1)));
     scorer.node_crashed(NodeId(1), 0, at(6));
-    scorer.declare(pair(0, 1), at(8), evidence(Some(1)));
+    scorer.declare(pair(0, 1), at(8), &evidence(Some(1)));
     crash_of_monitor(&mut scorer, 0, 10);
     let outcome = finish(scorer, 30);
     assert_eq!(outcome.wrong_opinions[0].ending, WrongOpinionEnd::ObserverCrashed);
@@ -308,7 +304,7 @@ fn the_digest_depends_on_all_results() {
     let history = |declared: u64| {
         let mut scorer = scorer(0);
         scorer.node_crashed(N0, 0, at(10));
-        scorer.declare(pair(0, 0), at(declared), evidence(None));
+        scorer.declare(pair(0, 0), at(declared), &evidence(None));
         finish(scorer, 30).digest
     };
     assert_eq!(history(12), history(12));
@@ -322,9 +318,9 @@ fn an_observer_that_restarts_later_does_not_delay_the_detection_by_all() {
     let mut scorer = scorer_of_peers();
     scorer.node_crashed(NodeId(2), 4, at(5));
     scorer.node_crashed(N0, 2, at(10));
-    scorer.declare(peers(1, 0), at(14), evidence(Some(9)));
+    scorer.declare(peers(1, 0), at(14), &evidence(Some(9)));
     scorer.node_restarted(NodeId(2), 2, &ALL_PEERS[..2], at(30));
-    scorer.declare(peers(2, 0), at(33), evidence(None));
+    scorer.declare(peers(2, 0), at(33), &evidence(None));
     let observers = ALL_PEERS[1..].to_vec();
     let crash =
         scorer.finish(at(40), &[observers]).crashes.into_iter().find(|crash| crash.node == N0);
@@ -342,10 +338,10 @@ fn the_first_detection_counts_if_a_monitor_restarts_and_detects_a_crash_again() 
         crash_of_monitor(&mut scorer, monitor, 1);
     }
     scorer.node_crashed(N0, 0, at(10));
-    scorer.declare(pair(0, 0), at(12), evidence(Some(9)));
+    scorer.declare(pair(0, 0), at(12), &evidence(Some(9)));
     crash_of_monitor(&mut scorer, 0, 20);
     scorer.node_restarted(CLUSTER.monitor(0), 0, &[], at(25));
-    scorer.declare(pair(0, 0), at(28), evidence(None));
+    scorer.declare(pair(0, 0), at(28), &evidence(None));
     let crash = finish(scorer, 40).crashes[0];
     assert_eq!(
         (crash.first_detected, crash.majority_detected, crash.all_detected),
@@ -365,7 +361,7 @@ fn the_majority_is_more_than_half_of_the_observers_that_are_up() {
         (0..crashed).for_each(|monitor| crash_of_monitor(&mut scorer, 2 - monitor, 5));
         scorer.node_crashed(N0, 0, at(10));
         for (monitor, second) in declared.iter().enumerate() {
-            scorer.declare(pair(monitor as u32, 0), at(*second), evidence(Some(9)));
+            scorer.declare(pair(monitor as u32, 0), at(*second), &evidence(Some(9)));
         }
         assert_eq!(
             finish(scorer, 40).crashes[0].majority_detected,
@@ -378,9 +374,9 @@ fn the_majority_is_more_than_half_of_the_observers_that_are_up() {
 #[test]
 fn a_false_positive_lasts_while_any_observer_that_is_up_is_wrong() {
     let mut scorer = scorer(0);
-    scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
     crash_of_monitor(&mut scorer, 0, 12);
-    scorer.declare(pair(1, 0), at(14), evidence(Some(1)));
+    scorer.declare(pair(1, 0), at(14), &evidence(Some(1)));
     let outcome = finish(scorer, 30);
     assert_eq!((outcome.false_positives, outcome.wrong_opinions_total()), (2, 2));
     // Two pairs fewer from 12 s on.

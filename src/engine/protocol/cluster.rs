@@ -27,6 +27,14 @@ pub struct Pair {
     pub subject: NodeId,
 }
 
+impl Pair {
+    /// The pair in which the two have each other's role.
+    #[inline]
+    pub(crate) fn reversed(self) -> Pair {
+        Pair { observer: self.subject, subject: self.observer }
+    }
+}
+
 /// How many nodes of each role a cluster has. Nodes are numbered role by role, in the order of
 /// these fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -182,6 +190,12 @@ impl Cluster {
     /// The name of `node`.
     pub(crate) fn name(self, node: NodeId) -> NodeName {
         NodeName(self.role(node).name_prefix(), self.number(node))
+    }
+
+    /// Within this many rounds of gossip, news has reached most members. Even with one partner in
+    /// each round, the number of those who know doubles.
+    pub(crate) fn rounds_to_spread(&self) -> u32 {
+        self.members.next_power_of_two().ilog2() + 1
     }
 }
 

@@ -2,7 +2,9 @@
 
 use super::cluster::{Cluster, NodeId};
 use super::followed::FollowedMembers;
-use super::{ElectionRole, MissedReply, MissedTimers, PayloadId, SuspicionReason, Topology};
+use super::{
+    ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, SuspicionReason, Topology,
+};
 use crate::base::units::time::{Span, Time};
 use crate::engine::rng::{Random, RandomPurpose};
 
@@ -79,10 +81,9 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
-    /// Reports the heartbeats of several members that came in one message, sent at `sent`.
-    /// `members[i]` is not zero if there was one of the member with the entry `first + i`. Numbers
-    /// are faster than `bool` here.
-    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
+    /// Reports the heartbeats of the followed members with these entries. They came in one message,
+    /// which was sent at `sent`.
+    fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at
     /// `requested_at`.
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);

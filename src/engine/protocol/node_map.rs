@@ -32,6 +32,7 @@ impl<V> NodeMap<V> {
         NodeMap::Table { slots: Vec::new(), entries: 0 }
     }
 
+    #[inline]
     pub(crate) fn len(&self) -> usize {
         match self {
             NodeMap::Sparse { map, .. } => map.len(),
@@ -39,15 +40,17 @@ impl<V> NodeMap<V> {
         }
     }
 
+    #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
+    #[inline(always)]
     pub(crate) fn contains(&self, node: NodeId) -> bool {
         self.get(node).is_some()
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get(&self, node: NodeId) -> Option<&V> {
         match self {
             NodeMap::Sparse { map, .. } => map.get(&node),
@@ -55,7 +58,7 @@ impl<V> NodeMap<V> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn prefetch(&self, node: NodeId) {
         if let NodeMap::Table { slots, .. } = self
             && let Some(slot) = slots.get(node.index())
@@ -64,7 +67,7 @@ impl<V> NodeMap<V> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get_mut(&mut self, node: NodeId) -> Option<&mut V> {
         match self {
             NodeMap::Sparse { map, .. } => map.get_mut(&node),
@@ -72,7 +75,7 @@ impl<V> NodeMap<V> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get_or_default(&mut self, node: NodeId) -> &mut V
     where
         V: Default,

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::cluster::{Cluster, NodeId, NodeRole};
+use crate::base::units::time::Span;
 use crate::engine::protocol::Properties;
 
 /// Which nodes can watch which others.
@@ -69,6 +70,16 @@ impl Properties {
     /// Whether the protocol detects failures itself, without a detector.
     pub(crate) fn detects_failures_itself(&self) -> bool {
         self.watches == Watches::Nobody
+    }
+
+    /// Whether all members watch each other, and get the heartbeats of many in one message.
+    pub(crate) fn has_tables(&self) -> bool {
+        self.watches == Watches::AllMembers
+    }
+
+    /// Within this time, news that members pass on has reached most of them.
+    pub(crate) fn time_to_spread(&self, cluster: Cluster) -> Span {
+        self.heartbeat_interval.times(cluster.rounds_to_spread().into())
     }
 
     /// How many nodes can be watched, counted from node 0. Results count only the crashes of these

@@ -17,3 +17,12 @@ pub(crate) fn prefetch<T>(value: &T) {
         branches::prefetch_read_data::<u8, FIRST_LEVEL>(start.wrapping_add(line * CACHE_LINE));
     }
 }
+
+/// The same for all items of a list.
+#[inline(always)]
+pub(crate) fn prefetch_all<T>(items: &[T]) {
+    let start = items.as_ptr().cast::<u8>();
+    for line in 0..size_of_val(items).div_ceil(CACHE_LINE) {
+        branches::prefetch_read_data::<u8, FIRST_LEVEL>(start.wrapping_add(line * CACHE_LINE));
+    }
+}

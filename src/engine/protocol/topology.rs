@@ -216,6 +216,8 @@ pub(crate) trait Topology: Sync {
 pub struct Properties {
     /// The size of a message without tables and updates.
     pub heartbeat_bytes: u64,
+    /// The usual time between two heartbeats. The scenario sets it.
+    pub heartbeat_interval: Span,
     /// The kind of messages that need the application, and not only the heartbeat thread. If the
     /// application is paused, they wait.
     pub application_message: Option<usize>,

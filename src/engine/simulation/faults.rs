@@ -109,7 +109,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.transit.network.start_degradation(fault_id, degradation, node)
             }
             // Pauses and partitions have taken effect above.
-            (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
+            (FaultEffect::Pause(pause), Some((node, _))) => {
+                state.set_paused(node, pause.scope, true)
+            }
+            (FaultEffect::Partition(_), _) | (_, None) => (),
         }
         if effect.stalls_application()
             && let Some((node, node_index)) = node.zip(node_index)
@@ -181,7 +184,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                     self.resume(node_index, PauseScope::Application, paused_node);
                 }
             }
-            (FaultEffect::Pause(pause), Some((_, node_index))) => {
+            (FaultEffect::Pause(pause), Some((node, node_index))) => {
+                state.set_paused(node, pause.scope, false);
                 if let Some(paused_node) = paused_node {
                     self.resume(node_index, pause.scope, paused_node);
                 }
@@ -562,6 +566,18 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         for detector in &mut self.detectors {
             detector.scorer.set_frozen(node, is_frozen, self.now);
+        }
+    }
+
+    /// A pause begins or ends. If it stops the heartbeats, it can be the cause of a false positive.
+    fn set_paused(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
+        if scope == PauseScope::Application && !self.properties.needs_application() {
+            return;
+        }
+        for detector in &mut self.detectors {
+            if let Some(recent_faults) = &mut detector.scorer.recent_faults {
+                recent_faults.set_paused(node, is_paused, self.now);
+            }
         }
     }
 

@@ -7,6 +7,7 @@
 use super::state::SimulationState;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
+use crate::engine::monitoring::Check;
 use crate::engine::monitoring::DetectorId;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
@@ -189,10 +190,13 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             }
             MembershipStep::FirstCheck(id) => {
                 let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
-                for (pair, time) in
+                for (check, time) in
                     detectors[id.index()].restart_timeouts(node_order, node_index, now)
                 {
-                    scheduler.check_deadline(id, pair, Some(time));
+                    match check {
+                        Check::Pair(pair) => scheduler.check_deadline(id, pair, Some(time)),
+                        Check::Table(observer) => scheduler.check_table(id, observer, Some(time)),
+                    }
                 }
             }
             MembershipStep::Stop | MembershipStep::Ready => (),

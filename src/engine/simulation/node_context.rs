@@ -9,7 +9,7 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
 use crate::engine::protocol::followed::FollowedMembers;
 use crate::engine::protocol::{
-    Context, Detector, ElectionRole, MissedReply, MissedTimers, Opinion, PayloadId,
+    Context, Detector, ElectionRole, EntrySet, MissedReply, MissedTimers, Opinion, PayloadId,
     SuspicionReason, Topology,
 };
 use crate::engine::rng::{Random, RandomPurpose};
@@ -237,20 +237,12 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     #[inline]
-    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time) {
+    fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
         let (node_index, now) = (self.node_index, self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let id = detector.id;
-            let check = |indices, time| scheduler.check_deadline(id, indices, Some(time));
-            let next = detector.heartbeats_received(
-                node_order,
-                node_index,
-                (first, members),
-                (sent, now),
-                check,
-            );
-            scheduler.check_table(id, node_index, next);
+            let check = detector.heartbeats_received(node_order, node_index, entries, (sent, now));
+            scheduler.check_table(detector.id, node_index, check);
         }
     }
 

@@ -216,7 +216,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         uses_fast_path: bool,
     ) -> Self {
         let cluster = setup.cluster;
-        let seconds = if setup.counts_by_second { setup.end.second() as usize + 1 } else { 0 };
+        let seconds =
+            if setup.details.messages_by_second { setup.end.second() as usize + 1 } else { 0 };
+        let table_entries =
+            if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
+        let table_bytes =
+            (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
         let allows_fast_path = properties.has_exchanges && setup.network.is_stable();
         let uses_fast_path = uses_fast_path
             && allows_fast_path
@@ -265,7 +270,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                     || detectors.iter().any(FailureDetector::can_notify),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
                 prefetches_nodes: properties.relays_heartbeats
-                    && setup.cluster.members > NODES_IN_CACHE,
+                    && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
             },
             detectors,
             properties,
@@ -422,8 +427,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         }
         let now = self.now;
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
-        let check = |indices, time| scheduler.check_deadline(detector_id, indices, Some(time));
-        let next = detectors[detector_id.index()].check_table(node_order, observer, now, check);
+        let next = detectors[detector_id.index()].check_table(node_order, observer, now);
         scheduler.check_table(detector_id, observer, next);
     }
 

@@ -155,7 +155,7 @@ fn simulate_topology<T: Topology>(
         random_streams: RandomStreams::new(1, 0),
         count_from: Time::ZERO,
         end: at(end),
-        counts_by_second: end < 100,
+        details: RunDetails { messages_by_second: end < 100, ..RunDetails::ALL },
         keeps_history: false,
         restart: None,
         load: None,

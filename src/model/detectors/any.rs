@@ -73,6 +73,7 @@ macro_rules! forward {
 impl<'a> Detector for AnyDetector<'a> {
     type History = AnyHistory<'a>;
 
+    #[inline]
     fn start(&self, now: Time) -> AnyHistory<'a> {
         match self.variant {
             Variant::Timeout(detector) => AnyHistory::Timeout(detector.start(now)),

@@ -21,14 +21,12 @@ pub(super) fn with_unfollowed_members(
         _ => return estimate,
     };
     let Bounds { low, value, high } = Some(statistics::count(&counts)).into();
-    let deviation = match metric {
-        Metric::FalsePositives
-        | Metric::FalsePositivesPerNodeDay
-        | Metric::FalsePositivesPerRun => {
-            samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()
-        }
-        // Suspicions, flaps and each cause vary at most about as much as all wrong opinions.
-        _ => samples().map(|sample| sample.wrong_opinion_variance).sum::<f64>().sqrt(),
+    let deviation = if metric.name().starts_with(Metric::FalsePositives.name()) {
+        // Those with one cause vary at most about as much as all.
+        samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()
+    } else {
+        // The same holds for suspicions and flaps, compared with the wrong opinions.
+        samples().map(|sample| sample.wrong_opinion_variance).sum::<f64>().sqrt()
     };
     // The sample can miss what three of the largest groups would have had once (the rule of three).
     let unseen = 3.0 * (f64::from(weight) - 1.0);

@@ -87,6 +87,22 @@ metrics! {
         })),
     FalsePositivesPerRun "false_positives_per_run" =>
         always(Rate(|run| (run.outcome.false_positives, 1.0))),
+    FalsePositivesRelay "false_positives_relay" =>
+        false_positives::<{ Cause::ReportedByOther as usize }>(),
+    FalsePositivesPartition "false_positives_partition" =>
+        false_positives::<{ Cause::Partition as usize }>(),
+    FalsePositivesPause "false_positives_pause" =>
+        false_positives::<{ Cause::Pause as usize }>(),
+    FalsePositivesObserverPause "false_positives_observer_pause" =>
+        false_positives::<{ Cause::ObserverPause as usize }>(),
+    FalsePositivesOverload "false_positives_overload" =>
+        false_positives::<{ Cause::Overload as usize }>(),
+    FalsePositivesLoss "false_positives_loss" =>
+        false_positives::<{ Cause::Loss as usize }>(),
+    FalsePositivesStartUp "false_positives_start_up" =>
+        false_positives::<{ Cause::StartUp as usize }>(),
+    FalsePositivesLatency "false_positives_latency" =>
+        false_positives::<{ Cause::Latency as usize }>(),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
     WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
@@ -397,16 +413,22 @@ fn dissemination(statistic: Statistic) -> Definition {
     always(formula).only_if(|run| run.possible.dissemination)
 }
 
+/// The number of false positives with this cause.
+fn false_positives<const CAUSE: usize>() -> Definition {
+    let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
+    always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
+}
+
 /// The number of wrong opinions with this cause.
 fn wrong_opinions<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.wrong_opinions_by_cause[CAUSE]);
-    always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
+    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
 }
 
 /// The number of false suspicions with this cause.
 fn false_suspicions<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_suspicions_by_cause[CAUSE]);
-    always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
+    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
 }
 
 pub(super) const DETECTION: CrashDuration = CrashDuration::Detection(DetectedBy::Authority);

@@ -38,6 +38,8 @@ pub struct RunRecord {
 pub struct PossibleEvents {
     /// Nodes can be considered dead because another node reported it.
     pub relayed_opinions: bool,
+    /// Wrong opinions are too many to find their causes. Only false positives have one.
+    pub opinions_without_causes: bool,
     /// Several observers learn of a crash one after the other.
     pub dissemination: bool,
     /// Nodes can be separated by a partition.
@@ -114,12 +116,14 @@ impl RunRecord {
         self.traffic.sent.iter().sum()
     }
 
-    /// Whether wrong opinions and false suspicions with this cause are possible, or occurred.
+    /// Whether mistakes of observers or of the cluster with this cause are possible, or occurred.
     pub(crate) fn has_cause(&self, cause: Cause) -> bool {
-        let Outcome { wrong_opinions_by_cause, false_suspicions_by_cause, .. } = &self.outcome;
-        let occurred =
-            wrong_opinions_by_cause[cause as usize] + false_suspicions_by_cause[cause as usize] > 0;
-        occurred
+        let counts = [
+            &self.outcome.false_positives_by_cause,
+            &self.outcome.wrong_opinions_by_cause,
+            &self.outcome.false_suspicions_by_cause,
+        ];
+        counts.iter().any(|by_cause| by_cause[cause as usize] > 0)
             || match cause {
                 Cause::ReportedByOther => self.possible.relayed_opinions,
                 Cause::Partition => self.possible.partitions,
@@ -129,6 +133,11 @@ impl RunRecord {
                 }
                 Cause::Loss | Cause::StartUp | Cause::Latency => true,
             }
+    }
+
+    /// The same for single observers, if their causes are known.
+    pub(crate) fn has_opinions_with_cause(&self, cause: Cause) -> bool {
+        !self.possible.opinions_without_causes && self.has_cause(cause)
     }
 
     /// Whether a partition can block messages, or did.

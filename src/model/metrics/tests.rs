@@ -77,6 +77,7 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     let mut run = quiet_run();
     run.possible = PossibleEvents {
         relayed_opinions: true,
+        opinions_without_causes: false,
         dissemination: true,
         partitions: true,
         pauses: true,
@@ -133,6 +134,7 @@ fn counts_by_cause_add_up_to_the_total() {
     let mut run = quiet_run();
     run.possible = PossibleEvents {
         relayed_opinions: true,
+        opinions_without_causes: false,
         dissemination: true,
         partitions: true,
         pauses: true,

@@ -24,7 +24,9 @@ use super::{
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, Opinion, PayloadId, Properties, Topology, Watches};
+use crate::engine::protocol::{
+    Context, EntrySet, Opinion, PayloadId, Properties, Topology, Watches,
+};
 use crate::engine::rng::RandomPurpose;
 
 crate::table! {
@@ -141,12 +143,6 @@ pub(crate) enum Message {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RoundTimer(DueTime);
 
-/// How many entries are compared at once, so that they stay in the CPU cache.
-const CHUNK: usize = 1024;
-/// A sample has fewer entries than this. Clearing a whole chunk would take longer than merging
-/// them.
-const SMALL_CHUNK: usize = 128;
-
 /// The entry of this member in the tables, if it is followed.
 fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
     context.followed().entry_of(context.me())
@@ -231,64 +227,42 @@ impl Gossip {
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        table: (PayloadId, usize),
-        sent: Time,
-    ) {
-        if state.counters.members() <= SMALL_CHUNK {
-            self.merge_chunks(state, context, table, sent, &mut [0; SMALL_CHUNK]);
-        } else {
-            self.merge_chunks(state, context, table, sent, &mut [0; CHUNK]);
-        }
-    }
-
-    /// `marks` has room for one chunk. A mark other than zero says that a counter has grown.
-    fn merge_chunks(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
         (payload_id, offset): (PayloadId, usize),
         sent: Time,
-        marks: &mut [u16],
     ) {
-        let (me, mut first) = (my_entry(context), 0);
-        while first < state.counters.members() {
-            let length = marks.len().min(state.counters.members() - first);
-            let newer = &mut marks[..length];
-            state.counters.merge(&context.payload(payload_id)[offset..], first, newer);
+        let mut risen = state.counters.merge(&context.payload(payload_id)[offset..]);
 
-            // After a restart, the others know a higher counter of this member. It continues from
-            // there, but that is no heartbeat.
-            if let Some(me) = me
-                && (first..first + length).contains(&me)
-            {
-                newer[me - first] = 0;
-            }
-            if self.has_leaves {
-                self.follow_leaves(state, context, (first, newer), sent);
-            }
-
-            context.heartbeats_received(first as u32, newer, sent);
-            first += length;
+        // After a restart, the others know a higher counter of this member. It continues from
+        // there, but that is no heartbeat.
+        if let Some(me) = my_entry(context) {
+            risen.remove(me);
         }
+        if self.has_leaves {
+            risen = self.follow_leaves(state, context, &risen, sent);
+        }
+
+        context.heartbeats_received(&risen, sent);
     }
 
-    /// Reports the members whose new counter says that they have left, and removes their marks.
+    /// Reports the members whose counter has risen to say that they have left. Returns the others.
     fn follow_leaves(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        (first, newer): (usize, &mut [u16]),
+        risen: &EntrySet,
         sent: Time,
-    ) {
-        for (entry, mark) in (first..).zip(newer).filter(|(_, mark)| **mark != 0) {
+    ) -> EntrySet {
+        let mut alive = risen.clone();
+        for entry in risen.iter() {
             let member = context.followed().member_at(entry);
             let has_left = state.counters.has_left(entry);
             self.set_away(state, member, has_left);
             if has_left {
-                *mark = 0;
+                alive.remove(entry);
                 context.subject_left(member, sent);
             }
         }
+        alive
     }
 
     /// Members that are away as planned are no partners. If all dead ones are avoided, their
@@ -362,6 +336,11 @@ impl Topology for Gossip {
             | Message::Digest(payload_id) => Some(payload_id),
             Message::DigestReply(_, payload_id) | Message::Delta(_, payload_id) => Some(payload_id),
         }
+    }
+
+    #[inline]
+    fn prefetch(state: &MemberState, _: &[u16]) {
+        state.counters.prefetch();
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {

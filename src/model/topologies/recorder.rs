@@ -5,7 +5,8 @@ use std::fmt::Debug;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Context, ElectionRole, MissedReply, MissedTimers, PayloadId, SuspicionReason, Topology,
+    Context, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, SuspicionReason,
+    Topology,
 };
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
@@ -136,10 +137,9 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         RandomStreams::new(1, 0).of(purpose).at(u64::MAX, 0)
     }
 
-    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time) {
-        let received = (first..).zip(members).filter(|(_, received)| **received != 0);
-        let names: Vec<String> =
-            received.map(|(node, _)| self.cluster.name(NodeId(node)).to_string()).collect();
+    fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
+        let name = |entry| self.cluster.name(NodeId(entry as u32)).to_string();
+        let names = Vec::from_iter(entries.iter().map(name));
         self.record(format!("heartbeats from {}, sent {sent}", names.join(" ")));
     }
 

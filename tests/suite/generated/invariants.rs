@@ -88,6 +88,8 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
         causes[opinion.cause as usize] += 1;
         let is_explained = match opinion.cause {
             Cause::ReportedByOther => opinion.missing == MissingCounts::default(),
+            // Some of its messages are always missing, so only serious faults count.
+            _ if run.possible.opinions_without_causes => true,
             cause => opinion.missing.cause().is_none_or(|missing| missing == cause),
         };
         assert!(is_explained, "{opinion:?}");
@@ -97,22 +99,25 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
         );
         assert!(opinion.late.is_none_or(|late| late <= opinion.end - opinion.start), "{opinion:?}");
     }
-    assert_eq!(causes, outcome.wrong_opinions_by_cause);
+    let has_causes = !run.possible.opinions_without_causes;
+    assert_eq!(causes.map(|count| count * u64::from(has_causes)), outcome.wrong_opinions_by_cause);
     assert!(outcome.wrong_opinion_nanos <= outcome.pair_nanos, "{outcome:?}");
     let estimates = Estimates::of(std::slice::from_ref(run));
     let value = |name: &str| {
         estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value)
     };
-    for (total, sum) in [
-        ("wrong_opinions", outcome.wrong_opinions_total()),
-        ("false_suspicions", outcome.false_suspicions_total()),
+    for (total, sum, has_causes) in [
+        ("false_positives", outcome.false_positives, true),
+        ("wrong_opinions", outcome.wrong_opinions_total(), has_causes),
+        ("false_suspicions", outcome.false_suspicions_total(), has_causes),
     ] {
         // A cause that is impossible in the scenario has no column.
         let by_cause = Cause::ALL.map(|cause| {
             value(&format!("{total}_{}", cause.name().replace('-', "_"))).unwrap_or(0.0)
         });
         assert_eq!(value(total), Some(sum as f64), "{total}");
-        assert_eq!(by_cause.iter().sum::<f64>(), sum as f64, "{total}: {by_cause:?}");
+        let with_cause = if has_causes { sum as f64 } else { 0.0 };
+        assert_eq!(by_cause.iter().sum::<f64>(), with_cause, "{total}: {by_cause:?}");
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hbsim::Metric;
 use hbsim::internals::{
-    Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone, run_together,
+    Bounds, Estimates, RunControl, RunDetails, RunRecord, Scenario, run_alone, run_together,
 };
 
 use super::{FEW, Generated, MANY, for_each_scenario};
@@ -103,15 +103,21 @@ fn compare_shared_traffic(generated: &Generated) -> usize {
     let all: Vec<&Generated> = [generated].into_iter().chain(&others).collect();
     let scenarios: Vec<&Scenario> = all.iter().map(|one| &one.scenario).collect();
     let shared =
-        run_together(&scenarios, None, false, 0, &RunControl::default()).expect("nothing stops it");
-    for (one, shared) in all.iter().zip(shared) {
-        let alone = simulate(&one.scenario, 0);
+        run_together(&scenarios, None, RunDetails::WRONG_OPINIONS, 0, &RunControl::default())
+            .expect("nothing stops it");
+    // Without a list of wrong opinions, gossip counts those of a whole message at once.
+    let counted = run_together(&scenarios, None, RunDetails::NONE, 0, &RunControl::default())
+        .expect("nothing stops it");
+    for ((one, shared), counted) in all.iter().zip(shared).zip(counted) {
+        let mut alone = simulate(&one.scenario, 0);
         assert_eq!(
             format!("{shared:?}"),
             format!("{alone:?}"),
             "shared traffic changes\n{}",
             one.text()
         );
+        alone.drop_details();
+        assert_eq!(format!("{counted:?}"), format!("{alone:?}"), "details change\n{}", one.text());
     }
     others.len()
 }

@@ -10,6 +10,7 @@ use crate::base::config::{Document, InputFiles};
 use crate::base::error::ErrorKind;
 use crate::commands::{Experiment, Request, ScenarioInput};
 use crate::engine::control::RunControl;
+use crate::engine::simulation::RunDetails;
 use crate::model::scenario::{Scenario, built_in};
 
 const SMALL: &str = r#"
@@ -32,7 +33,8 @@ fn scenario() -> Scenario {
 
 /// Simulates some runs of a scenario, with all details.
 fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
-    let run = |number| run_together(&[scenario], None, true, number, &RunControl::default());
+    let run =
+        |number| run_together(&[scenario], None, RunDetails::ALL, number, &RunControl::default());
     (0..runs).flat_map(|number| run(number).expect("a record")).collect()
 }
 
@@ -153,7 +155,7 @@ fn other_files_are_rejected_and_not_changed() {
         (vec![0; 100], "is not a part file of hbsim"),
         (
             b"hbsim records, format 1\n".to_vec(),
-            "does not have format 16, so this version of hbsim cannot read it",
+            "does not have format 17, so this version of hbsim cannot read it",
         ),
         (
             [first_line().as_bytes(), &[0; 9]].concat(),
@@ -262,5 +264,5 @@ fn impossible_results_are_rejected_in_spite_of_a_valid_checksum() {
 #[test]
 fn the_format_is_pinned() {
     let content = postcard::to_stdvec(&runs()[0]).expect("the content of a block");
-    assert_eq!((FORMAT, checksum_of(&content, 0)), (16, 3_141_898_827));
+    assert_eq!((FORMAT, checksum_of(&content, 0)), (17, 1_703_156_324));
 }

@@ -47,7 +47,7 @@ fn failure_detector(
     channels: (u8, u32),
 ) -> FailureDetector<TenSeconds> {
     let cluster = Cluster::of_peers(3);
-    let scorer = Scorer::new(cluster, properties, Time::ZERO);
+    let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
     FailureDetector::new(policy, cluster, properties, channels, RandomStreams::new(1, 0), scorer)
 }
 

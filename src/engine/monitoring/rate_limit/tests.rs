@@ -50,7 +50,7 @@ impl RateLimitTest {
         };
         let watches = Watches::group(5..6, 0..5);
         let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
-        let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
+        let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector =
             FailureDetector::new(&policy, CLUSTER, &properties, (1, 1), random_streams, scorer);

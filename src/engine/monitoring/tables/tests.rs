@@ -1,7 +1,6 @@
 //! Compares a table with a detector that stores each pair separately. Both must find the same.
 
 use super::*;
-use crate::base::units::time::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictLimit,
@@ -60,7 +59,7 @@ struct TableTest {
 impl TableTest {
     fn new(policy: &MonitoringPolicy<VariableTimeout>, watches: Watches) -> TableTest {
         let properties = Properties { watches, relays_heartbeats: true, ..Properties::default() };
-        let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
+        let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector =
             FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
@@ -101,11 +100,8 @@ impl TableTest {
                 self.checks.extend(again.map(|time| (time, pair)));
             } else if let Some(slot) = table_check {
                 let (due, node_index) = self.table_checks.swap_remove(slot);
-                let TableTest { detector, node_order, checks, table_checks, .. } = self;
-                let again = detector.check_table(node_order, node_index, due, |pair, time| {
-                    checks.push((time, pair))
-                });
-                table_checks.extend(again.map(|time| (time, node_index)));
+                let again = self.detector.check_table(&self.node_order, node_index, due);
+                self.table_checks.extend(again.map(|time| (time, node_index)));
             }
         }
     }
@@ -116,10 +112,10 @@ impl TableTest {
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });
-        outcome
-            .wrong_opinions
-            .iter_mut()
-            .for_each(|wrong_opinion| wrong_opinion.last_heartbeat = None);
+        // A table knows when a heartbeat arrived, but not when it was sent.
+        for wrong_opinion in &mut outcome.wrong_opinions {
+            wrong_opinion.last_heartbeat = None;
+        }
         outcome
     }
 }
@@ -144,23 +140,16 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         now += Span::from_millis(u64::from(random.below(1_500)));
         let observer = NodeIndex(random.below(CLUSTER.members));
         // Rarely enough that many deadlines pass.
-        let marked: Vec<u16> = (0..CLUSTER.members)
-            .map(|n| u16::from(n != observer.0 && random.chance(0.15)))
-            .collect();
+        let members = CLUSTER.members as usize;
+        let is_included = |entry: &usize| *entry != observer.as_usize() && random.chance(0.15);
+        let subjects = EntrySet::of(members, (0..members).filter(is_included));
         let sent = Time::from_nanos(now.nanos() - u64::from(random.below(8)).min(now.nanos()));
         table.run_until(now);
-        let TableTest { detector, node_order, checks, table_checks, .. } = &mut table;
-        let schedule_check = |pair, time| checks.push((time, pair));
-        let again = detector.heartbeats_received(
-            node_order,
-            observer,
-            (0, &marked),
-            (sent, now),
-            schedule_check,
-        );
+        let TableTest { detector, node_order, table_checks, .. } = &mut table;
+        let again = detector.heartbeats_received(node_order, observer, &subjects, (sent, now));
         table_checks.extend(again.map(|time| (time, observer)));
         pairwise.run_until(now);
-        for subject in (0..CLUSTER.members).filter(|n| marked[*n as usize] != 0).map(NodeIndex) {
+        for subject in subjects.iter().map(|entry| NodeIndex(entry as u32)) {
             let pair = IndexPair { observer, subject };
             let check = pairwise.detector.heartbeat_received(
                 &pairwise.node_order,
@@ -201,6 +190,8 @@ fn a_table_finds_the_same_as_watching_each_pair() {
             (true, CheckSchedule::Grid(s(3)), verdict),
             (true, CheckSchedule::Timer, VerdictPolicy { confirm_after: s(2), ..verdict }),
             (false, CheckSchedule::Timer, VerdictPolicy { successes: 2, ..verdict }),
+            (false, CheckSchedule::Timer, VerdictPolicy { probation: s(12), ..verdict }),
+            (false, scan, VerdictPolicy { confirm_after: s(3), ..verdict }),
             (false, CheckSchedule::Timer, limited(steady_rate, None)),
             (
                 true,
@@ -231,7 +222,7 @@ fn a_table_finds_the_same_as_watching_each_pair() {
                 table.wrong_opinions, pairwise.wrong_opinions,
                 "{can_shorten} {check:?} {at_deadline:?} {verdict:?} seed {seed}"
             );
-            assert_eq!(table.false_suspicions_by_cause, pairwise.false_suspicions_by_cause);
+            assert_eq!(table.false_suspicions_total(), pairwise.false_suspicions_total());
             assert_eq!(
                 (table.flaps, table.wrong_opinion_nanos),
                 (pairwise.flaps, pairwise.wrong_opinion_nanos)

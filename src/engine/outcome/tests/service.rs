@@ -6,7 +6,7 @@ use super::*;
 fn with_a_protocol_authority_only_its_verdicts_count() {
     let mut scorer = scorer_with_authority(Authority::Protocol, 0);
     scorer.node_crashed(N0, 0, at(10));
-    scorer.declare(pair(0, 0), at(12), evidence(Some(9)));
+    scorer.declare(pair(0, 0), at(12), &evidence(Some(9)));
     scorer.declare_dead(pair(2, 0), at(14));
     scorer.declare_dead(pair(1, 0), at(15));
     // The other verdict continues, so the node has been marked down since 14 s.
@@ -41,7 +41,7 @@ fn a_new_leader_continues_or_ends_the_verdicts_of_the_previous_one() {
 fn a_restarted_node_is_marked_down_until_it_is_trusted() {
     let mut scorer = scorer(0);
     scorer.node_crashed(N0, 0, at(10));
-    scorer.declare(pair(0, 0), at(12), evidence(Some(9)));
+    scorer.declare(pair(0, 0), at(12), &evidence(Some(9)));
     scorer.node_restarted(N0, 0, &[], at(20));
     scorer.trust(pair(0, 0), at(26));
     let outcome = finish(scorer, 30);
@@ -54,7 +54,7 @@ fn a_restarted_node_is_marked_down_until_it_is_trusted() {
 fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
     type History = fn(&mut Scorer);
     let declare = |scorer: &mut Scorer, observer, subject, second| {
-        scorer.declare(peers(observer, subject), at(second), evidence(Some(1)));
+        scorer.declare(peers(observer, subject), at(second), &evidence(Some(1)));
     };
     for (history, seconds) in [
         ((|_| ()) as History, 40 - 12),
@@ -66,16 +66,16 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
             |scorer| {
                 scorer.node_crashed(N0, 2, at(20)); // It restarts without its opinions.
                 scorer.node_restarted(N0, 2, &[NodeId(1), NodeId(2)], at(25));
-                scorer.declare(peers(0, 1), at(30), evidence(None));
+                scorer.declare(peers(0, 1), at(30), &evidence(None));
                 scorer.node_crashed(NodeId(1), 2, at(37));
             },
             20 - 12 + 37 - 30,
         ),
         (
             |scorer| {
-                scorer.declare(peers(2, 0), at(15), evidence(Some(1)));
+                scorer.declare(peers(2, 0), at(15), &evidence(Some(1)));
                 // The time with a second pair counts once.
-                scorer.declare(peers(0, 2), at(16), evidence(Some(1)));
+                scorer.declare(peers(0, 2), at(16), &evidence(Some(1)));
                 scorer.trust(peers(0, 1), at(20));
                 scorer.reset_opinion(peers(0, 2), at(22));
             },
@@ -100,10 +100,12 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
 fn opinions_without_authority_cause_no_split_brain() {
     let authority = Authority::Protocol;
     let properties = Properties { authority, relays_opinions: true, ..Properties::default() };
-    let scorer_from = |count_from| Scorer::new(Cluster::of_peers(3), &properties, at(count_from));
+    let scorer_from = |count_from| {
+        Scorer::new(Cluster::of_peers(3), &properties, Default::default(), at(count_from))
+    };
     let mut scorer = scorer_from(0);
-    scorer.declare(peers(0, 1), at(10), evidence(Some(1)));
-    scorer.declare(peers(1, 0), at(10), evidence(Some(1)));
+    scorer.declare(peers(0, 1), at(10), &evidence(Some(1)));
+    scorer.declare(peers(1, 0), at(10), &evidence(Some(1)));
     assert_eq!(scorer.finish(at(40), &[]).split_brain_nanos, Some(0));
     let mut scorer = scorer_from(20);
     scorer.declare_dead(peers(0, 1), at(10));
@@ -121,8 +123,8 @@ fn opinions_without_authority_cause_no_split_brain() {
 #[test]
 fn a_node_stays_marked_down_while_another_observer_considers_it_dead() {
     let mut scorer = scorer(0);
-    scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
-    scorer.declare(pair(1, 0), at(11), evidence(Some(1)));
+    scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
+    scorer.declare(pair(1, 0), at(11), &evidence(Some(1)));
     scorer.reset_opinion(pair(0, 0), at(12));
     scorer.trust(pair(1, 0), at(15));
     assert_eq!(finish(scorer, 30).false_downtime_nanos, nanos(5));
@@ -136,7 +138,7 @@ fn a_wrong_opinion_ends_with_its_observer_unless_no_other_observer_is_left() {
             crash_of_monitor(&mut scorer, 1, 1);
             crash_of_monitor(&mut scorer, 2, 2);
         }
-        scorer.declare(pair(0, 0), at(10), evidence(Some(1)));
+        scorer.declare(pair(0, 0), at(10), &evidence(Some(1)));
         crash_of_monitor(&mut scorer, 0, 20);
         scorer.node_crashed(N0, 0, at(30));
         let outcome = finish(scorer, 40);
@@ -168,7 +170,7 @@ fn a_verdict_for_the_cluster_lasts_until_it_is_withdrawn() {
 fn a_crashed_observer_does_not_keep_a_restarted_node_marked_down() {
     let mut scorer = scorer_of_peers();
     scorer.node_crashed(N0, 4, at(10));
-    scorer.declare(peers(1, 0), at(12), evidence(Some(9)));
+    scorer.declare(peers(1, 0), at(12), &evidence(Some(9)));
     scorer.node_crashed(NodeId(1), 2, at(14));
     scorer.node_restarted(N0, 2, &[NodeId(1), NodeId(2)], at(20));
     let outcome = scorer.finish(at(40), &[vec![N0, NodeId(2)]]);

@@ -7,9 +7,13 @@
 //! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has
 //! left. So this news spreads like any heartbeat, and the counters of the next process replace it.
 
+use std::borrow::Cow;
+
 use smallvec::smallvec;
 
+use crate::engine::protocol::entry_set::{ENTRIES_PER_WORD, EntrySet};
 use crate::engine::protocol::followed::Entries;
+use crate::engine::protocol::prefetch::prefetch_all;
 
 /// The bit of a counter that says that its member has left.
 const LEFT: u32 = 1;
@@ -39,6 +43,14 @@ impl Counters {
     #[inline]
     pub(super) fn members(&self) -> usize {
         self.members as usize
+    }
+
+    /// A short table is part of its node, and is loaded with that.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        if self.words.spilled() {
+            prefetch_all(&self.words);
+        }
     }
 
     /// The table as the payload of a message.
@@ -85,44 +97,86 @@ impl Counters {
         self.get(member) & LEFT != 0
     }
 
-    /// Copies the higher counters of `newer.len()` members, starting at `first`. Sets `newer[i]` to
-    /// zero unless the counter has increased.
+    /// Takes over all counters that are higher in their table. Returns the entries of these.
     #[inline(never)]
-    pub(super) fn merge(&mut self, theirs: &[u16], first: usize, newer: &mut [u16]) {
-        if theirs.len() > self.words.len() {
-            self.words.resize(theirs.len(), 0);
-        }
+    pub(super) fn merge(&mut self, theirs: &[u16]) -> EntrySet {
         let members = self.members();
+        let mut risen = EntrySet::none_of(members);
+        if self.words.len().max(theirs.len()) > members {
+            self.merge_with_upper_halves(theirs, risen.words_mut());
+            return risen;
+        }
+
+        // The compiler makes the fastest code for blocks whose length it knows.
+        let (blocks, rest) = self.words.as_chunks_mut::<ENTRIES_PER_WORD>();
+        let (their_blocks, their_rest) = theirs.as_chunks::<ENTRIES_PER_WORD>();
+        let bits = risen.words_mut();
+        for number in 0..blocks.len() {
+            bits[number] = merge_block(&mut blocks[number], &their_blocks[number]);
+        }
+        if !rest.is_empty() {
+            bits[blocks.len()] = merge_block(rest, their_rest);
+        }
+        risen
+    }
+
+    /// The same if one of the tables has counters of more than 16 bits.
+    fn merge_with_upper_halves(&mut self, theirs: &[u16], risen: &mut [u64]) {
+        let members = self.members();
+        self.words.resize(2 * members, 0);
+        let mut theirs = Cow::Borrowed(theirs);
+        if theirs.len() == members {
+            theirs.to_mut().resize(2 * members, 0);
+        }
         let (lower, upper) = self.words.split_at_mut(members);
         let (their_lower, their_upper) = theirs.split_at(members);
-        let entries = first..first + newer.len();
-        let (lower, their_lower) = (&mut lower[entries.clone()], &their_lower[entries]);
 
-        if upper.is_empty() {
-            // `zip` would not be inlined, and costs a third of a short table.
-            for entry in 0..newer.len() {
-                // This is how far they are ahead, or zero. Adding it gives the higher counter.
-                newer[entry] = their_lower[entry].saturating_sub(lower[entry]);
-                lower[entry] = lower[entry].wrapping_add(newer[entry]);
+        for (first, bits) in (0..members).step_by(ENTRIES_PER_WORD).zip(risen) {
+            let block = first..members.min(first + ENTRIES_PER_WORD);
+            let mine = lower[block.clone()].iter_mut().zip(&mut upper[block.clone()]);
+            let theirs = their_lower[block.clone()].iter().zip(&their_upper[block]);
+            let mut flags = [0; ENTRIES_PER_WORD];
+            for (((lower, upper), (their_lower, their_upper)), flag) in
+                mine.zip(theirs).zip(&mut flags)
+            {
+                // Without branches, the compiler can vectorize this loop.
+                let has_risen =
+                    (*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower);
+                *flag = u8::from(has_risen);
+                *lower = if has_risen { *their_lower } else { *lower };
+                *upper = (*upper).max(*their_upper);
             }
-            return;
-        }
-
-        // This table has upper halves. Theirs may have none yet.
-        let entries = lower.iter_mut().zip(their_lower).zip(newer);
-        let zeros = vec![0; members - their_upper.len()];
-        let their_upper = if their_upper.is_empty() { &zeros } else { their_upper };
-        let uppers = upper[first..].iter_mut().zip(&their_upper[first..]);
-        for (((lower, their_lower), newer), (upper, their_upper)) in entries.zip(uppers) {
-            // Without branches, the compiler can vectorize this loop.
-            *newer = u16::from(
-                (*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower),
-            );
-            let all_bits_if_newer = newer.wrapping_neg();
-            *lower = (*their_lower & all_bits_if_newer) | (*lower & !all_bits_if_newer);
-            *upper = (*upper).max(*their_upper);
+            *bits = as_bits(&flags);
         }
     }
+}
+
+/// Takes over the higher ones of up to 64 counters. Returns a bit for each that has risen.
+#[inline(always)]
+fn merge_block(mine: &mut [u16], theirs: &[u16]) -> u64 {
+    let mut all_flags = [0; ENTRIES_PER_WORD];
+    let (flags, theirs) = (&mut all_flags[..mine.len()], &theirs[..mine.len()]);
+    // `zip` would not be inlined, and costs a third of a short table.
+    for entry in 0..mine.len() {
+        let ahead = theirs[entry].saturating_sub(mine[entry]);
+        flags[entry] = u8::from(ahead != 0);
+        mine[entry] = mine[entry].wrapping_add(ahead);
+    }
+    as_bits(&all_flags)
+}
+
+/// Packs flags that are 0 or 1 into the bits of a word. One by one, that would take five times as
+/// long as the merge.
+#[inline(always)]
+fn as_bits(flags: &[u8; ENTRIES_PER_WORD]) -> u64 {
+    /// A product with this number has the lowest bits of all eight bytes in its highest byte.
+    const GATHER: u64 = 0x0102_0408_1020_4080;
+    let (groups, _) = flags.as_chunks::<8>();
+    let mut bytes = [0; 8];
+    for group in 0..bytes.len() {
+        [.., bytes[group]] = u64::from_le_bytes(groups[group]).wrapping_mul(GATHER).to_le_bytes();
+    }
+    u64::from_le_bytes(bytes)
 }
 
 #[cfg(test)]
@@ -132,19 +186,19 @@ mod tests {
     #[test]
     fn the_higher_counter_wins_whether_or_not_it_fits_into_16_bits() {
         let values = [0, 1, 32_768, 65_535, 65_536, 65_537, 131_071, 131_072, u32::MAX];
-        for (mine, theirs) in
-            values.into_iter().flat_map(|mine| values.map(|theirs| (mine, theirs)))
+        let pairs = values.into_iter().flat_map(|mine| values.map(|theirs| (mine, theirs)));
+        // The entries are in whole blocks, and in the rest after them.
+        for ((mine, theirs), entry) in pairs.flat_map(|pair| [1, 63, 64, 130].map(|at| (pair, at)))
         {
             let [mut my_table, their_table] = [mine, theirs].map(|counter| {
-                let mut table = Counters::new(3, false);
-                table.set(1, counter);
+                let mut table = Counters::new(133, false);
+                table.set(entry, counter);
                 table
             });
-            let mut newer = [0; 2];
-            my_table.merge(their_table.words(), 1, &mut newer);
+            let risen = my_table.merge(their_table.words());
             assert_eq!(
-                (my_table.get(1), newer.map(|mark| mark != 0)),
-                (mine.max(theirs), [theirs > mine, false]),
+                (my_table.get(entry), risen),
+                (mine.max(theirs), EntrySet::of(133, (theirs > mine).then_some(entry))),
                 "{mine}, {theirs}"
             );
         }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use super::*;
 use crate::base::units::range::MinMax;
-use crate::engine::protocol::{MissedReply, MissedTimers, SuspicionReason};
+use crate::engine::protocol::{EntrySet, MissedReply, MissedTimers, SuspicionReason};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
 /// A small simulation of a cluster.
@@ -221,7 +221,7 @@ impl Context<Leader> for TestContext<'_> {
     fn heartbeat_received(&mut self, _: NodeId, _: Time) {}
     fn reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
     fn next_heartbeat_announced(&mut self, _: NodeId, _: Time, _: Span) {}
-    fn heartbeats_received(&mut self, _: u32, _: &[u16], _: Time) {}
+    fn heartbeats_received(&mut self, _: &EntrySet, _: Time) {}
 
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
         self.simulation.streams.of(purpose).at(u64::from(about.0), at.nanos())
