@@ -73,6 +73,8 @@ impl SilenceEvidence {
 struct SubjectOpinions {
     /// Since when the subject has been marked down without a break.
     marked_down_since: Option<Time>,
+    /// When it was last marked up.
+    marked_up_at: Option<Time>,
     /// Since when the subject has been marked down although it is up.
     falsely_down_since: Option<Time>,
     /// How often that has happened.

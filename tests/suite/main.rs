@@ -25,6 +25,7 @@ mod library;
 mod message_sizes;
 mod metrics;
 mod once_misleading;
+mod one_event;
 mod own_protocols;
 mod papers;
 mod program;

@@ -156,16 +156,35 @@ impl Scorer {
     fn mark_down(&mut self, subject: NodeId, now: Time) {
         self.record(subject, Status::MarkedDown, true, now);
         self.add_verdict(subject);
+        let is_new_event = !self.is_flicker(subject, now);
+        if is_new_event && self.authority == Authority::Majority {
+            self.votes.note_majority(subject);
+        }
+
         let opinions = self.subjects.get_or_default(subject);
         opinions.marked_down_since = Some(now);
         if let Some(crash) = self.open_crashes.get_mut(subject) {
             crash.marked_down(now);
         } else if !self.down[subject.index()] {
             opinions.falsely_down_since = Some(now);
-            if self.counts(subject) && now >= self.count_from {
+            if is_new_event && self.counts(subject) && now >= self.count_from {
                 self.count_false_positive(subject, now);
             }
         }
+    }
+
+    /// Whether a majority that forms now only continues the last one.
+    ///
+    /// The start and the end of a silence reach the observers one after the other. So some already
+    /// trust the subject again while others only begin to miss it, and the votes can cross one half
+    /// several times. It is a new event once all votes of the last majority have ended. Because an
+    /// observer that is cut off never withdraws its vote, it is also one after news had time to
+    /// spread.
+    fn is_flicker(&self, subject: NodeId, now: Time) -> bool {
+        let marked_up_at = self.subjects.get(subject).and_then(|opinions| opinions.marked_up_at);
+        self.authority == Authority::Majority
+            && marked_up_at >= Some(self.spreading_since(now))
+            && self.votes.last_majority_lingers(subject)
     }
 
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
@@ -186,7 +205,8 @@ impl Scorer {
     }
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
-        self.subjects.get_or_default(subject).marked_down_since = None;
+        let opinions = self.subjects.get_or_default(subject);
+        (opinions.marked_down_since, opinions.marked_up_at) = (None, Some(now));
         self.record(subject, Status::MarkedDown, false, now);
         self.count_if_joined(subject, now);
         if let Some(crash) = self.open_crashes.get_mut(subject) {

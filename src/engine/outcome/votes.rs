@@ -3,6 +3,7 @@
 //! Unless the protocol has the [`Authority`](crate::engine::protocol::Authority), each opinion that
 //! a subject is dead is such a vote.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use crate::engine::protocol::cluster::{NodeId, Pair};
@@ -13,9 +14,23 @@ use crate::engine::protocol::node_map::NodeMap;
 /// The votes against all subjects.
 pub(super) enum Votes {
     /// The voters against each subject that has had any.
-    Sparse(NodeMap<Box<NodeMap<()>>>),
+    Sparse(NodeMap<Box<NodeMap<Vote>>>),
     /// Where tables cause millions of votes, these must fit into the processor's cache.
     Dense(VoteMatrix),
+}
+
+/// Whether a vote has stood since the subject was marked down for the present event.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Vote {
+    Recent,
+    OfLastMajority,
+}
+
+/// The same for 64 observers.
+#[derive(Clone, Copy, Default)]
+struct VoteBits {
+    all: u64,
+    of_last_majority: u64,
 }
 
 /// A row of bits for each followed member, with one bit for each observer.
@@ -23,7 +38,7 @@ pub(super) struct VoteMatrix {
     followed: Rc<FollowedMembers>,
     /// The number of bits in each row that are set.
     counts: Vec<u32>,
-    words: Vec<u64>,
+    words: Vec<VoteBits>,
     words_per_row: usize,
 }
 
@@ -35,7 +50,7 @@ impl Votes {
     pub(super) fn dense(followed: Rc<FollowedMembers>, members: u32) -> Votes {
         let (rows, words_per_row) =
             (followed.count(members), (members as usize).div_ceil(ENTRIES_PER_WORD));
-        let (counts, words) = (vec![0; rows], vec![0; rows * words_per_row]);
+        let (counts, words) = (vec![0; rows], vec![VoteBits::default(); rows * words_per_row]);
         Votes::Dense(VoteMatrix { followed, counts, words, words_per_row })
     }
 
@@ -45,9 +60,9 @@ impl Votes {
             Votes::Sparse(voters) => {
                 voters.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
             }
-            Votes::Dense(matrix) => matrix
-                .place_of(pair)
-                .is_some_and(|(_, word)| matrix.words[word] & bit_of(pair.observer.index()) != 0),
+            Votes::Dense(matrix) => matrix.place_of(pair).is_some_and(|(_, word)| {
+                matrix.words[word].all & bit_of(pair.observer.index()) != 0
+            }),
         }
     }
 
@@ -56,12 +71,12 @@ impl Votes {
     pub(super) fn insert(&mut self, pair: Pair) -> bool {
         match self {
             Votes::Sparse(voters) => {
-                voters.get_or_default(pair.subject).insert(pair.observer, ()).is_none()
+                voters.get_or_default(pair.subject).insert(pair.observer, Vote::Recent).is_none()
             }
             Votes::Dense(matrix) => {
                 let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let is_new = matrix.words[word] & bit_of(pair.observer.index()) == 0;
-                matrix.words[word] |= bit_of(pair.observer.index());
+                let is_new = matrix.words[word].all & bit_of(pair.observer.index()) == 0;
+                matrix.words[word].all |= bit_of(pair.observer.index());
                 matrix.counts[row] += u32::from(is_new);
                 is_new
             }
@@ -77,8 +92,9 @@ impl Votes {
                 .is_some_and(|voters| voters.remove(pair.observer).is_some()),
             Votes::Dense(matrix) => {
                 let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let had_voted = matrix.words[word] & bit_of(pair.observer.index()) != 0;
-                matrix.words[word] &= !bit_of(pair.observer.index());
+                let had_voted = matrix.words[word].all & bit_of(pair.observer.index()) != 0;
+                matrix.words[word].all &= !bit_of(pair.observer.index());
+                matrix.words[word].of_last_majority &= !bit_of(pair.observer.index());
                 matrix.counts[row] -= u32::from(had_voted);
                 had_voted
             }
@@ -101,19 +117,46 @@ impl Votes {
         match self {
             Votes::Sparse(voters) => voters.get(subject).map_or(Vec::new(), |all| all.nodes()),
             Votes::Dense(matrix) => {
-                let Some(row) = matrix.followed.entry_of(subject) else { return Vec::new() };
-                let words = &matrix.words[row * matrix.words_per_row..][..matrix.words_per_row];
-                let mut voters = Vec::with_capacity(matrix.counts[row] as usize);
-                for number in SetBits::of(words) {
-                    voters.push(NodeId(number as u32));
-                }
-                voters
+                let row = matrix.words[matrix.row_of(subject)].iter();
+                let words = Vec::from_iter(row.map(|bits| bits.all));
+                SetBits::of(&words).map(|number| NodeId(number as u32)).collect()
+            }
+        }
+    }
+
+    /// The present votes against a subject have formed a majority.
+    pub(super) fn note_majority(&mut self, subject: NodeId) {
+        match self {
+            Votes::Sparse(voters) => {
+                voters.get_or_default(subject).for_each_value(|vote| *vote = Vote::OfLastMajority)
+            }
+            Votes::Dense(matrix) => {
+                let row = matrix.row_of(subject);
+                matrix.words[row].iter_mut().for_each(|bits| bits.of_last_majority = bits.all);
+            }
+        }
+    }
+
+    /// Whether one of those votes has stood ever since.
+    pub(super) fn last_majority_lingers(&self, subject: NodeId) -> bool {
+        match self {
+            Votes::Sparse(voters) => voters
+                .get(subject)
+                .is_some_and(|all| all.iter().any(|(_, vote)| *vote == Vote::OfLastMajority)),
+            Votes::Dense(matrix) => {
+                matrix.words[matrix.row_of(subject)].iter().any(|bits| bits.of_last_majority != 0)
             }
         }
     }
 }
 
 impl VoteMatrix {
+    /// The positions of the words of a subject. It has none unless it is followed.
+    fn row_of(&self, subject: NodeId) -> Range<usize> {
+        let Some(row) = self.followed.entry_of(subject) else { return 0..0 };
+        row * self.words_per_row..(row + 1) * self.words_per_row
+    }
+
     /// The row and the word with the bit of a pair, if its subject is followed.
     #[inline(always)]
     fn place_of(&self, Pair { observer, subject }: Pair) -> Option<(usize, usize)> {
