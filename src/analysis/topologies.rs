@@ -235,7 +235,12 @@ struct Proposal<'a> {
 }
 
 fn median(result: &CellResult) -> f64 {
-    Estimates::of(&result.records).value(Metric::DetectionP50).unwrap_or(f64::INFINITY)
+    let results = Estimates::of(&result.records);
+    // The few other crashes say nothing of a timeout that is so far too short.
+    if 2.0 * results.total(Metric::AlreadyDead) > results.total(Metric::Crashes) {
+        return 0.0;
+    }
+    results.value(Metric::DetectionP50).unwrap_or(f64::INFINITY)
 }
 
 /// Crashes the first node of each role, each in runs of its own.

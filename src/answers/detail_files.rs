@@ -109,6 +109,7 @@ impl DetailFiles {
 fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; CRASH_COLUMNS.len()] {
     let outcome = match crash.outcome(crash.declared) {
         CrashOutcome::Detected => "detected",
+        CrashOutcome::AlreadyDead => "already-dead",
         CrashOutcome::Missed => "missed",
         CrashOutcome::Pending => "pending",
     };

@@ -61,3 +61,34 @@ fn separate_silences_are_separate_false_positives() {
         }
     }
 }
+
+/// Probation once seemed to cut the detection time from 5 s to 187 ms.
+#[test]
+fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
+    let flapping = "replications = 10\ncluster.nodes = 10
+        topology = { kind = 'centralized', interval = '2s' }
+        detector = { kind = 'timeout', timeout = '6s' }
+        faults = [{ kind = 'crash', nodes = 'n0', at = '1m', every = '20s', for = '10s' }]";
+    let folder = scratch("already-dead");
+    let sweep = ["sweep", "-", "--sweep", "probation=0s,30s", "--all-columns", "--detections"];
+    let table = text(flapping, &[&sweep[..], &["--out", utf8(&folder)]].concat());
+    assert!(table.contains("already"), "{table}");
+
+    let summary = CsvTable::read(&folder, "summary.csv");
+    assert_eq!(summary.column("already_dead"), ["0", "260"]);
+    assert_eq!(summary.column("detected"), ["270", "10"]);
+    for metric in ["detection_s_mean", "detected_s_mean", "detection_s_p50", "detection_all_s_p50"]
+    {
+        let mut times = summary.rows().map(|row| row.number(metric).expect("a time"));
+        assert!(times.all(|time| (4.0..6.1).contains(&time)), "{metric}");
+    }
+
+    // Other definitions can be calculated from this file.
+    let crashes = CsvTable::read(&folder, "detections.csv");
+    let left_out = crashes.rows().filter(|crash| crash.text("outcome") == "already-dead");
+    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 260]);
+
+    let answer = text(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
+    assert!(answer.contains("leaves out 260 of 270 crashes"), "{answer}");
+    assert!(!answer.contains("DISAGREES"), "{answer}");
+}

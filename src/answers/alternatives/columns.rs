@@ -54,8 +54,12 @@ pub(super) const DETECTION: Column =
 pub(in crate::answers) const MEDIAN: Column =
     Column::plain(Metric::DetectionP50, "median\ndetection time");
 pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
-pub(super) const UNDETECTED: [Column; 2] =
-    [Column::plain(Metric::Crashes, "crashes"), Column::plain(Metric::Undetected, "undetected")];
+pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
+/// The crashes that the mean detection time leaves out.
+pub(super) const LEFT_OUT: [Column; 2] = [
+    Column::plain(Metric::Undetected, "undetected"),
+    Column::plain(Metric::AlreadyDead, "already\ndown"),
+];
 
 pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");

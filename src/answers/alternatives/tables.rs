@@ -1,8 +1,8 @@
 //! Tables with a row for each alternative.
 
 use super::columns::{
-    CONSEQUENCES, COSTS, Column, DETECTION, FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVES,
-    FLAPS, P99, PER_NODE_DAY, UNDETECTED, WRONG_OPINIONS, causes_of,
+    CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, FAILED_REQUESTS, FALSE_DOWNTIME,
+    FALSE_POSITIVES, FLAPS, LEFT_OUT, P99, PER_NODE_DAY, WRONG_OPINIONS, causes_of,
 };
 use super::{Alternative, Alternatives};
 use crate::answers::formats::{Block, ReportTable, Section};
@@ -40,7 +40,11 @@ impl Alternatives<'_> {
             return vec![self.chosen.iter().copied().map(Column::of).collect()];
         }
         let mut detection = vec![DETECTION, P99];
-        detection.extend(UNDETECTED.iter().filter(|_| self.has_any(Metric::Undetected)));
+        let left_out = Vec::from_iter(LEFT_OUT.iter().filter(|column| self.has_any(column.metric)));
+        if !left_out.is_empty() {
+            detection.push(CRASHES);
+            detection.extend(left_out);
+        }
         vec![detection, self.mistake_columns()]
     }
 

@@ -31,6 +31,12 @@ impl RunReport<'_> {
             ("collapse", self.collapse_fact()),
             ("detection time", Some(self.detection_fact())),
             ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
+            (
+                "already down",
+                if_any(Metric::AlreadyDead, &|count| {
+                    format!("{} of a node that was marked down before", counted(count, "crash"))
+                }),
+            ),
             ("leaves", self.membership_fact(Metric::Leaves, Metric::LeaveMean)),
             ("joins", self.membership_fact(Metric::Joins, Metric::JoinMean)),
             ("failover time", self.failover_fact()),
@@ -114,14 +120,7 @@ impl RunReport<'_> {
                 self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))),
             );
         }
-        match self.total(Metric::AlreadyDead) {
-            0.0 => parts.join(", "),
-            count => format!(
-                "{}; the node was already marked down in {}",
-                parts.join(", "),
-                counted(count, "crash")
-            ),
-        }
+        parts.join(", ")
     }
 
     fn undetected_fact(&self, undetected: f64) -> String {

@@ -116,6 +116,7 @@ impl RunReport<'_> {
             self.silence_sentence(),
         ];
         sentences.splice(..0, alarms.into_iter().flatten());
+        sentences.extend(self.already_dead_sentence());
         sentences.extend(self.too_short_sentence());
         sentences.join(" ")
     }
@@ -192,14 +193,14 @@ impl RunReport<'_> {
     fn detection_sentence(&self) -> Option<String> {
         let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
         let crash = self.failure_noun();
-        if detected == 0.0 && self.are_undetected_too_late() {
+        if detected + undetected == 0.0 && self.total(Metric::AlreadyDead) > 0.0 {
+            return Some("Each node that fails is already marked down.".to_owned());
+        } else if detected == 0.0 && self.are_undetected_too_late() {
             return Some(format!("The runs end too soon after a {crash} to detect it."));
         } else if detected == 0.0 {
             let (count, why) = (format_number(undetected), self.why_undetected());
             return (undetected > 0.0)
                 .then(|| format!("No {crash} is detected (0 of {count}){why}."));
-        } else if self.total(Metric::AlreadyDead) == detected + undetected {
-            return Some("Each node that fails is already marked down.".to_owned());
         }
         let crashes = counted(detected + undetected, crash);
         let longest = self.value(Metric::DetectedMax)?;
@@ -231,6 +232,20 @@ impl RunReport<'_> {
                 if undetected == 1.0 { "is" } else { "are" },
                 self.why_undetected(),
             ),
+        })
+    }
+
+    /// Says so if the detection time leaves out many crashes, but not all.
+    fn already_dead_sentence(&self) -> Option<String> {
+        /// Fewer hardly change what the detection time means. The figures still have their number.
+        const NOTABLE_SHARE: f64 = 0.1;
+        let (left_out, all) = (self.total(Metric::AlreadyDead), self.total(Metric::Crashes));
+        (left_out > NOTABLE_SHARE * all && self.total(Metric::Detected) > 0.0).then(|| {
+            format!(
+                "The detection time leaves out {} of {}, because the node is already marked down.",
+                format_number(left_out),
+                counted(all, self.failure_noun())
+            )
         })
     }
 

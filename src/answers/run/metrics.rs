@@ -9,9 +9,10 @@ use crate::model::metrics::Metric;
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or
 /// repeat the row that they belong to.
-const ROWS: [(&str, Metric); 57] = [
+const ROWS: [(&str, Metric); 58] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
+    ("  already marked down", Metric::AlreadyDead),
     ("  ended before detection", Metric::Missed),
     ("  not detected by the end", Metric::Pending),
     ("detection time, mean", Metric::DetectionMean),

@@ -277,6 +277,8 @@ impl Scorer {
                 crash.declared.or(self.marked_down_since(crash.node)).map(not_before_crash)
             }
         };
+        // If a late heartbeat has withdrawn that verdict, the crash had to be detected after all.
+        crash.already_declared &= crash.declared == Some(crash.at);
         if open.kind == FailureKind::Leave {
             return self.count_leave(&crash);
         }

@@ -170,7 +170,8 @@ pub struct CrashRecord {
     pub at: Time,
     /// When it restarted, if it did.
     pub restarted: Option<Time>,
-    /// Whether the cluster had already marked it down, wrongly.
+    /// Whether the cluster had already marked it down, and has not marked it up again. Then there
+    /// was nothing to detect.
     pub already_declared: bool,
     /// When the first observer detected it.
     pub first_detected: Option<Time>,
@@ -187,6 +188,8 @@ pub struct CrashRecord {
 pub(crate) enum CrashOutcome {
     /// It was detected.
     Detected,
+    /// The node was already marked down.
+    AlreadyDead,
     /// The node restarted before.
     Missed,
     /// The run ended before.
@@ -198,6 +201,7 @@ impl CrashRecord {
     /// all or the cluster.
     pub(crate) fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
         match (declared, self.restarted) {
+            _ if self.already_declared => CrashOutcome::AlreadyDead,
             (Some(_), _) => CrashOutcome::Detected,
             (None, Some(_)) => CrashOutcome::Missed,
             (None, None) => CrashOutcome::Pending,

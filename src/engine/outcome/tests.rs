@@ -110,7 +110,7 @@ fn an_undetected_crash_is_missed_if_the_node_restarts_and_pending_if_the_run_end
 }
 
 #[test]
-fn a_crash_of_a_node_that_is_already_marked_down_is_detected_at_once() {
+fn a_crash_of_a_node_that_is_already_marked_down_is_already_dead() {
     let mut scorer = scorer(0);
     scorer.declare(pair(0, 0), at(5), &evidence(Some(1)));
     scorer.node_crashed(N0, 0, at(10));

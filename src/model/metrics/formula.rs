@@ -93,8 +93,7 @@ impl CrashDuration {
 
     /// The duration in seconds for each crash of a run that was detected.
     pub(crate) fn seconds(self, run: &RunRecord) -> Vec<f64> {
-        let crashes = run.outcome.crashes.iter();
-        crashes.filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
+        run.crashes_to_detect().filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
     }
 
     /// The durations in seconds of each run, with infinity for crashes that were not detected.
@@ -104,7 +103,7 @@ impl CrashDuration {
     pub(crate) fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
         let longest = runs
             .iter()
-            .flat_map(|run| &run.outcome.crashes)
+            .flat_map(RunRecord::crashes_to_detect)
             .filter_map(|crash| self.of(crash))
             .max();
         let sample = |crash: &CrashRecord, end: Time| {
@@ -118,11 +117,7 @@ impl CrashDuration {
         };
         runs.iter()
             .map(|run| {
-                run.outcome
-                    .crashes
-                    .iter()
-                    .filter_map(|crash| sample(crash, run.outcome.end))
-                    .collect()
+                run.crashes_to_detect().filter_map(|crash| sample(crash, run.outcome.end)).collect()
             })
             .collect()
     }

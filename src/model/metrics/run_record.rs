@@ -7,7 +7,7 @@ use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{
-    Cause, CrashOutcome, Durations, Leadership, LeavesAndJoins, Outcome, Restarts,
+    Cause, CrashOutcome, CrashRecord, Durations, Leadership, LeavesAndJoins, Outcome, Restarts,
 };
 use crate::engine::simulation::EngineOutput;
 use crate::model::clients::{ClientOutcome, Collapse};
@@ -81,6 +81,12 @@ impl RunRecord {
         RunRecord { number, outcome, traffic, counted_s, nodes, possible, clients: None, digest }
     }
 
+    /// The crashes that had to be detected. The others would pull every detection time towards
+    /// zero, so that a detector with more false positives would seem faster.
+    pub(crate) fn crashes_to_detect(&self) -> impl Iterator<Item = &CrashRecord> {
+        self.outcome.crashes.iter().filter(|crash| !crash.already_declared)
+    }
+
     /// Crashes that were declared for the cluster.
     pub fn detected(&self) -> u64 {
         self.count_crashes(CrashOutcome::Detected)
@@ -96,9 +102,9 @@ impl RunRecord {
         self.count_crashes(CrashOutcome::Pending)
     }
 
-    /// Crashes of nodes that had wrongly been declared dead before.
+    /// Crashes of nodes that were already marked down.
     pub(crate) fn already_declared(&self) -> u64 {
-        self.outcome.crashes.iter().filter(|crash| crash.already_declared).count() as u64
+        self.count_crashes(CrashOutcome::AlreadyDead)
     }
 
     fn count_crashes(&self, outcome: CrashOutcome) -> u64 {

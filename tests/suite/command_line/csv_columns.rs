@@ -91,7 +91,9 @@ fn means_of_runs_and_of_detections_equal_the_summary() {
                 (&runs, "false_positives", None, "false_positives_per_run"),
                 (&runs, "messages_per_s", None, "messages_per_s"),
             ] {
-                let found = mean(table.rows().filter(belongs), column, weight);
+                let counts =
+                    |row: &Row<'_>| column != "detection_s" || row.text("already_dead") == "false";
+                let found = mean(table.rows().filter(belongs).filter(counts), column, weight);
                 let expected = setting.number(of_summary).expect("a mean");
                 assert!((found - expected).abs() <= 1e-7 * expected, "{command}: {column} {found}");
             }

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use hbsim::internals::{Estimates, RunRecord, WrongOpinionEnd};
-use hbsim::{Metric, Span};
+use hbsim::Span;
+use hbsim::internals::{RunRecord, WrongOpinionEnd};
 
 use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, between, crash, detection_times, runs};
@@ -17,7 +17,7 @@ const WINDOW: f64 = 4.0;
 
 /// The detection times of all crashes in seconds.
 pub(super) struct Crashes {
-    /// The mean as in `summary.csv`. Nodes that were already declared dead count as 0.
+    /// The mean as the formulas define it: nodes that were already declared dead count as 0.
     mean: f64,
     /// In ascending order.
     pub times: Vec<f64>,
@@ -38,11 +38,10 @@ impl Experiment {
         let to = from + WINDOW * cycle;
         let records =
             self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
-        let mean =
-            Estimates::of(&records).get(Metric::DetectedMean).expect("crashes were detected");
         let mut times = detection_times(&records);
         times.sort_unstable_by(f64::total_cmp);
-        Crashes { mean: mean.value, times, signed: records.iter().flat_map(signed_times).collect() }
+        let mean = times.iter().sum::<f64>() / times.len() as f64;
+        Crashes { mean, times, signed: records.iter().flat_map(signed_times).collect() }
     }
 }
 
