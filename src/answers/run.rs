@@ -159,6 +159,11 @@ impl RunReport<'_> {
             .filter(|_| self.total(Metric::StuckDown) == 0.0)
     }
 
+    /// The false positives after those at the start of each run.
+    fn recurring_false_positives(&self) -> f64 {
+        self.total(Metric::FalsePositives) - self.total(Metric::FalsePositivesAtStart)
+    }
+
     /// Whether only a sample of the nodes was followed.
     fn is_sample(&self) -> bool {
         self.scenario.topology_properties().follows_sample

@@ -7,6 +7,10 @@ use super::charts::{is_bound, upper_bound};
 use crate::base::statistics::{Estimate, Interval};
 use crate::base::units::numbers::{format_number, round_with};
 
+/// Special cases, such as crashes of nodes that are already marked down, get a sentence or a column
+/// if they are more than this share of all. Fewer hardly change what a result means.
+pub(super) const NOTABLE_SHARE: f64 = 0.1;
+
 /// `12.6 s (12.5–12.7)`, or only the value if the interval says nothing more.
 pub(crate) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
     match is_bound(estimate) {

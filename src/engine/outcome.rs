@@ -85,6 +85,8 @@ struct SubjectOpinions {
     watched_since: BTreeMap<NodeId, Time>,
     /// Why an observer last found it silent while it was alive.
     last_cause: Option<Cause>,
+    /// Whether that observer had waited for its first heartbeat since the run began.
+    was_never_heard: bool,
     /// The causes of the wrong opinions that observers have now, as far as they are needed.
     details: NodeMap<Box<Details>>,
 }

@@ -75,7 +75,8 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     assert!(table.contains("already"), "{table}");
 
     let summary = CsvTable::read(&folder, "summary.csv");
-    assert_eq!(summary.column("already_dead"), ["0", "260"]);
+    assert_eq!(summary.column("already_dead"), ["0", "270"]);
+    // Without probation, the runs end before their last crash is detected.
     assert_eq!(summary.column("detected"), ["270", "10"]);
     for metric in ["detection_s_mean", "detected_s_mean", "detection_s_p50", "detection_all_s_p50"]
     {
@@ -86,9 +87,43 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     // Other definitions can be calculated from this file.
     let crashes = CsvTable::read(&folder, "detections.csv");
     let left_out = crashes.rows().filter(|crash| crash.text("outcome") == "already-dead");
-    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 260]);
+    assert_eq!(Vec::from_iter(left_out.map(|crash| crash.number("detection_s"))), [Some(0.0); 270]);
 
     let answer = text(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
-    assert!(answer.contains("leaves out 260 of 270 crashes"), "{answer}");
+    assert!(answer.contains("leaves out 270 of 280 crashes"), "{answer}");
     assert!(!answer.contains("DISAGREES"), "{answer}");
+}
+
+/// The rate of the first scenario once fell to a quarter if the run was four times as long.
+#[test]
+fn the_start_of_a_run_is_no_daily_rate() {
+    for protocol in [
+        "detector = { kind = 'misses', misses = 1, margin = '10s' }
+        [topology]
+        kind = 'centralized'
+        interval = '180s'
+        jitter = [-0.33, 0.33]
+        schedule = 'fixed-delay'
+        acknowledge = true
+        announce = true",
+        "topology = { kind = 'gossip', interval = '10s' }
+        detector = { kind = 'timeout', timeout = '25s' }",
+    ] {
+        let scenario = format!("replications = 2\ncluster.nodes = 500\n{protocol}");
+        let csv = hbsim_with_input(&scenario, &["run", "-", "--format", "csv", "--all-columns"]);
+        assert_eq!(csv.code, Some(0), "{}", csv.stderr);
+        let table = CsvTable::parse(&csv.stdout);
+        let number = |column| table.first().number(column).expect("a number");
+        assert!(number("false_positives") > 10.0, "{protocol}");
+        assert_eq!(number("false_positives_at_start"), number("false_positives"), "{protocol}");
+        assert_eq!(number("false_positives_per_node_day"), 0.0, "{protocol}");
+
+        let answer = text(&scenario, &["run", "-"]);
+        assert!(answer.starts_with("At the start of a run"), "{answer}");
+        assert!(answer.contains("After that, there are no false positives."), "{answer}");
+
+        let sweep = ["sweep", "-", "--sweep", "warmup=0s,5m"];
+        let table = hbsim_with_input(&scenario, &sweep).stdout;
+        assert!(table.lines().any(|line| line.contains("  start")), "a column shows them: {table}");
+    }
 }

@@ -76,6 +76,8 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
                 are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
             },
         )
+        && outcome.false_positives_at_start <= outcome.false_positives
+        && outcome.wrong_opinions_at_start <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()
 }

@@ -55,14 +55,12 @@ pub(in crate::answers) const MEDIAN: Column =
     Column::plain(Metric::DetectionP50, "median\ndetection time");
 pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
 pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
-/// The crashes that the mean detection time leaves out.
-pub(super) const LEFT_OUT: [Column; 2] = [
-    Column::plain(Metric::Undetected, "undetected"),
-    Column::plain(Metric::AlreadyDead, "already\ndown"),
-];
+pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
+pub(super) const ALREADY_DOWN: Column = Column::plain(Metric::AlreadyDead, "already\ndown");
 
 pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
+pub(super) const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
 pub(super) const PER_NODE_DAY: Column =
     Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");
 pub(super) const WRONG_OPINIONS: Column = Column::plain(Metric::WrongOpinions, "wrong\nopinions");

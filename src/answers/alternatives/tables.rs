@@ -1,14 +1,15 @@
 //! Tables with a row for each alternative.
 
 use super::columns::{
-    CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, FAILED_REQUESTS, FALSE_DOWNTIME,
-    FALSE_POSITIVES, FLAPS, LEFT_OUT, P99, PER_NODE_DAY, WRONG_OPINIONS, causes_of,
+    ALREADY_DOWN, AT_START, CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, FAILED_REQUESTS,
+    FALSE_DOWNTIME, FALSE_POSITIVES, FLAPS, P99, PER_NODE_DAY, UNDETECTED, WRONG_OPINIONS,
+    causes_of,
 };
 use super::{Alternative, Alternatives};
 use crate::answers::formats::{Block, ReportTable, Section};
 use crate::answers::problem::impossible_text;
 use crate::answers::setup::list_text;
-use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
+use crate::answers::uncertainty::{NOTABLE_SHARE, format_estimate, limit_of_zeros};
 use crate::model::metrics::Metric;
 
 /// A longer table is not read, but plotted or filtered.
@@ -40,12 +41,21 @@ impl Alternatives<'_> {
             return vec![self.chosen.iter().copied().map(Column::of).collect()];
         }
         let mut detection = vec![DETECTION, P99];
-        let left_out = Vec::from_iter(LEFT_OUT.iter().filter(|column| self.has_any(column.metric)));
+        // The mean leaves these crashes out.
+        let mut left_out = Vec::from_iter(self.has_any(UNDETECTED.metric).then_some(UNDETECTED));
+        left_out.extend(self.is_notable(ALREADY_DOWN, CRASHES).then_some(ALREADY_DOWN));
         if !left_out.is_empty() {
             detection.push(CRASHES);
             detection.extend(left_out);
         }
         vec![detection, self.mistake_columns()]
+    }
+
+    /// Whether a part is a notable share of the whole in any row.
+    fn is_notable(&self, part: Column, whole: Column) -> bool {
+        self.simulated().take(MAX_ROWS).any(|one| {
+            one.value(part.metric) > one.value(whole.metric).map(|all| NOTABLE_SHARE * all)
+        })
     }
 
     pub(super) fn main_columns(&self) -> Vec<Column> {
@@ -61,6 +71,8 @@ impl Alternatives<'_> {
         // A larger cluster or a longer run has more false positives, with the same settings.
         let differ_in_size = any_two(|a, b| a.node_seconds != b.node_seconds)
             && self.common(&[PER_NODE_DAY]).is_some();
+        // A longer run would not have more of these.
+        let start_matters = self.is_notable(AT_START, FALSE_POSITIVES);
         // A longer partition has no more false positives than a shorter one, but longer ones.
         let differ_only_in_downtime = any_two(|a, b| {
             a.has(FALSE_POSITIVES.metric)
@@ -77,6 +89,7 @@ impl Alternatives<'_> {
         });
 
         let further = [
+            (AT_START, start_matters),
             (PER_NODE_DAY, differ_in_size),
             (FALSE_DOWNTIME, differ_only_in_downtime),
             (WRONG_OPINIONS, has_majority),

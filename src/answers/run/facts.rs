@@ -157,8 +157,19 @@ impl RunReport<'_> {
                 format!("{} in {runs}: {per_run} per run", format_number(count))
             }
         };
+        let (at_start, count) =
+            (self.total(Metric::FalsePositivesAtStart), self.recurring_false_positives());
+        let per_run = match at_start {
+            0.0 => per_run,
+            _ if count == 0.0 => return format!("{per_run}, all at the start"),
+            _ => format!(
+                "{per_run}, {} of them at the start",
+                percent(at_start / (at_start + count))
+            ),
+        };
         let Some(rate) = rate else { return per_run };
-        let per_node = format!("{per_run}, {} per node-day", short_number(rate.value));
+        let others = if at_start > 0.0 { "the others " } else { "" };
+        let per_node = format!("{per_run}, {others}{} per node-day", short_number(rate.value));
         // Where many occur at once, a rate for the cluster would suggest that they are evenly
         // spread.
         if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {

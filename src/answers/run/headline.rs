@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{CAUSES, RunReport};
 use crate::analysis::theory::Prediction;
+use crate::answers::uncertainty::NOTABLE_SHARE;
 use crate::base::units::numbers::{
     counted, format_number, how_often, percent, short_duration, short_number,
 };
@@ -237,8 +238,6 @@ impl RunReport<'_> {
 
     /// Says so if the detection time leaves out many crashes, but not all.
     fn already_dead_sentence(&self) -> Option<String> {
-        /// Fewer hardly change what the detection time means. The figures still have their number.
-        const NOTABLE_SHARE: f64 = 0.1;
         let (left_out, all) = (self.total(Metric::AlreadyDead), self.total(Metric::Crashes));
         (left_out > NOTABLE_SHARE * all && self.total(Metric::Detected) > 0.0).then(|| {
             format!(
@@ -334,8 +333,27 @@ impl RunReport<'_> {
         self.scenario.topology_properties().authority == Authority::Majority
     }
 
+    /// The start of a run happens once, so its false positives must not become a rate.
     fn false_positive_sentence(&self) -> String {
-        let count = self.total(Metric::FalsePositives);
+        let nodes = match self.total(Metric::FalsePositivesAtStart) / self.runs() {
+            0.0 => return self.recurring_false_positives_sentence(),
+            1.0 => "a living node".to_owned(),
+            nodes => format!("{} living nodes", short_number(nodes)),
+        };
+        let at_start = format!(
+            "At the start of a run, the cluster marks {nodes} down, because the first heartbeat \
+             comes too late."
+        );
+        if self.recurring_false_positives() == 0.0 {
+            return format!("{at_start} After that, there are no false positives.");
+        }
+        let later = self.recurring_false_positives_sentence();
+        let (first_letter, rest) = later.split_at(1);
+        format!("{at_start} After that, {}{rest}", first_letter.to_lowercase())
+    }
+
+    fn recurring_false_positives_sentence(&self) -> String {
+        let count = self.recurring_false_positives();
         if count == 0.0 {
             return match self.scenario.conditions {
                 Some(_) => {
@@ -388,11 +406,15 @@ impl RunReport<'_> {
         Some((cause, self.share_of_cause(count)))
     }
 
-    /// The share of the false positives that a metric counts. Reports of others only pass a cause
-    /// on.
+    /// The share of the recurring false positives that a metric counts. Reports of others only pass
+    /// a cause on.
     fn share_of_cause(&self, count: Metric) -> f64 {
-        self.total(count)
-            / (self.total(Metric::FalsePositives) - self.total(Metric::FalsePositivesRelay))
+        let at_start = match count {
+            Metric::FalsePositivesStartUp => self.total(Metric::FalsePositivesAtStart),
+            _ => 0.0,
+        };
+        (self.total(count) - at_start)
+            / (self.recurring_false_positives() - self.total(Metric::FalsePositivesRelay))
     }
 
     fn partition_sentence(&self) -> String {

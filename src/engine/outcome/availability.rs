@@ -193,6 +193,9 @@ impl Scorer {
             (self.followed.weight_of(subject), self.cause_of_false_positive(subject, now));
         self.outcome.false_positives += weight;
         self.outcome.false_positives_by_cause[cause as usize] += weight;
+        if self.is_false_positive_at_start(subject, cause, now) {
+            self.outcome.false_positives_at_start += weight;
+        }
     }
 
     /// Whether the cluster has marked a node down.

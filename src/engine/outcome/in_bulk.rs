@@ -65,6 +65,7 @@ impl Scorer {
         if now >= self.count_from {
             self.outcome.false_suspicions_without_cause += wrong;
             self.outcome.flaps += flaps;
+            self.outcome.wrong_opinions_at_start += if is_since_start { wrong } else { 0 };
         }
         for (subject, left) in unfinished {
             match left {

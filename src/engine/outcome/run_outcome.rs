@@ -250,6 +250,10 @@ pub struct Outcome {
     pub false_positives: u64,
     /// The same by cause, in the order of [`Cause::ALL`].
     pub false_positives_by_cause: [u64; Cause::ALL.len()],
+    /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
+    pub false_positives_at_start: u64,
+    /// The same for wrong opinions.
+    pub wrong_opinions_at_start: u64,
     /// Living nodes that were marked down from the first half of the measured time until its end.
     pub stuck_down: u64,
     /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].

@@ -54,7 +54,7 @@ impl Scorer {
         } else {
             let cause = self.cause(pair, evidence, now);
             self.outcome.false_suspicions_by_cause[cause as usize] += weight;
-            self.accuse(pair.subject, cause);
+            self.accuse(pair.subject, cause, evidence);
         }
     }
 
@@ -97,6 +97,14 @@ impl Scorer {
 
         if is_wrong {
             self.begin_wrong_opinion(pair, evidence, now);
+            // Without a cause, all that is known of an opinion in a table is its first silence.
+            let is_at_start = match self.recent_faults {
+                Some(_) => evidence.is_since_start,
+                None => self.is_blamed_on_start(pair.subject),
+            };
+            if is_at_start && now >= self.count_from {
+                self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
+            }
         }
         if self.authority.counts_opinions() {
             self.add_vote(pair, now);
@@ -117,14 +125,35 @@ impl Scorer {
         let cause = self.cause(pair, evidence, now);
         let details = Box::new(Details { cause, evidence: *evidence, late: None });
         self.subjects.get_or_default(pair.subject).details.insert(pair.observer, details);
-        self.accuse(pair.subject, cause);
+        self.accuse(pair.subject, cause, evidence);
     }
 
     /// If the cluster marks this subject down soon, this is why. Reports only pass a cause on.
     #[inline]
-    fn accuse(&mut self, subject: NodeId, cause: Cause) {
+    fn accuse(&mut self, subject: NodeId, cause: Cause, evidence: &SilenceEvidence) {
         if cause != Cause::ReportedByOther {
-            self.subjects.get_or_default(subject).last_cause = Some(cause);
+            let opinions = self.subjects.get_or_default(subject);
+            opinions.last_cause = Some(cause);
+            opinions.was_never_heard = evidence.is_since_start;
+        }
+    }
+
+    /// Whether a subject was last found silent only because the run had just begun.
+    fn is_blamed_on_start(&self, subject: NodeId) -> bool {
+        let opinions = self.subjects.get(subject);
+        opinions.is_some_and(|all| all.was_never_heard && all.last_cause == Some(Cause::StartUp))
+    }
+
+    /// The same for a false positive with this cause.
+    pub(super) fn is_false_positive_at_start(
+        &self,
+        subject: NodeId,
+        cause: Cause,
+        now: Time,
+    ) -> bool {
+        match self.recent_faults {
+            Some(_) => cause == Cause::StartUp && self.first_timeout_expired == Some(now),
+            None => self.is_blamed_on_start(subject),
         }
     }
 

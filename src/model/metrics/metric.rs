@@ -83,10 +83,12 @@ metrics! {
     FalsePositives "false_positives" => always(RareCount(|run| run.outcome.false_positives)),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
         if_recurring(Rate(|run| {
-            (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY)
+            (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
         })),
     FalsePositivesPerRun "false_positives_per_run" =>
         always(Rate(|run| (run.outcome.false_positives, 1.0))),
+    FalsePositivesAtStart "false_positives_at_start" =>
+        always(RareCount(|run| run.outcome.false_positives_at_start)),
     FalsePositivesRelay "false_positives_relay" =>
         false_positives::<{ Cause::ReportedByOther as usize }>(),
     FalsePositivesPartition "false_positives_partition" =>
@@ -107,7 +109,7 @@ metrics! {
     WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
         if_recurring(Rate(|run| {
-            (run.outcome.wrong_opinions_total(), run.pair_s() / SECONDS_PER_DAY)
+            (run.recurring_wrong_opinions(), run.pair_s() / SECONDS_PER_DAY)
         })),
     WrongOpinionsRelay "wrong_opinions_relay" =>
         wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
@@ -130,9 +132,9 @@ metrics! {
     WrongOpinionMean "wrong_opinion_s_mean" =>
         always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
     WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
-        if_recurring(Recurrence(|run| (run.outcome.wrong_opinions_total(), run.pair_s()))),
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s()))),
     GoodPeriodMean "good_period_s_mean" =>
-        if_recurring(Recurrence(|run| (run.outcome.wrong_opinions_total(), run.right_s()))),
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s()))),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
     FalseSuspicions "false_suspicions" =>
         always(RareCount(|run| run.outcome.false_suspicions_total())),

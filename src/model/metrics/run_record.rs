@@ -112,6 +112,16 @@ impl RunRecord {
             as u64
     }
 
+    /// The false positives of which a longer run has more. Only they have a rate.
+    pub(crate) fn recurring_false_positives(&self) -> u64 {
+        self.outcome.false_positives - self.outcome.false_positives_at_start
+    }
+
+    /// The same for wrong opinions.
+    pub(crate) fn recurring_wrong_opinions(&self) -> u64 {
+        self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_at_start
+    }
+
     /// Wrong opinions that had not ended when the run ended.
     pub(crate) fn wrong_opinions_censored(&self) -> u64 {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_ended
