@@ -10,7 +10,7 @@ mod plausibility;
 mod shard;
 
 pub(crate) use cell_result::missing_runs;
-pub(crate) use execute::{Runner, lock, on_threads};
+pub(crate) use execute::{Runner, lock, on_threads, work_of};
 pub use journal::{Journal, encode_block};
 pub(crate) use journal::{JournalHeader, RunId};
 pub(crate) use memory::available_memory;

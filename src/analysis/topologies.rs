@@ -4,7 +4,8 @@
 //! first. The same false positives would be a threshold on a noisy count.
 //!
 //! `variant` gives the scenario another topology. Short runs with many crashes then find its
-//! timeout cheaply. Plain runs give the results, and correct the timeout if they disagree.
+//! timeout cheaply. Plain runs give the results, and correct the timeout if they disagree. The
+//! timeouts of a topology share one simulation of its messages, so all searches advance together.
 
 mod short_runs;
 mod variant;
@@ -22,9 +23,9 @@ use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
-/// problem.
-pub(crate) const USUAL_TOPOLOGIES: [&str; 5] =
-    ["centralized", "pull", "gossip", "hierarchical", "swim"];
+/// problem. SWIM is only compared on request, because each of its timeouts needs a simulation of
+/// its own, whose time grows with the square of the nodes.
+pub(crate) const USUAL_TOPOLOGIES: [&str; 4] = ["centralized", "pull", "gossip", "hierarchical"];
 
 /// The detection times of the table, as multiples of that of the scenario.
 const TABLE_FACTORS: [f64; 2] = [1.0, 2.0];
@@ -35,6 +36,11 @@ const CURVE_FACTORS: [f64; 3] = [0.7, 1.4, 3.0];
 const TOLERANCE: f64 = 0.05;
 /// The short runs aim closer, which leaves room for the noise of the plain runs.
 const SHORT_RUN_TOLERANCE: f64 = 0.02;
+
+/// If short runs cannot get closer than this, plain runs would only confirm that at a high price.
+const OUT_OF_REACH: f64 = 0.1;
+/// A search with short runs usually needs this many steps.
+const USUAL_STEPS: usize = 3;
 
 /// Without a node, they last this many times as long, so that a slow detection does not count as
 /// none.
@@ -157,41 +163,47 @@ impl Goal {
         factors: &[f64],
         simulator: &mut impl Simulator,
     ) -> Result<Vec<ComparedSetting>, Error> {
-        let (mut proposals, mut scenarios) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
         for factor in factors.iter().copied() {
             for variant in variants {
-                let mut timeout = None;
-                if variant.scenario().too_large_message().is_none() {
-                    let proposed = self.propose(variant, factor, simulator)?;
-                    scenarios.push(variant.with_timeout(proposed)?.0);
-                    timeout = Some(proposed);
-                }
-                proposals.push((variant, factor, timeout));
+                let can_run = variant.scenario().too_large_message().is_none();
+                rows.push(match can_run {
+                    true => Row::Open(self.propose(variant, factor, simulator)?),
+                    false => Row::Done(ComparedSetting::too_large(variant, factor)),
+                });
             }
         }
 
-        // As in a sweep, the timeouts of a topology then share their traffic.
-        let mut results = simulator.runs_of_all(scenarios)?.into_iter();
-        let mut rows = Vec::new();
-        for (variant, factor, timeout) in proposals {
-            rows.push(match timeout {
-                Some(timeout) => {
-                    let result = results.next().expect("each timeout has its runs");
-                    self.confirm(&Proposal { variant, factor, timeout }, result, simulator)?
+        // Each search asks for one more timeout, or is done.
+        loop {
+            let mut wanted = Vec::new();
+            for row in &mut rows {
+                let Row::Open(proposal) = row else { continue };
+                match self.next_step(proposal)? {
+                    Step::Try(timeout) => wanted.push(proposal.variant.with_timeout(timeout)?.0),
+                    Step::Done(setting) => *row = Row::Done(setting),
                 }
-                None => ComparedSetting::too_large(variant, factor),
-            });
+            }
+            if wanted.is_empty() {
+                return Ok(rows.into_iter().filter_map(Row::into_done).collect());
+            }
+
+            let mut results = simulator.runs_of_all(wanted)?.into_iter();
+            for row in &mut rows {
+                if let Row::Open(proposal) = row {
+                    proposal.results.extend(results.next());
+                }
+            }
         }
-        Ok(rows)
     }
 
     /// The timeout that meets the goal in short runs.
-    fn propose(
+    fn propose<'a>(
         &self,
-        variant: &Variant,
+        variant: &'a Variant,
         factor: f64,
         simulator: &mut impl Simulator,
-    ) -> Result<f64, Error> {
+    ) -> Result<Proposal<'a>, Error> {
         let search = Search {
             timeouts: variant.timeouts_for(factor * self.plain),
             goal: factor * self.short,
@@ -199,31 +211,46 @@ impl Goal {
         };
         let found = search.run(variant.own_timeout() + search.goal - self.short, |timeout| {
             let (scenario, _) = variant.with_timeout(timeout)?;
-            Ok((median(&simulator.runs(short_runs(&scenario, 1.0))?), ()))
+            let time = median(&simulator.runs(short_runs(&scenario, 1.0))?);
+            Ok((time, time))
         })?;
-        Ok(found.timeout)
+        let is_out_of_reach = (found.result / search.goal - 1.0).abs() > OUT_OF_REACH;
+        Ok(Proposal {
+            variant,
+            factor,
+            timeout: found.timeout,
+            is_out_of_reach,
+            results: Vec::new(),
+        })
     }
 
-    /// Searches on with plain runs, if those of a proposal miss the goal.
-    fn confirm(
-        &self,
-        proposal: &Proposal<'_>,
-        result: CellResult,
-        simulator: &mut impl Simulator,
-    ) -> Result<ComparedSetting, Error> {
-        let Proposal { variant, factor, timeout } = *proposal;
+    /// Searches on with plain runs, if those of a proposal miss the goal. The search is repeated
+    /// from its beginning with the results so far, until it needs one that is missing.
+    fn next_step(&self, proposal: &mut Proposal<'_>) -> Result<Step, Error> {
+        let Proposal { variant, factor, timeout, is_out_of_reach, .. } = *proposal;
         let goal = factor * self.plain;
-        let search = Search { timeouts: variant.timeouts_for(goal), goal, tolerance: TOLERANCE };
-        let mut of_first_step = Some(result);
-        let found = search.run(timeout, |timeout| {
-            let (scenario, changes) = variant.with_timeout(timeout)?;
-            let result = of_first_step.take().map_or_else(|| simulator.runs(scenario), Ok)?;
-            Ok((median(&result), (result, changes)))
-        })?;
+        let timeouts = if is_out_of_reach { &[timeout][..] } else { variant.timeouts_for(goal) };
 
-        let (result, changes) = found.result;
-        let fit = if found.is_within_tolerance { Fit::Matched } else { Fit::Nearest };
-        Ok(ComparedSetting { factor: Some(factor), fit, changes, result, worst_dead_node: None })
+        let (mut known, mut missing) = (proposal.results.iter().enumerate(), None);
+        let found = Search { timeouts, goal, tolerance: TOLERANCE }.run(timeout, |timeout| {
+            let Some((step, result)) = known.next() else {
+                missing = Some(timeout);
+                // A time that meets the goal ends the search.
+                return Ok((goal, proposal.results.len()));
+            };
+            Ok((median(result), step))
+        })?;
+        if let Some(timeout) = missing {
+            return Ok(Step::Try(timeout));
+        }
+
+        Ok(Step::Done(ComparedSetting {
+            factor: Some(factor),
+            fit: if found.is_within_tolerance { Fit::Matched } else { Fit::Nearest },
+            changes: variant.with_timeout(found.timeout)?.1,
+            result: proposal.results.swap_remove(found.result),
+            worst_dead_node: None,
+        }))
     }
 }
 
@@ -232,6 +259,51 @@ struct Proposal<'a> {
     variant: &'a Variant,
     factor: f64,
     timeout: f64,
+    is_out_of_reach: bool,
+    /// The plain runs of each step so far.
+    results: Vec<CellResult>,
+}
+
+#[expect(clippy::large_enum_variant, reason = "there are only a few")]
+enum Row<'a> {
+    Open(Proposal<'a>),
+    Done(ComparedSetting),
+}
+
+impl Row<'_> {
+    fn into_done(self) -> Option<ComparedSetting> {
+        match self {
+            Row::Open(_) => None,
+            Row::Done(setting) => Some(setting),
+        }
+    }
+}
+
+#[expect(clippy::large_enum_variant, reason = "there is only one at a time")]
+enum Step {
+    Try(f64),
+    Done(ComparedSetting),
+}
+
+/// What the comparison of one topology will probably simulate: the scenarios of each step.
+pub(crate) fn expected_steps(
+    variant: &Variant,
+    with_curves: bool,
+) -> Result<Vec<Vec<Scenario>>, Error> {
+    let mut steps = Vec::new();
+    if variant.scenario().too_large_message().is_some() {
+        return Ok(steps);
+    }
+    for factors in [&TABLE_FACTORS[..], if with_curves { &CURVE_FACTORS } else { &[] }] {
+        let mut scenarios = Vec::new();
+        for factor in factors {
+            let scenario = variant.with_timeout(variant.timeout_near(*factor))?.0;
+            steps.extend(vec![vec![short_runs(&scenario, 1.0)]; USUAL_STEPS]);
+            scenarios.push(scenario);
+        }
+        steps.push(scenarios);
+    }
+    Ok(steps)
 }
 
 fn median(result: &CellResult) -> f64 {

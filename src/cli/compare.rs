@@ -20,9 +20,12 @@ pub(super) struct CompareArguments {
     #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
     /// Compare topologies in one scenario, at the same detection time; write it after the scenario
-    /// [default: centralized,pull,gossip,hierarchical,swim]
+    /// [default: centralized,pull,gossip,hierarchical]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,
+    /// Print the estimated time and memory, without simulating anything
+    #[arg(long, conflicts_with = "report")]
+    dry_run: bool,
     #[command(flatten)]
     overrides: Overrides,
     #[command(flatten)]
@@ -30,9 +33,9 @@ pub(super) struct CompareArguments {
 }
 
 pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result<Status, Error> {
-    let CompareArguments { scenarios, topologies, overrides, options } = arguments;
+    let CompareArguments { scenarios, topologies, dry_run, overrides, options } = arguments;
     let Some(topologies) = topologies.clone() else {
-        return side_by_side(scenarios, overrides, options, session);
+        return side_by_side(scenarios, overrides, options, *dry_run, session);
     };
     let [source] = &scenarios[..] else {
         let help = "name one scenario first, and separate topologies by commas: my.toml \
@@ -48,13 +51,14 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
         },
         session,
     )?;
-    options.execute(&job, session)
+    if *dry_run { options.dry_run(&job, session) } else { options.execute(&job, session) }
 }
 
 pub(super) fn side_by_side(
     sources: &[String],
     overrides: &Overrides,
     options: &ExperimentOptions,
+    is_dry_run: bool,
     session: &Session,
 ) -> Result<Status, Error> {
     if sources.iter().filter(|name| *name == "-").count() > 1 {
@@ -78,6 +82,9 @@ pub(super) fn side_by_side(
         }
     }
     let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() }, session)?;
+    if is_dry_run {
+        return options.dry_run(&job, session);
+    }
     let folders =
         sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
     options.execute_with(&job, session, folders.collect(), &mut |workspace| {

@@ -10,7 +10,7 @@ use clap::Args;
 
 use super::inputs::paths_of;
 use super::printing::{
-    OutputFormat, Status, print_report, print_to_stderr, print_warnings, stdout,
+    OutputFormat, Status, print_cost, print_report, print_to_stderr, print_warnings, stdout,
 };
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
@@ -96,6 +96,11 @@ impl ShownMetrics {
 }
 
 impl ExperimentOptions {
+    /// Prints what a job would cost.
+    pub(super) fn dry_run(&self, job: &Job, session: &Session) -> Result<Status, Error> {
+        print_cost(job.cost(&self.resources.apply_to(session), self.output.out.is_none())?)
+    }
+
     /// Simulates a job, stores its results and prints its report.
     pub(super) fn execute(&self, job: &Job, session: &Session) -> Result<Status, Error> {
         self.execute_with(job, session, Vec::new(), &mut |_| Ok(()))

@@ -38,7 +38,7 @@ pub(super) fn run(arguments: &RunArguments, session: &Session) -> Result<Status,
     if !arguments.more.is_empty() {
         let ScenarioArguments { scenario, overrides } = &arguments.scenario;
         let sources = [std::slice::from_ref(scenario), &arguments.more].concat();
-        return side_by_side(&sources, overrides, &arguments.options, session);
+        return side_by_side(&sources, overrides, &arguments.options, false, session);
     }
 
     let scenario = arguments.scenario.read()?;

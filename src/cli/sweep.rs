@@ -4,7 +4,7 @@ use clap::Args;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
-use super::printing::{Status, print, print_cost};
+use super::printing::{Status, print};
 use crate::analysis::runner::Shard;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
@@ -53,10 +53,7 @@ pub(super) fn sweep(arguments: &SweepArguments, session: &Session) -> Result<Sta
         );
     }
     if arguments.dry_run {
-        return print_cost(
-            job.as_sweep()?
-                .cost(&options.resources.apply_to(session), options.output.out.is_none()),
-        );
+        return options.dry_run(&job, session);
     }
     match arguments.shard {
         Some(shard) => options.simulate_shard(&job, shard, session),

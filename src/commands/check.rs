@@ -1,4 +1,4 @@
-//! `check` and the dry run of a sweep: what a simulation would cost.
+//! `check` and the dry runs of `sweep` and `compare`: what a simulation would cost.
 
 use super::{ScenarioInput, Session};
 use crate::analysis::repeatability::check_repeatable;
@@ -184,4 +184,34 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         report: Report::of_blocks(vec![Block::Table(table), totals]),
         refusal: possible.err(),
     }
+}
+
+/// The cost of the parts of a comparison, each with its name and all that it simulates.
+pub(super) fn cost_of_parts(
+    parts: &[(String, Vec<Plan>)],
+    threads_for: impl Fn(&Plan) -> Result<usize, Error>,
+) -> CostEstimate {
+    let (mut lines, mut total, mut refusal) = (Vec::new(), 0.0, None);
+    for (name, plans) in parts {
+        let (mut seconds, mut memory) = (0.0, 0.0_f64);
+        for plan in plans {
+            let threads = threads_for(plan).unwrap_or_else(|error| {
+                refusal.get_or_insert(error);
+                1
+            });
+            for group in 0..plan.groups() {
+                seconds += plan.seconds(group, threads);
+                memory = memory.max(plan.cost(group).memory_bytes);
+            }
+        }
+        total += seconds;
+        lines.push(match memory {
+            0.0 => vec![name.clone(), TOO_LARGE.to_owned(), String::new()],
+            _ => vec![name.clone(), rough_duration(seconds), format_bytes(memory)],
+        });
+    }
+
+    let table = ReportTable::new(&["", "#estimated time", "#memory per run"], lines);
+    let total = Block::Lines(format!("estimated time in all: {}", rough_duration(total)));
+    CostEstimate { report: Report::of_blocks(vec![Block::Table(table), total]), refusal }
 }

@@ -42,6 +42,12 @@ impl CompareCommand {
             .collect()
     }
 
+    /// Each scenario with its runs. Together they take less if they share their traffic.
+    pub(super) fn parts(&self) -> Vec<(String, Vec<Plan>)> {
+        let part = |one: &Scenario| (one.name.clone(), vec![Plan::of_scenarios(vec![one.clone()])]);
+        self.scenarios.iter().map(part).collect()
+    }
+
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = Plan::of_scenarios(self.scenarios.clone());
         workspace.simulate(Runner::new(&plan), &mut [])?;

@@ -59,7 +59,7 @@ pub(super) fn describe(
         Plan::of_sweep(document, input.input_files(), sweep)?
     };
     session.threads_for(&plan, true)?;
-    let time_s = (0..plan.groups()).map(|group| plan.seconds(group, 1)).sum();
+    let time_s = plan.total_seconds();
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;
     let description = Description {

@@ -5,6 +5,7 @@
 
 use std::io::Write;
 
+use super::check::{CostEstimate, cost_of_parts};
 use super::compare::CompareCommand;
 use super::run::RunCommand;
 use super::sweep::SweepCommand;
@@ -110,7 +111,17 @@ impl Job {
         }
     }
 
-    /// The job as a sweep, which alone has shards and a dry run.
+    /// What a sweep or a comparison would cost. `in_memory` says whether the runs stay there.
+    pub(crate) fn cost(&self, session: &Session, in_memory: bool) -> Result<CostEstimate, Error> {
+        let parts = match &self.command {
+            Command::Compare(compare) => compare.parts(),
+            Command::Topologies(topologies) => topologies.expected_parts()?,
+            _ => return Ok(self.as_sweep()?.cost(session, in_memory)),
+        };
+        Ok(cost_of_parts(&parts, |plan| session.threads_for(plan, in_memory)))
+    }
+
+    /// The job as a sweep, which alone has shards.
     pub(crate) fn as_sweep(&self) -> Result<&SweepCommand, Error> {
         match &self.command {
             Command::Sweep(sweep) => Ok(sweep),

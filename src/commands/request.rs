@@ -94,8 +94,8 @@ pub enum Request {
     CompareTopologies {
         /// The scenario. Its size, network and faults are the same for all.
         scenario: ScenarioInput,
-        /// Values of `topology.kind`. Without any, they are centralized, pull, gossip, hierarchical
-        /// and swim.
+        /// Values of `topology.kind`. Without any, they are centralized, pull, gossip and
+        /// hierarchical.
         #[serde(default)]
         topologies: Vec<String>,
         /// Whether to simulate further detection times for the chart. The table stays the same.

@@ -4,8 +4,10 @@ use super::command_line::command_line;
 use super::steps::NumberedSteps;
 use super::{Request, ScenarioInput, Workspace};
 use crate::analysis::cell::CellResult;
-use crate::analysis::cost::RunCost;
-use crate::analysis::topologies::{Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies};
+use crate::analysis::runner::{Plan, work_of};
+use crate::analysis::topologies::{
+    Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies, expected_steps,
+};
 use crate::answers::TopologiesReport;
 use crate::answers::formats::Report;
 use crate::base::config::Assignment;
@@ -15,9 +17,6 @@ use crate::model::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds,
 
 /// Users are told beforehand if a comparison takes more seconds than this.
 const LONG: f64 = 60.0;
-/// About this many times the runs of a topology are simulated for the table, and for its curve.
-const ROUNDS_FOR_TABLE: f64 = 3.0;
-const ROUNDS_FOR_CURVE: f64 = 7.0;
 
 pub(super) struct TopologiesCommand {
     /// With full paths in `set`, so that the changes of a variant can replace them.
@@ -62,11 +61,24 @@ impl TopologiesCommand {
         Ok(TopologiesCommand { input, reference, variants, with_curves })
     }
 
+    /// What will probably be simulated, for the scenario itself and for each topology.
+    pub(super) fn expected_parts(&self) -> Result<Vec<(String, Vec<Plan>)>, Error> {
+        let own = Plan::of_scenarios(vec![self.reference.clone()]);
+        let mut parts = vec![(self.reference.name.clone(), vec![own])];
+        for variant in &self.variants {
+            let steps = expected_steps(variant, self.with_curves)?.into_iter();
+            parts.push((variant.kind.to_owned(), steps.map(Plan::of_scenarios).collect()));
+        }
+        Ok(parts)
+    }
+
+    fn expected_seconds(&self) -> Result<f64, Error> {
+        let parts = self.expected_parts()?;
+        Ok(parts.iter().flat_map(|(_, plans)| plans).map(Plan::total_seconds).sum())
+    }
+
     pub(super) fn warnings(&self) -> Vec<String> {
-        let scenarios = || self.variants.iter().map(Variant::scenario);
-        let simulated = scenarios().filter(|one| one.too_large_message().is_none());
-        let once: f64 = simulated.map(|one| RunCost::of(one).seconds(one.replications, 1)).sum();
-        let seconds = once * if self.with_curves { ROUNDS_FOR_CURVE } else { ROUNDS_FOR_TABLE };
+        let seconds = self.expected_seconds().unwrap_or_default();
         let long = (seconds > LONG).then(|| {
             format!(
                 "this takes {} of processor time; fewer --replications or --topologies take less",
@@ -74,7 +86,7 @@ impl TopologiesCommand {
             )
         });
         let mut warnings = self.reference.warnings();
-        for note in scenarios().flat_map(Scenario::notes) {
+        for note in self.variants.iter().map(Variant::scenario).flat_map(Scenario::notes) {
             if !warnings.contains(&note) {
                 warnings.push(note);
             }
@@ -84,6 +96,7 @@ impl TopologiesCommand {
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
+        workspace.control.expect(work_of(self.expected_seconds()?));
         let mut steps = NumberedSteps::new(workspace);
         let own = steps.runs(self.reference.clone())?;
         // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.

@@ -14,8 +14,8 @@ use crate::base::error::Error;
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
 #[non_exhaustive]
 pub struct Progress {
-    /// The share of the planned work that is done, from 0 to 1. It falls if more runs become
-    /// necessary.
+    /// The share of the planned work that is done, from 0 to 1. In `tune`, it falls if more runs
+    /// become necessary.
     pub share_done: f64,
     /// How many events have been simulated.
     pub events: u64,
@@ -41,6 +41,8 @@ pub struct RunControl {
 struct Counters {
     events: AtomicU64,
     planned_work: AtomicU64,
+    /// The estimate for a search that plans its runs step by step; zero without one.
+    expected_work: AtomicU64,
     /// A run counts in proportion to its simulated time.
     done_work: AtomicU64,
 }
@@ -67,6 +69,11 @@ impl RunControl {
         self.counters.planned_work.fetch_add(work, Relaxed);
     }
 
+    /// A search will probably do this much work in all. Its progress then never goes backwards.
+    pub(crate) fn expect(&self, work: u64) {
+        self.counters.expected_work.store(work, Relaxed);
+    }
+
     /// Adds what a run has done.
     pub(super) fn add(&self, events: u64, work: u64) {
         self.counters.events.fetch_add(events, Relaxed);
@@ -75,8 +82,12 @@ impl RunControl {
 
     /// What all runs have done so far.
     pub(crate) fn progress(&self) -> Progress {
-        let Counters { events, planned_work, done_work } = &*self.counters;
-        let share_done = done_work.load(Relaxed) as f64 / planned_work.load(Relaxed).max(1) as f64;
+        let Counters { events, planned_work, expected_work, done_work } = &*self.counters;
+        let done = done_work.load(Relaxed) as f64;
+        let share_done = match expected_work.load(Relaxed) {
+            0 => done / planned_work.load(Relaxed).max(1) as f64,
+            expected => share_of_search(done / expected as f64),
+        };
         Progress { share_done: share_done.min(1.0), events: events.load(Relaxed) }
     }
 
@@ -104,4 +115,12 @@ impl RunControl {
         }
         self.is_stopped.load(Relaxed)
     }
+}
+
+/// The progress of a search that has done this multiple of the expected work. It approaches 1, but
+/// never gets there, because a further step may always follow.
+fn share_of_search(done: f64) -> f64 {
+    /// The rest is left for steps that were not expected.
+    const AS_EXPECTED: f64 = 0.9;
+    if done <= 1.0 { AS_EXPECTED * done } else { 1.0 - (1.0 - AS_EXPECTED) / done }
 }

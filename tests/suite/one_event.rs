@@ -98,14 +98,8 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
 #[test]
 fn the_start_of_a_run_is_no_daily_rate() {
     for protocol in [
-        "detector = { kind = 'misses', misses = 1, margin = '10s' }
-        [topology]
-        kind = 'centralized'
-        interval = '180s'
-        jitter = [-0.33, 0.33]
-        schedule = 'fixed-delay'
-        acknowledge = true
-        announce = true",
+        "topology = { kind = 'centralized', interval = '180s', jitter = 0.33, announce = true }
+        detector = { kind = 'misses', misses = 1, margin = '10s' }",
         "topology = { kind = 'gossip', interval = '10s' }
         detector = { kind = 'timeout', timeout = '25s' }",
     ] {

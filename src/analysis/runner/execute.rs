@@ -102,9 +102,9 @@ impl Runner<'_> {
         })
     }
 
-    /// The estimated work of one run of a group, in microseconds.
+    /// The estimated work of one run of a group.
     fn work(&self, group: u32) -> u64 {
-        (self.plan.cost(group).seconds(1, 1) * 1e6).max(1.0) as u64
+        work_of(self.plan.cost(group).seconds(1, 1))
     }
 
     /// Simulates units until none is left.
@@ -189,6 +189,11 @@ impl SharedState<'_, '_> {
         }
         Ok(())
     }
+}
+
+/// The unit of progress is an estimated microsecond.
+pub(crate) fn work_of(seconds: f64) -> u64 {
+    (seconds * 1e6).max(1.0) as u64
 }
 
 /// Stops the other threads if this one panics.

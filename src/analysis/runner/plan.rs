@@ -305,6 +305,11 @@ impl Plan {
         self.cost(group).seconds(self.replications(group), threads)
     }
 
+    /// The estimated time for all groups on one thread.
+    pub(crate) fn total_seconds(&self) -> f64 {
+        (0..self.groups()).map(|group| self.seconds(group, 1)).sum()
+    }
+
     /// What the runs keep besides their counts.
     pub(crate) fn details(&self) -> RunDetails {
         self.details

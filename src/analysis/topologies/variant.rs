@@ -91,6 +91,21 @@ impl Variant {
         self.scenario().fixed_timeout().unwrap_or_default().seconds()
     }
 
+    /// The valid timeout that is likely to give this multiple of the scenario's detection time.
+    pub(super) fn timeout_near(&self, factor: f64) -> f64 {
+        /// With the usual three partners, gossip needs about this share of its time to spread to
+        /// tell the majority that heartbeats have stopped.
+        const SHARE_OF_SPREAD: f64 = 0.2;
+        let properties = self.scenario().topology_properties();
+        let spread = match properties.has_tables() {
+            true => properties.time_to_spread(self.scenario().cluster()).seconds(),
+            false => 0.0,
+        };
+        let wanted = factor * self.own_timeout() - SHARE_OF_SPREAD * spread;
+        let position = self.timeouts.partition_point(|timeout| *timeout < wanted);
+        self.timeouts[position.min(self.timeouts.len() - 1)]
+    }
+
     /// The timeouts that might give this detection time, or else the shortest.
     pub(super) fn timeouts_for(&self, detection: f64) -> &[f64] {
         let longest = LONGEST_TIMEOUT_FACTOR * (detection + self.scenario().time_scale().gap);

@@ -1,6 +1,10 @@
 //! `hbsim compare --topologies`
 
+use std::ops::ControlFlow;
 use std::process::Command;
+use std::sync::{Arc, Mutex};
+
+use hbsim::{Request, ScenarioInput, Session};
 
 use crate::csv_table::CsvTable;
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, run, scratch, shows, utf8};
@@ -62,6 +66,41 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
         let alone = CsvTable::parse(&hbsim_with_input(CLUSTER, &words).stdout);
         assert_eq!(alone.first().text("digest"), row.text("digest"), "{command}");
     }
+}
+
+#[test]
+fn the_usual_topologies_are_four_and_a_dry_run_estimates_each() {
+    let usual = ["centralized", "pull", "gossip", "hierarchical"];
+    assert_eq!(table(&["--topologies"]).column("topology")[1..], [usual, usual].concat());
+
+    // Simulating this would take hours.
+    let large = ["--topologies", "--nodes", "5000", "--replications", "10000", "--dry-run"];
+    let estimate = sentences(&compare(&large));
+    assert!(usual.iter().all(|kind| estimate.contains(kind)), "{estimate}");
+    assert!(
+        estimate.contains("estimated time in all") && estimate.ends_with("hours"),
+        "{estimate}"
+    );
+
+    let files = hbsim_ok(&["compare", "first", "pull", "--dry-run"]).stdout;
+    assert!(files.contains("first") && files.contains("estimated time in all"), "{files}");
+}
+
+#[test]
+fn the_progress_of_a_comparison_never_goes_backwards() {
+    let shares = Arc::new(Mutex::new(Vec::new()));
+    let recorded = Arc::clone(&shares);
+    let session = Session::new().threads(1).on_progress(move |progress| {
+        recorded.lock().expect("no panic").push(progress.share_done);
+        ControlFlow::Continue(())
+    });
+    let scenario = ScenarioInput::new("cluster", CLUSTER);
+    let request = Request::CompareTopologies { scenario, topologies: Vec::new(), curves: true };
+    session.answer(&request).expect("a report");
+
+    let shares = shares.lock().expect("no panic");
+    assert!(shares.is_sorted(), "{shares:?}");
+    assert!(shares[0] < 0.1 && shares[shares.len() - 1] > 0.5, "{shares:?}");
 }
 
 #[test]

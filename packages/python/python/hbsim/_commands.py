@@ -89,7 +89,7 @@ def compare(
     hbsim.compare("same-heartbeats/timeout", "same-heartbeats/chen", nodes=50)
 
     With `topologies`, one scenario gets each of them, at its own median detection time and at twice that. The first
-    row is the scenario itself. `True` stands for the usual five. `tables["curves"]` has further detection times.
+    row is the scenario itself. `True` stands for the usual four. `tables["curves"]` has further detection times.
 
     hbsim.compare("which-topology", topologies=["centralized", "swim"], nodes=30)
     """
