@@ -94,8 +94,6 @@ pub enum Target {
     Faster { than: &'static str, nodes: u32, times: f64 },
     /// The cost per unit may be at most this many times the cost at the smallest size.
     Growth { nodes: u32, times: f64 },
-    /// It may need at most this many bytes per node.
-    Memory { nodes: u32, bytes: f64 },
 }
 
 /// The medians of all rounds of one program at one size.

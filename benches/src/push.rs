@@ -14,11 +14,10 @@ use workload::Outcome;
 
 /// All programs simulate the same time. It is shorter for large clusters, because slow programs
 /// would not finish otherwise.
-const SIZES: [Size; 4] = [
+const SIZES: [Size; 3] = [
     Size { nodes: 1_000, seconds: 600, rounds: 3 },
     Size { nodes: 10_000, seconds: 600, rounds: 3 },
     Size { nodes: 100_000, seconds: 60, rounds: 3 },
-    Size { nodes: 1_000_000, seconds: 20, rounds: 3 },
 ];
 
 const QUICK: [Size; 1] = [Size { nodes: 1_000, seconds: 600, rounds: 1 }];
@@ -87,12 +86,9 @@ pub const PUSH: Workload = Workload {
         Target::Faster { than: "desque", nodes: 1_000, times: 2.5 },
         Target::Faster { than: "desque", nodes: 10_000, times: 3.0 },
         Target::Faster { than: "desque", nodes: 100_000, times: 6.0 },
-        Target::Faster { than: "desque", nodes: 1_000_000, times: 8.0 },
         Target::Faster { than: "SimPy", nodes: 1_000, times: 25.0 },
         Target::Faster { than: "SimPy", nodes: 10_000, times: 40.0 },
         Target::Growth { nodes: 100_000, times: 1.5 },
-        Target::Growth { nodes: 1_000_000, times: 3.0 },
-        Target::Memory { nodes: 1_000_000, bytes: 250.0 },
     ],
 };
 

@@ -1,11 +1,12 @@
 //! Compares the speed of hbsim with other simulators and prints the results as Markdown.
 //!
-//! Usage: `hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]`. The program starts itself with
+//! Usage: `hbsim-bench [w1|w2|w3|all|growth|experiments|presets] [--quick]`. The program starts itself with
 //! further commands, each in its own process: `measure COMMAND…` and `w1-… NODES SECONDS` (also for
 //! W2 and W3).
 
 mod comparison;
 mod engines;
+mod experiments;
 mod gossip;
 mod growth;
 mod measure;
@@ -26,7 +27,7 @@ use comparison::Workload;
 
 pub type Failure = Box<dyn Error>;
 
-const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]";
+const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|all|growth|experiments|presets] [--quick]";
 
 /// The workloads for whole programs.
 const WORKLOADS: [(&str, &Workload); 3] =
@@ -78,6 +79,7 @@ fn run(arguments: &[String]) -> Result<(), Failure> {
     match workloads[..] {
         [] | ["all"] => compare_all(effort),
         ["growth"] => growth::compare(effort),
+        ["experiments"] => experiments::compare(effort),
         ["presets"] => presets::compare(effort),
         [asked] => match WORKLOADS.iter().find(|(name, _)| *name == asked) {
             Some((_, workload)) => comparison::compare(workload, effort),

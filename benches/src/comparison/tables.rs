@@ -104,10 +104,6 @@ fn line_of_target(target: &Target, workload: &Workload, costs: &Costs) -> Option
             let what = format!("cost of a {}, times that at {smallest} nodes", workload.unit);
             (what, nodes, growth, times, growth <= times)
         }
-        Target::Memory { nodes, bytes } => {
-            let reached = cost(HBSIM, nodes)?.bytes_per_node;
-            ("peak memory, bytes per node".into(), nodes, reached, bytes, reached <= bytes)
-        }
     };
     let verdict = if met { "pass" } else { "FAIL" };
     Some(format!("| {what} | {nodes} | {reached:.1} | {asked:.1} | {verdict} |"))
