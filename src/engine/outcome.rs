@@ -38,9 +38,9 @@ use history::{History, Status};
 pub(crate) use leadership::{ElectionRole, Leaders};
 use opinions::{LastOpinion, Opinions, RowOf};
 use recent_faults::RecentFaults;
-use run_outcome::{Cause, Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
+use run_outcome::{Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
 use votes::Votes;
-use wrong_opinions::Details;
+use wrong_opinions::{Details, Reason};
 
 /// A node that is declared dead again within this time counts as flapping.
 pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);
@@ -83,10 +83,10 @@ struct SubjectOpinions {
     wrong_opinion_count: u64,
     /// Observers that started to watch the subject when it was already down, and when they did.
     watched_since: BTreeMap<NodeId, Time>,
-    /// Why an observer last found it silent while it was alive.
-    last_cause: Option<Cause>,
-    /// Whether that observer had waited for its first heartbeat since the run began.
-    was_never_heard: bool,
+    /// Why an observer last found it silent while it was alive, since it was last marked up.
+    last_silence: Option<Reason>,
+    /// Why it was last marked down while it was alive.
+    last_false_positive: Option<Reason>,
     /// The causes of the wrong opinions that observers have now, as far as they are needed.
     details: NodeMap<Box<Details>>,
 }

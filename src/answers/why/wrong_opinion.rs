@@ -344,8 +344,9 @@ impl WrongOpinionExplanation<'_, '_> {
         let (context, suspected, subject) = (self.context, self.suspected_at(), &self.subject);
         if context.scenario.topology_properties().has_tables() {
             return format!(
-                "No fault was serious enough to explain it. Heartbeats spread on random paths, and \
-                 this time none of these brought a newer one of {subject} to {} in time.",
+                "No pause, partition, overload or heavy loss explains it. Heartbeats spread on \
+                 random paths, and slow links or bad luck kept all newer ones of {subject} from \
+                 reaching {} in time.",
                 self.observer
             );
         }

@@ -6,7 +6,8 @@
 //! earliest deadline. Only a subject that waits for something, such as the end of its probation,
 //! needs more than bits.
 //!
-//! The rules are the same as for single pairs, and a test compares the two.
+//! The rules are the same as for single pairs, and a test compares the two. But a message that
+//! was overtaken still counts here, because a counter that has risen is always news.
 
 mod deadlines;
 mod last_messages;

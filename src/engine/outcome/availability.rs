@@ -1,6 +1,7 @@
 //! Which nodes are marked down for the cluster, and by which observers.
 
 use super::Scorer;
+use super::wrong_opinions::Reason;
 use crate::base::units::time::Time;
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::Authority;
@@ -161,15 +162,21 @@ impl Scorer {
             self.votes.note_majority(subject);
         }
 
+        let is_alive = !self.has_failed(subject);
+        let reason =
+            (is_alive && is_new_event).then(|| self.reason_for_false_positive(subject, now));
         let opinions = self.subjects.get_or_default(subject);
         opinions.marked_down_since = Some(now);
-        if let Some(crash) = self.open_crashes.get_mut(subject) {
-            crash.marked_down(now);
-        } else if !self.down[subject.index()] {
+        if is_new_event {
+            opinions.last_false_positive = reason;
+        }
+        if is_alive {
             opinions.falsely_down_since = Some(now);
-            if is_new_event && self.counts(subject) && now >= self.count_from {
-                self.count_false_positive(subject, now);
-            }
+        } else if let Some(crash) = self.open_crashes.get_mut(subject) {
+            crash.marked_down(now);
+        }
+        if reason.is_some() && self.counts(subject) && now >= self.count_from {
+            self.count_false_positive(subject, now);
         }
     }
 
@@ -188,14 +195,17 @@ impl Scorer {
     }
 
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
-        self.subjects.get_or_default(subject).false_positives += 1;
-        let (weight, cause) =
-            (self.followed.weight_of(subject), self.cause_of_false_positive(subject, now));
+        let opinions = self.subjects.get_or_default(subject);
+        opinions.false_positives += 1;
+        // A node that has stayed marked down after its restart has no reason yet.
+        let Reason { cause, is_at_start } = opinions
+            .last_false_positive
+            .unwrap_or_else(|| self.reason_for_false_positive(subject, now));
+
+        let weight = self.followed.weight_of(subject);
         self.outcome.false_positives += weight;
         self.outcome.false_positives_by_cause[cause as usize] += weight;
-        if self.is_false_positive_at_start(subject, cause, now) {
-            self.outcome.false_positives_at_start += weight;
-        }
+        self.outcome.false_positives_at_start += weight * u64::from(is_at_start);
     }
 
     /// Whether the cluster has marked a node down.
@@ -210,6 +220,7 @@ impl Scorer {
     fn mark_up(&mut self, subject: NodeId, now: Time) {
         let opinions = self.subjects.get_or_default(subject);
         (opinions.marked_down_since, opinions.marked_up_at) = (None, Some(now));
+        opinions.last_silence = None;
         self.record(subject, Status::MarkedDown, false, now);
         self.count_if_joined(subject, now);
         if let Some(crash) = self.open_crashes.get_mut(subject) {

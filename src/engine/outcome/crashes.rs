@@ -77,7 +77,7 @@ impl Scorer {
         self.down[node.index()] = true;
         self.frozen.remove(&node);
         if let Some(recent_faults) = &mut self.recent_faults {
-            recent_faults.set_paused(node, false, now);
+            recent_faults.end_all_pauses(node, now);
         }
         self.subjects_up -= u32::from(self.counts(node));
         self.pairs_up -= pairs + self.watched_pairs_of(node);

@@ -31,6 +31,8 @@ pub(crate) struct RecentFaults {
 
 #[derive(Clone, Default)]
 struct FaultsOfMember {
+    /// Pauses of the process, of its application and of its I/O can overlap.
+    open_pauses: u32,
     paused_since: Option<Time>,
     /// The end of the last pause that counts.
     resumed: Option<Time>,
@@ -66,13 +68,25 @@ impl RecentFaults {
         }
     }
 
-    /// A pause begins, or it ends, if only by a crash.
+    /// A pause begins or ends.
     pub(crate) fn set_paused(&mut self, node: NodeId, is_paused: bool, now: Time) {
-        let (member, shortest) =
-            (&mut self.members[node.index()], self.interval.fraction(SHORTEST_PAUSE));
+        let member = &mut self.members[node.index()];
         if is_paused {
+            member.open_pauses += 1;
             member.paused_since.get_or_insert(now);
-        } else if member.paused_since.take().is_some_and(|since| now - since >= shortest) {
+        } else if member.open_pauses > 1 {
+            member.open_pauses -= 1;
+        } else {
+            self.end_all_pauses(node, now);
+        }
+    }
+
+    /// The last pause of a member ends, or it crashes.
+    pub(super) fn end_all_pauses(&mut self, node: NodeId, now: Time) {
+        let shortest = self.interval.fraction(SHORTEST_PAUSE);
+        let member = &mut self.members[node.index()];
+        member.open_pauses = 0;
+        if member.paused_since.take().is_some_and(|since| now - since >= shortest) {
             member.resumed = Some(now);
         }
     }

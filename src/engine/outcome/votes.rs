@@ -71,7 +71,9 @@ impl Votes {
     pub(super) fn insert(&mut self, pair: Pair) -> bool {
         match self {
             Votes::Sparse(voters) => {
-                voters.get_or_default(pair.subject).insert(pair.observer, Vote::Recent).is_none()
+                let voters = voters.get_or_default(pair.subject);
+                !voters.contains(pair.observer)
+                    && voters.insert(pair.observer, Vote::Recent).is_none()
             }
             Votes::Dense(matrix) => {
                 let Some((row, word)) = matrix.place_of(pair) else { return false };

@@ -28,6 +28,20 @@ impl Details {
     };
 }
 
+/// Why a living subject was found silent, or was marked down.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Reason {
+    pub cause: Cause,
+    /// Whether the run had only just begun, and nothing else was wrong.
+    pub is_at_start: bool,
+}
+
+impl Reason {
+    fn new(cause: Cause, evidence: &SilenceEvidence) -> Reason {
+        Reason { cause, is_at_start: cause == Cause::StartUp && evidence.is_since_start }
+    }
+}
+
 impl Scorer {
     /// Whether observers must collect evidence for their opinions. Those with tables need it only
     /// for the list of wrong opinions.
@@ -100,7 +114,7 @@ impl Scorer {
             // Without a cause, all that is known of an opinion in a table is its first silence.
             let is_at_start = match self.recent_faults {
                 Some(_) => evidence.is_since_start,
-                None => self.is_blamed_on_start(pair.subject),
+                None => self.last_silence(pair.subject).is_at_start,
             };
             if is_at_start && now >= self.count_from {
                 self.outcome.wrong_opinions_at_start += self.followed.weight_of(pair.subject);
@@ -132,43 +146,26 @@ impl Scorer {
     #[inline]
     fn accuse(&mut self, subject: NodeId, cause: Cause, evidence: &SilenceEvidence) {
         if cause != Cause::ReportedByOther {
-            let opinions = self.subjects.get_or_default(subject);
-            opinions.last_cause = Some(cause);
-            opinions.was_never_heard = evidence.is_since_start;
+            self.subjects.get_or_default(subject).last_silence = Some(Reason::new(cause, evidence));
         }
     }
 
-    /// Whether a subject was last found silent only because the run had just begun.
-    fn is_blamed_on_start(&self, subject: NodeId) -> bool {
-        let opinions = self.subjects.get(subject);
-        opinions.is_some_and(|all| all.was_never_heard && all.last_cause == Some(Cause::StartUp))
-    }
-
-    /// The same for a false positive with this cause.
-    pub(super) fn is_false_positive_at_start(
-        &self,
-        subject: NodeId,
-        cause: Cause,
-        now: Time,
-    ) -> bool {
-        match self.recent_faults {
-            Some(_) => cause == Cause::StartUp && self.first_timeout_expired == Some(now),
-            None => self.is_blamed_on_start(subject),
-        }
+    fn last_silence(&self, subject: NodeId) -> Reason {
+        let reason = self.subjects.get(subject).and_then(|opinions| opinions.last_silence);
+        reason.unwrap_or(Reason { cause: Cause::ReportedByOther, is_at_start: false })
     }
 
     /// Why a living subject is marked down now.
-    pub(super) fn cause_of_false_positive(&self, subject: NodeId, now: Time) -> Cause {
+    pub(super) fn reason_for_false_positive(&self, subject: NodeId, now: Time) -> Reason {
         if self.recent_faults.is_none() {
-            let cause = self.subjects.get(subject).and_then(|opinions| opinions.last_cause);
-            return cause.unwrap_or(Cause::ReportedByOther);
+            return self.last_silence(subject);
         }
         // One voter stands for all. If most are beyond a partition, it probably is, too.
         let voters = self.votes.voters(subject);
         let observer = voters.get(voters.len() / 2).copied().unwrap_or(subject);
         let is_since_start = self.first_timeout_expired == Some(now);
         let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
-        self.cause(Pair { observer, subject }, &evidence, now)
+        Reason::new(self.cause(Pair { observer, subject }, &evidence, now), &evidence)
     }
 
     /// Why an observer finds a living subject silent.

@@ -1,6 +1,7 @@
 //! False positives have a cause, too, also where a majority decides.
 
-use crate::program::hbsim_with_input;
+use crate::csv_table::CsvTable;
+use crate::program::{hbsim_ok, hbsim_with_input};
 
 const GOSSIP: &str =
     "topology = { kind = 'gossip' }\ndetector = { kind = 'timeout', timeout = '8s' }";
@@ -40,6 +41,34 @@ fn the_answer_names_the_fault_that_has_caused_the_false_positives() {
 fn a_pause_is_the_cause_even_if_it_has_ended_before_the_verdict() {
     let pause = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '8s' }";
     assert!(answer(GOSSIP, pause).contains("because of paused nodes"));
+}
+
+#[test]
+fn a_short_pause_within_a_long_one_does_not_hide_it() {
+    let pauses = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '40s' },
+        { kind = 'pause', scope = 'io', nodes = 'n7', at = '61s', for = '100ms' }";
+    assert!(answer(&GOSSIP.replace("8s", "20s"), pauses).contains("because of paused nodes"));
+}
+
+#[test]
+fn a_false_positive_that_lasts_from_the_warm_up_keeps_its_cause() {
+    let pause = "{ kind = 'pause', nodes = 'n7', at = '5s', for = '15s' }";
+    for protocol in [GOSSIP, MONITORS] {
+        let answer = answer(&format!("{protocol}\nverdict.probation = '1h'"), pause);
+        assert!(answer.contains("because of paused"), "{answer}");
+    }
+}
+
+#[test]
+fn a_verdict_that_was_only_reported_does_not_inherit_an_old_cause() {
+    let faults = "faults=[{kind='pause',nodes='all',at='20s',for='15s'},\
+        {kind='partition',isolate='region:eu-central',at='2m',for='25s'}]";
+    let command = "run data-centres --replications 1 --set duration=200s --set warmup=60s \
+        --set silent_region=dead --format csv --all-columns --set";
+    let table =
+        CsvTable::parse(&hbsim_ok(&Vec::from_iter(command.split(' ').chain([faults]))).stdout);
+    assert!(table.first().number("false_positives") > Some(0.0));
+    assert_eq!(table.column("false_positives_relay"), table.column("false_positives"));
 }
 
 #[test]
