@@ -42,7 +42,7 @@ const OUT_OF_REACH: f64 = 0.1;
 /// A search with short runs usually needs this many steps.
 const USUAL_STEPS: usize = 3;
 
-/// Without a node, they last this many times as long, so that a slow detection does not count as
+/// Without a node, short runs last this many times as long, so that a slow detection does not count as
 /// none.
 const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 
@@ -117,7 +117,7 @@ pub(crate) fn compare_topologies(
     let plain = median(&own);
     if plain == 0.0 || plain.is_infinite() {
         let reason = if plain == 0.0 {
-            "most nodes are marked down before they crash"
+            "all nodes are marked down before they crash"
         } else {
             "most crashes are never detected"
         };
@@ -306,13 +306,12 @@ pub(crate) fn expected_steps(
     Ok(steps)
 }
 
+/// The median detection time. It is zero if all nodes were marked down before they crashed, so that
+/// a search turns to longer timeouts.
 fn median(result: &CellResult) -> f64 {
     let results = Estimates::of(&result.records);
-    // The few other crashes say nothing of a timeout that is so far too short.
-    if 2.0 * results.total(Metric::AlreadyDead) > results.total(Metric::Crashes) {
-        return 0.0;
-    }
-    results.value(Metric::DetectionP50).unwrap_or(f64::INFINITY)
+    let otherwise = if results.total(Metric::AlreadyDead) > 0.0 { 0.0 } else { f64::INFINITY };
+    results.value(Metric::DetectionP50).unwrap_or(otherwise)
 }
 
 /// Crashes the first node of each role, each in runs of its own.

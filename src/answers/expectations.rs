@@ -54,6 +54,11 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
         let reason = if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
             "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
              an expectation for false_positives_per_run"
+        } else if matches!(metric.formula(), MetricFormula::CrashDuration(..))
+            && summary.estimates.total(Metric::AlreadyDead) > 0.0
+            && summary.estimates.total(Metric::Detected) == 0.0
+        {
+            "there is nothing to measure, because each node was marked down before it crashed"
         } else {
             "there is nothing to measure, because it never happened or cannot happen here"
         };

@@ -24,7 +24,7 @@ pub(super) struct CompareArguments {
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,
     /// Print the estimated time and memory, without simulating anything
-    #[arg(long, conflicts_with = "report")]
+    #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
     overrides: Overrides,

@@ -64,7 +64,7 @@ impl TopologiesCommand {
     /// What will probably be simulated, for the scenario itself and for each topology.
     pub(super) fn expected_parts(&self) -> Result<Vec<(String, Vec<Plan>)>, Error> {
         let own = Plan::of_scenarios(vec![self.reference.clone()]);
-        let mut parts = vec![(self.reference.name.clone(), vec![own])];
+        let mut parts = vec![("your scenario".to_owned(), vec![own])];
         for variant in &self.variants {
             let steps = expected_steps(variant, self.with_curves)?.into_iter();
             parts.push((variant.kind.to_owned(), steps.map(Plan::of_scenarios).collect()));

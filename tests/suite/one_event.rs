@@ -92,14 +92,30 @@ fn a_crash_of_a_node_that_is_marked_down_has_no_detection_time() {
     let answer = text(flapping, &["run", "-", "--set", "probation=30s", "--all"]);
     assert!(answer.contains("leaves out 270 of 280 crashes"), "{answer}");
     assert!(!answer.contains("DISAGREES"), "{answer}");
+
+    for (command, words) in [
+        ("why - --crash 2", "It was already marked down."),
+        ("compare - --topologies pull", "median detection time of 5.2"),
+        ("run - --set warmup=2m", "none, because no node that crashed was still trusted"),
+    ] {
+        let arguments = Vec::from_iter(command.split(' ').chain(["--set", "probation=30s"]));
+        let answer = text(flapping, &arguments);
+        assert!(answer.contains(words), "{command}: {answer}");
+    }
 }
 
 /// The rate of the first scenario once fell to a quarter if the run was four times as long.
 #[test]
 fn the_start_of_a_run_is_no_daily_rate() {
     for protocol in [
-        "topology = { kind = 'centralized', interval = '180s', jitter = 0.33, announce = true }
-        detector = { kind = 'misses', misses = 1, margin = '10s' }",
+        "detector = { kind = 'misses', misses = 1, margin = '10s' }
+        [topology]
+        kind = 'centralized'
+        interval = '180s'
+        jitter = [-0.33, 0.33]
+        schedule = 'fixed-delay'
+        acknowledge = true
+        announce = true",
         "topology = { kind = 'gossip', interval = '10s' }
         detector = { kind = 'timeout', timeout = '25s' }",
     ] {

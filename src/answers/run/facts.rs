@@ -102,7 +102,10 @@ impl RunReport<'_> {
 
     fn detection_fact(&self) -> String {
         let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
-            return "no crash to detect".to_owned();
+            return match self.total(Metric::AlreadyDead) {
+                0.0 => "no crash to detect".to_owned(),
+                _ => "none, because no node that crashed was still trusted".to_owned(),
+            };
         };
         if self.total(Metric::Detected) == 0.0 && self.are_undetected_too_late() {
             return "unknown: use a longer duration, or earlier faults".to_owned();

@@ -71,7 +71,7 @@ pub(super) fn explain_crash(
         (Some(detected), _) if detected > crash.at => {
             format!("It was detected {} later.", format_duration(detected - crash.at))
         }
-        (Some(_), _) => "It had already been declared dead, wrongly.".to_owned(),
+        (Some(_), _) => "It was already marked down.".to_owned(),
         (None, Some(restarted)) => {
             format!(
                 "It {recovered} {} later without being detected.",
@@ -185,9 +185,10 @@ impl CrashExplanation<'_, '_> {
     fn undetected_text(&self) -> String {
         let (crash, scenario) = (self.crash, self.context.scenario);
         let subject = self.context.subject();
-        if crash.already_declared && crash.declared.is_some() {
+        if crash.already_declared {
             return format!(
-                "{subject} had already been declared dead, wrongly, so there was nothing to detect."
+                "The cluster had not trusted {subject} again since an earlier verdict, so there was \
+                 nothing to detect. Such a crash has no detection time."
             );
         }
         if let Some(first) = crash.first_detected {
