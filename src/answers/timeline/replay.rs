@@ -87,6 +87,8 @@ struct Verdict {
     until: f64,
     /// Whether it is a false positive.
     wrong: bool,
+    /// Whether it continues the last one, so that it is no further false positive.
+    is_flicker: bool,
 }
 
 #[derive(Serialize)]
@@ -283,11 +285,12 @@ fn verdicts(
     };
     history
         .marked_down(node)
-        .map(|period| {
-            (period.start.seconds().max(window.from), period.end.seconds().min(window.until))
+        .filter_map(|period| {
+            let from = period.start.seconds().max(window.from);
+            let until = period.end.seconds().min(window.until);
+            let is_flicker = history.flickers.contains(&(node, period.start));
+            (from < until).then(|| Verdict { from, until, wrong: !is_gone_at(from), is_flicker })
         })
-        .filter(|(from, until)| from < until)
-        .map(|(from, until)| Verdict { from, until, wrong: !is_gone_at(from) })
         .collect()
 }
 

@@ -160,6 +160,8 @@ impl Scorer {
         let is_new_event = !self.is_flicker(subject, now);
         if is_new_event && self.authority == Authority::Majority {
             self.votes.note_majority(subject);
+        } else if !is_new_event && let Some(history) = &mut self.history {
+            history.flickers.insert((subject, now));
         }
 
         let is_alive = !self.has_failed(subject);

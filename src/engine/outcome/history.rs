@@ -1,7 +1,7 @@
 //! What happened to each node in a run, as periods of time. It has no messages, so it works with
 //! the fast path.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use smallvec::SmallVec;
@@ -55,6 +55,8 @@ pub struct History {
     nodes: BTreeMap<NodeId, NodeHistory>,
     /// The same in the order of time, for those who follow the run while it lasts.
     changes: Vec<StatusChange>,
+    /// When a node was marked down again by a majority that had only flickered.
+    pub(crate) flickers: BTreeSet<(NodeId, Time)>,
     /// Only these members can be marked down.
     pub(crate) followed: FollowedMembers,
 }

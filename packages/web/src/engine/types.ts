@@ -147,6 +147,8 @@ export interface Opinion extends Period {
 
 export interface Verdict extends Period {
   wrong: boolean;
+  /** The majority has only flickered, so this is no further false positive. */
+  is_flicker: boolean;
 }
 
 export interface Node {

@@ -23,7 +23,7 @@ export function detectionTime({ recording: { nodes, until } }: Run): number {
 function falsePositivesUntil({ recording }: Run, time: number): number {
   let count = 0;
   for (const { verdicts } of recording.nodes) {
-    for (const { wrong, from } of verdicts) if (wrong && from <= time) count++;
+    for (const { wrong, is_flicker, from } of verdicts) if (wrong && !is_flicker && from <= time) count++;
   }
   return count;
 }
