@@ -41,7 +41,6 @@ impl DetectorCost {
         let table_cost =
             if cost.tables > 0.0 { TableCost::of(scenario, cost) } else { TableCost::default() };
         let checks = members * heartbeats * checks_per_heartbeat(scenario) * cost.watches;
-        let deadline_checks = checks + table_cost.wrong_opinions;
         let fault_changes = expected_fault_changes(scenario);
         let footprint = footprint_of(scenario);
         let kind = &scenario.detector.kind;
@@ -95,7 +94,7 @@ impl DetectorCost {
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
         let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
         let seconds = table_cost.seconds + learned * SECONDS_TO_LEARN;
-        DetectorCost { deadline_checks, seconds, memory_bytes, pairs, pair_bytes }
+        DetectorCost { deadline_checks: checks, seconds, memory_bytes, pairs, pair_bytes }
     }
 }
 

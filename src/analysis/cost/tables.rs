@@ -13,16 +13,15 @@ use crate::model::topologies::Cost;
 /// The cost of one run.
 #[derive(Clone, Copy, Default)]
 pub(super) struct TableCost {
-    /// The expected number of wrong opinions. Each is an event.
+    /// The expected number of wrong opinions. They take time, but are no events.
     pub(super) wrong_opinions: f64,
     /// The time for them, and for the histories of all pairs.
     pub(super) seconds: f64,
 }
 
-/// The time for a wrong opinion beyond that of an event: with a fixed timeout, and if the detector
-/// learns its timeout.
-const SECONDS_PER_WRONG_OPINION: f64 = 50e-9;
-const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 700e-9;
+/// The time for a wrong opinion: with a fixed timeout, and if the detector learns its timeout.
+const SECONDS_PER_WRONG_OPINION: f64 = 117e-9;
+const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 767e-9;
 /// The time in which a learning detector adds a heartbeat to a history.
 const SECONDS_PER_HEARTBEAT: f64 = 80e-9;
 /// The time for the cache misses of a table among 5000 members.

@@ -74,10 +74,12 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
         let text = format!("{text}\ntopology.{topology}\ndetector = {{ {detector} }}");
         let scenario = scenario("gossip", &text, &[]);
         let run = simulate(&scenario);
-        let ratio = run.events as f64 / RunCost::of(&scenario).events;
+        let wrong = tables::TableCost::of(&scenario, cost_of_member(&scenario)).wrong_opinions;
+        let ratio = (run.events + run.outcome.wrong_opinions_total()) as f64
+            / (RunCost::of(&scenario).events + wrong);
         assert!(
             (0.5..2.0).contains(&ratio),
-            "{topology}, {detector}: {ratio} of the estimated events"
+            "{topology}, {detector}: {ratio} of the estimated events and wrong opinions"
         );
     }
 }
