@@ -200,9 +200,8 @@ impl Totals {
             self.detected += alone.detected();
             self.wrong_opinions += alone.outcome.wrong_opinions_total();
             self.wrong_opinions_ended += alone.outcome.wrong_opinions_ended;
-            for (sum, count) in self.by_cause.iter_mut().zip(alone.outcome.wrong_opinions_by_cause)
-            {
-                *sum += count;
+            for wrong_opinion in &alone.outcome.wrong_opinions {
+                self.by_cause[wrong_opinion.cause as usize] += 1;
             }
         }
     }
