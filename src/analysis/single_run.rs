@@ -7,7 +7,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
-use crate::engine::protocol::{FaultEvent, Properties, Topology};
+use crate::engine::protocol::{FaultEvent, FullTopology, Properties};
 use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{
     EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate,
@@ -229,7 +229,7 @@ struct EngineVisitor<'a> {
 impl TopologyVisitor for EngineVisitor<'_> {
     type Output = Option<Vec<EngineOutput>>;
 
-    fn visit<T: Topology>(self, topology: &T) -> Self::Output {
+    fn visit<T: FullTopology>(self, topology: &T) -> Self::Output {
         simulate(topology, self.properties, self.setup, self.detectors, self.control)
     }
 }
@@ -240,7 +240,7 @@ struct FootprintVisitor<'a>(AnyDetector<'a>);
 impl TopologyVisitor for FootprintVisitor<'_> {
     type Output = Footprint;
 
-    fn visit<T: Topology>(self, _topology: &T) -> Footprint {
+    fn visit<T: FullTopology>(self, _topology: &T) -> Footprint {
         footprint::<T, _>(&self.0)
     }
 }

@@ -94,7 +94,7 @@ pub struct MessageInfo {
     #[serde(skip)]
     pub to: NodeId,
     /// The kind of message, from
-    /// [`Topology::message_kinds`](super::traits::Topology::message_kinds).
+    /// [`Traffic::message_kinds`](super::protocol::Traffic::message_kinds).
     pub kind: &'static str,
     /// When it was sent.
     #[serde(rename = "sent_s")]

@@ -40,4 +40,4 @@ pub(crate) use load::{Backlogs, Load, Work};
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
-pub(crate) use topology::{MonitorLease, Properties, Topology};
+pub(crate) use topology::{FullTopology, MonitorLease, Properties, Shortcuts, Topology, Traffic};

@@ -48,7 +48,7 @@ use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, FaultEvent, Load, PauseScope, Properties, Topology};
+use super::protocol::{Detector, FaultEvent, FullTopology, Load, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
@@ -186,7 +186,7 @@ impl Reported {
 ///
 /// Several detectors see the same messages, and each comes to the same result as alone. That
 /// requires a topology that does not react to their opinions.
-pub(crate) fn simulate<T: Topology, D: Detector>(
+pub(crate) fn simulate<T: FullTopology, D: Detector>(
     topology: &T,
     properties: Properties,
     setup: &RunSetup<'_>,
@@ -262,7 +262,7 @@ fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> 
 }
 
 /// The memory that a run needs for each node, pair and so on.
-pub(crate) fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
+pub(crate) fn footprint<T: FullTopology, D: Detector>(detector: &D) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
             + size_of::<T::Node>()
@@ -351,14 +351,14 @@ type DeliveredOf<T> = (u8, InFlight<<T as Topology>::Message>);
 
 type EventOf<T> = ScheduledEvent<<T as Topology>::Message, <T as Topology>::Timer>;
 
-struct EventLoop<'a, T: Topology, D: Detector> {
+struct EventLoop<'a, T: FullTopology, D: Detector> {
     topology: &'a T,
     /// The memory of each node, by [`NodeIndex`].
     nodes: Vec<T::Node>,
     state: SimulationState<'a, T, D>,
 }
 
-impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
+impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     fn start(mut state: SimulationState<'a, T, D>) -> Self {
         let SimulationState { topology, setup, .. } = state;
         let nodes = (0..setup.cluster.nodes())

@@ -14,7 +14,7 @@ use crate::base::config::{AddedKind, Table, TableDeclaration, TableReader, defau
 use crate::base::units::time::Span;
 use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Properties, Topology};
+use crate::engine::protocol::{FullTopology, Properties};
 pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,
     WaitsFor,
@@ -99,7 +99,7 @@ pub(crate) trait TopologyVisitor {
     /// The result of the function.
     type Output;
     /// Calls the function.
-    fn visit<T: Topology>(self, topology: &T) -> Self::Output;
+    fn visit<T: FullTopology>(self, topology: &T) -> Self::Output;
 }
 
 impl TopologyConfig {
@@ -130,7 +130,7 @@ impl TopologyConfig {
         struct MessageKinds;
         impl TopologyVisitor for MessageKinds {
             type Output = &'static [&'static str];
-            fn visit<T: Topology>(self, topology: &T) -> Self::Output {
+            fn visit<T: FullTopology>(self, topology: &T) -> Self::Output {
                 topology.message_kinds()
             }
         }
@@ -142,7 +142,7 @@ impl TopologyConfig {
         struct ClusterOf(u32);
         impl TopologyVisitor for ClusterOf {
             type Output = Cluster;
-            fn visit<T: Topology>(self, topology: &T) -> Cluster {
+            fn visit<T: FullTopology>(self, topology: &T) -> Cluster {
                 topology.cluster(self.0)
             }
         }
@@ -154,7 +154,7 @@ impl TopologyConfig {
         struct PropertiesIn(Cluster);
         impl TopologyVisitor for PropertiesIn {
             type Output = Properties;
-            fn visit<T: Topology>(self, topology: &T) -> Properties {
+            fn visit<T: FullTopology>(self, topology: &T) -> Properties {
                 topology.properties(self.0)
             }
         }

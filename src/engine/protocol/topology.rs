@@ -1,4 +1,5 @@
-//! What a topology must provide.
+//! What a topology must provide. [`Topology`] says what a node does, and is all that you need to
+//! understand a protocol. [`Traffic`] describes its messages, and [`Shortcuts`] only serve speed.
 
 use std::fmt::Debug;
 
@@ -119,13 +120,17 @@ pub(crate) trait Topology: Sync {
         _: ResumeOrder,
     ) {
     }
+}
 
+/// What the network and the statistics need to know about messages and timers. The defaults
+/// describe a topology that only sends heartbeats.
+pub(crate) trait Traffic: Topology {
     /// The names of all kinds of messages that these settings can cause, as tables show them.
     fn message_kinds(&self) -> &'static [&'static str] {
         &["heartbeat"]
     }
 
-    /// The kind of a message, as an index in [`Topology::message_kinds`].
+    /// The kind of a message, as an index in [`Traffic::message_kinds`].
     fn message_kind(_message: &Self::Message) -> usize {
         0
     }
@@ -166,12 +171,15 @@ pub(crate) trait Topology: Sync {
     fn waits_for_io(&self, _node: &Self::Node, timer: &Self::Timer) -> bool {
         self.sends_on_timer(timer)
     }
+}
 
+/// Hooks that make a simulation faster, and change no result. All of them are optional.
+pub(crate) trait Shortcuts: Topology {
     /// This node will soon receive this payload. A topology can
     /// [`prefetch`](super::prefetch::prefetch) what it will read then.
     fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
 
-    // The fast path, which is optional. It needs [`Properties::has_exchanges`].
+    // The fast path needs [`Properties::has_exchanges`].
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds
     /// the receivers in the order of sending. `None` if anything else can happen.
@@ -206,6 +214,11 @@ pub(crate) trait Topology: Sync {
         0
     }
 }
+
+/// All that the engine needs to simulate a topology.
+pub(crate) trait FullTopology: Topology + Traffic + Shortcuts {}
+
+impl<T: Topology + Traffic + Shortcuts> FullTopology for T {}
 
 /// What the engine must know about a topology before the run. The defaults describe members that
 /// send heartbeats.
@@ -264,7 +277,7 @@ pub struct Properties {
     /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use
     /// several network channels at once.
     pub supports_channels: bool,
-    /// Whether [`Topology::exchange`] describes the heartbeats.
+    /// Whether [`Shortcuts::exchange`] describes the heartbeats.
     pub has_exchanges: bool,
     /// Whether members elect a leader.
     pub elects_leader: bool,

@@ -8,7 +8,7 @@ use crate::engine::monitoring::IndexPair;
 use crate::engine::network::tcp::{DisconnectPolicy, retransmission_timeout};
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Detector, Topology};
+use crate::engine::protocol::{Detector, FullTopology};
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an
 /// observer.
@@ -26,7 +26,7 @@ pub(super) struct ConnectionClose {
 /// A message kind that no topology uses, so that these messages have random numbers of their own.
 const CLOSE_KIND: usize = 7;
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// The host of a process that has just crashed closes its connections to all observers.
     #[cold]
     pub(super) fn close_connections(&mut self, subject: NodeIndex) {
@@ -105,7 +105,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// An observer learns that a connection is closed.
     #[cold]
     pub(super) fn connection_closed(&mut self, close: ConnectionClose) {

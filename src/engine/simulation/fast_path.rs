@@ -20,7 +20,7 @@
 mod interference;
 mod stretch;
 
-use super::state::{Shortcuts, SimulationState};
+use super::state::{Savings, SimulationState};
 use super::{EventLoop, EventOf, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
@@ -31,7 +31,7 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
-use crate::engine::protocol::{Detector, Properties, Topology};
+use crate::engine::protocol::{Detector, FullTopology, Properties};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::simulation::node_state::NodeFlag;
 use interference::{FaultTimes, InFlightUntil};
@@ -98,7 +98,7 @@ impl FastPath<'_> {
     }
 }
 
-impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
+impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and
     /// returns true.
     #[inline(always)]
@@ -147,7 +147,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// Asks the topology which exchange a timer starts.
     fn exchange(&mut self, sender: NodeIndex, timer: T::Timer) -> Option<Exchange> {
         let SimulationState {
-            shortcuts: Shortcuts { fast_path, .. },
+            shortcuts: Savings { fast_path, .. },
             node_order,
             node_states,
             setup,
@@ -241,7 +241,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     }
 }
 
-impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
+impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// Remembers that the event queue contains a message until `time`.
     #[inline(always)]
     pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {

@@ -17,13 +17,13 @@ use crate::engine::outcome::Leaders;
 use crate::engine::outcome::history::{Status, StopReason};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultEvent, FaultId, FaultTarget, Latency, MissedTimers, PauseEffect,
-    PauseScope, ResumeOrder, Topology,
+    Detector, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology, Latency, MissedTimers,
+    PauseEffect, PauseScope, ResumeOrder,
 };
 use crate::engine::simulation::node_state::NodeFlag;
 use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
-impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
+impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
         match fault_event {
             FaultEvent::Begin { fault_id, target, effect } => {
@@ -471,7 +471,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     fn node_crashed(&mut self, node: NodeId, node_index: NodeIndex, refuses_connections: bool) {
         if let Some(leaders) = &mut self.leaders {
             leaders.node_crashed(node, self.now);

@@ -12,7 +12,7 @@ use crate::engine::monitoring::DetectorId;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, Topology};
+use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology};
 
 /// The process has ended, and its host refuses connections.
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
@@ -41,7 +41,7 @@ pub(super) enum MembershipStep {
     TooSlow(Time),
 }
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Counts a fault that keeps a node away. Returns whether it is the first.
     pub(super) fn add_absence(&mut self, node: NodeId, effect: &FaultEffect) -> bool {
         let (has_left, stays) = match effect {
@@ -64,7 +64,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         let Absence { stops_at, has_left, .. } = state.faults.absences[&node];

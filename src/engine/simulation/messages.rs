@@ -11,14 +11,14 @@ use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultId, PauseScope, Topology};
+use crate::engine::protocol::{Detector, FaultId, FullTopology, PauseScope};
 use crate::engine::rng::RandomPurpose;
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
 const OCCURRENCE_BITS: u64 = 0xFFFF_FFFF;
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
     #[inline]
     pub(super) fn is_measuring(&self) -> bool {

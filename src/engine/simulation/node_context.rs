@@ -9,15 +9,15 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
 use crate::engine::protocol::followed::FollowedMembers;
 use crate::engine::protocol::{
-    Context, Detector, ElectionRole, EntrySet, MissedReply, MissedTimers, Opinion, PayloadId,
-    SuspicionReason, Topology,
+    Context, Detector, ElectionRole, EntrySet, FullTopology, MissedReply, MissedTimers, Opinion,
+    PayloadId, SuspicionReason,
 };
 use crate::engine::rng::{Random, RandomPurpose};
 use crate::engine::simulation::node_state::NodeFlag;
 use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
 /// What a node can see and do while it handles an event.
-pub(super) struct NodeContext<'s, 'a, T: Topology, D: Detector> {
+pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
     pub(super) me: NodeId,
     pub(super) node_index: NodeIndex,
     /// The node whose message is being handled. Its position is known, and most calls are about
@@ -30,7 +30,7 @@ pub(super) struct NodeContext<'s, 'a, T: Topology, D: Detector> {
     pub(super) state: &'s mut SimulationState<'a, T, D>,
 }
 
-impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
+impl<T: FullTopology, D: Detector> NodeContext<'_, '_, T, D> {
     #[inline]
     fn index_of(&self, node: NodeId) -> NodeIndex {
         if node == self.sender.0 { self.sender.1 } else { self.state.node_order.index_of(node) }
@@ -79,7 +79,7 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
+impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     fn me(&self) -> NodeId {
         self.me
     }

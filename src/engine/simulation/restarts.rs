@@ -5,7 +5,7 @@ use super::state::only;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, Topology};
+use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology};
 
 /// How a node is restarted after a verdict.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub(super) enum RestartStep {
     KillAgain,
 }
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// Schedules a restart for each new verdict, unless the last restart of that node is not over.
     #[cold]
     pub(super) fn schedule_restarts(&mut self, policy: &RestartPolicy) {

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use super::state::SimulationState;
 use super::{EventOf, ScheduledEvent};
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, Topology};
+use crate::engine::protocol::{Detector, FullTopology};
 
 /// Events with a lower rank come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,7 +38,7 @@ impl<E> SimultaneousEvents<E> {
     }
 }
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Takes all events from the queue that are due now, together with `first`.
     pub(super) fn collect_simultaneous(&mut self, first: EventOf<T>) {
         let mut next = Some(first);

@@ -10,7 +10,7 @@ use crate::base::units::time::Span;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultId, FaultTarget, PauseEffect, PauseScope, ResumeOrder, Topology,
+    Detector, FaultEffect, FaultId, FaultTarget, FullTopology, PauseEffect, PauseScope, ResumeOrder,
 };
 
 /// After a long task, an event loop reads before it looks at its timers.
@@ -20,7 +20,7 @@ const PAUSE: &FaultEffect = &FaultEffect::Pause(PauseEffect {
 });
 const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// The application of a node stops to work.
     pub(super) fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;

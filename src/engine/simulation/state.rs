@@ -29,7 +29,7 @@ use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultId, Latency, PauseScope, Properties, Topology,
+    Detector, FaultEffect, FaultId, FullTopology, Latency, PauseScope, Properties,
 };
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::run_facts::RunFacts;
@@ -41,7 +41,7 @@ use crate::engine::simulation::periodic_timers::PeriodicTimers;
 type ByFault<E> = Vec<(FaultId, E)>;
 
 /// The state of a simulation, except what the nodes themselves remember.
-pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
+pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) topology: &'a T,
     pub(super) properties: Properties,
     pub(super) setup: &'a RunSetup<'a>,
@@ -57,18 +57,18 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     pub(super) counters: Counters,
-    pub(super) shortcuts: Shortcuts<'a>,
+    pub(super) shortcuts: Savings<'a>,
 }
 
 /// What will happen, apart from the planned faults.
-pub(super) struct Agenda<T: Topology> {
+pub(super) struct Agenda<T: FullTopology> {
     pub(super) queue: Queue<EventOf<T>>,
     pub(super) simultaneous: SimultaneousEvents<EventOf<T>>,
     pub(super) periodic_timers: PeriodicTimers<T::Timer>,
 }
 
 /// What lies between the sender of a message and the node that handles it.
-pub(super) struct Transit<'a, T: Topology> {
+pub(super) struct Transit<'a, T: FullTopology> {
     pub(super) network: NetworkState<'a>,
     /// TCP messages that have not been delivered yet.
     pub(super) tcp_connections: TcpConnections<TcpMessage<T::Message>>,
@@ -81,7 +81,7 @@ pub(super) struct Transit<'a, T: Topology> {
 
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
 /// healthy node, the event loop only reads its flags in [`NodeState`].
-pub(super) struct ActiveFaults<'a, T: Topology> {
+pub(super) struct ActiveFaults<'a, T: FullTopology> {
     /// Each fault, with the affected node.
     pub(super) by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
     /// The extra time that nodes need for each message, by fault.
@@ -102,7 +102,7 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) absences: BTreeMap<NodeId, Absence>,
 }
 
-impl<T: Topology> ActiveFaults<'_, T> {
+impl<T: FullTopology> ActiveFaults<'_, T> {
     fn none() -> Self {
         ActiveFaults {
             by_id: BTreeMap::new(),
@@ -141,7 +141,7 @@ pub(super) struct Counters {
 }
 
 /// What only saves time. The results would be the same without it.
-pub(super) struct Shortcuts<'a> {
+pub(super) struct Savings<'a> {
     /// `None` if all messages go through the event queue.
     pub(super) fast_path: Option<Box<FastPath<'a>>>,
     /// Whether there is no partition, no blocked process, no event log and no load, so that a
@@ -172,12 +172,12 @@ const CACHE_BYTES: usize = 1 << 20;
 const NODES_IN_CACHE: u32 = 1000;
 
 /// Lets detectors schedule their next check.
-pub(super) struct Scheduler<'s, T: Topology> {
+pub(super) struct Scheduler<'s, T: FullTopology> {
     queue: &'s mut Queue<EventOf<T>>,
     end: Time,
 }
 
-impl<T: Topology> Scheduler<'_, T> {
+impl<T: FullTopology> Scheduler<'_, T> {
     #[inline(always)]
     pub(super) fn check_deadline(
         &mut self,
@@ -206,7 +206,7 @@ impl<T: Topology> Scheduler<'_, T> {
     }
 }
 
-impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
+impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn new(
         topology: &'a T,
         properties: Properties,
@@ -263,7 +263,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 events: 0,
                 pairs: pairs / detectors.len(),
             },
-            shortcuts: Shortcuts {
+            shortcuts: Savings {
                 fast_path: None,
                 delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
                 can_have_notifications: setup.restart.is_some()

@@ -18,7 +18,7 @@ use crate::engine::network::tcp::{
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, Topology};
+use crate::engine::protocol::{Detector, FullTopology};
 use crate::engine::simulation::node_state::NodeFlag;
 
 /// A message that is sent by TCP.
@@ -54,7 +54,7 @@ enum Occasion {
     Acknowledgement,
 }
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message by TCP.
     pub(super) fn send_by_tcp(
         &mut self,
@@ -304,7 +304,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     #[inline(never)]
     pub(super) fn handle_tcp_event(&mut self, id: ConnectionId, event: TcpEvent) {
         let state = &mut self.state;

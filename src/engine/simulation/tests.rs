@@ -10,7 +10,8 @@ use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, V
 use crate::engine::network::LinkModel;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers,
+    Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers, Shortcuts,
+    Traffic,
 };
 use crate::model::latencies::LatencyDistribution;
 
@@ -43,14 +44,6 @@ impl Topology for RecordingTopology {
 
     fn properties(&self, _: Cluster) -> Properties {
         Properties { application_message: Some(1), ..Properties::default() }
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["from n0", "from n1"]
-    }
-
-    fn message_kind(message: &u8) -> usize {
-        usize::from(*message)
     }
 
     fn start(&self, context: &mut impl Context<Self>) {
@@ -93,6 +86,18 @@ impl Topology for RecordingTopology {
     }
 }
 
+impl Traffic for RecordingTopology {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["from n0", "from n1"]
+    }
+
+    fn message_kind(message: &u8) -> usize {
+        usize::from(*message)
+    }
+}
+
+impl Shortcuts for RecordingTopology {}
+
 #[derive(Clone)]
 struct NeverSuspects;
 
@@ -126,7 +131,7 @@ fn run_with_control(
     (topology.into_lines(), result)
 }
 
-fn simulate_topology<T: Topology>(
+fn simulate_topology<T: FullTopology>(
     topology: &T,
     fault_events: &[(Time, FaultEvent)],
     end: u64,
@@ -295,6 +300,10 @@ impl Topology for LeaderWithoutElection {
         context.set_election_role(ElectionRole::Leader);
     }
 }
+
+impl Traffic for LeaderWithoutElection {}
+
+impl Shortcuts for LeaderWithoutElection {}
 
 #[test]
 fn a_fault_at_the_leader_ends_at_the_node_where_it_started() {

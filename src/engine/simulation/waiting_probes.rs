@@ -12,7 +12,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::monitoring::DropReason;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Backlogs, Detector, Load, PauseScope, Topology, Work};
+use crate::engine::protocol::{Backlogs, Detector, FullTopology, Load, PauseScope, Work};
 
 /// A probe does not wait for less work than this many seconds. Sums of requests are not exact.
 const NEGLIGIBLE: f64 = 1e-3;
@@ -38,7 +38,7 @@ impl<M> WaitingProbes<M> {
     }
 }
 
-impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// The work of a member, and the probes that wait there. `None` if nothing can wait for
     /// requests.
     fn backlog_of(
@@ -104,7 +104,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A node has reached its first probe, unless it was paused in the meantime.
     #[cold]
     pub(super) fn answer_waiting_probes(&mut self, node_index: NodeIndex) {

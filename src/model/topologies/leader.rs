@@ -34,7 +34,7 @@ use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::protocol::{
     Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId,
-    Properties, ResumeOrder, Topology, Watches,
+    Properties, ResumeOrder, Shortcuts, Topology, Traffic, Watches,
 };
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
@@ -251,43 +251,6 @@ impl Topology for Leader {
         }
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "reply", "vote_request", "vote", "pre_vote_request", "pre_vote"]
-    }
-
-    fn message_kind(message: &Message) -> usize {
-        match message {
-            Message::Heartbeat(..) => 0,
-            Message::MemberHeartbeat(_) => 0,
-            Message::HeartbeatReply(_) | Message::LeaderReply(_) => 1,
-            Message::VoteRequest(_) => 2,
-            Message::Vote(..) => 3,
-            Message::PreVoteRequest(_) => 4,
-            Message::PreVote(..) => 5,
-        }
-    }
-
-    fn extra_bytes(&self, message: &Message) -> u64 {
-        let dead_nodes = match message {
-            Message::Heartbeat(_, Some(DeadNodes(_, count))) => u64::from(*count),
-            _ => 0,
-        };
-        u64::from(self.entry_bytes) * dead_nodes
-    }
-
-    fn payload_of(message: &Message) -> Option<PayloadId> {
-        match message {
-            Message::Heartbeat(_, dead_nodes) => {
-                dead_nodes.map(|DeadNodes(payload_id, _)| payload_id)
-            }
-            _ => None,
-        }
-    }
-
-    fn sends_on_timer(&self, timer: &Timer) -> bool {
-        matches!(timer, Timer::Heartbeat(_))
-    }
-
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let now = context.now();
         let max = self.election_timeout.max;
@@ -394,7 +357,48 @@ impl Topology for Leader {
             context.declare_alive(subject);
         }
     }
+}
 
+impl Traffic for Leader {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "reply", "vote_request", "vote", "pre_vote_request", "pre_vote"]
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Heartbeat(..) => 0,
+            Message::MemberHeartbeat(_) => 0,
+            Message::HeartbeatReply(_) | Message::LeaderReply(_) => 1,
+            Message::VoteRequest(_) => 2,
+            Message::Vote(..) => 3,
+            Message::PreVoteRequest(_) => 4,
+            Message::PreVote(..) => 5,
+        }
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let dead_nodes = match message {
+            Message::Heartbeat(_, Some(DeadNodes(_, count))) => u64::from(*count),
+            _ => 0,
+        };
+        u64::from(self.entry_bytes) * dead_nodes
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        match message {
+            Message::Heartbeat(_, dead_nodes) => {
+                dead_nodes.map(|DeadNodes(payload_id, _)| payload_id)
+            }
+            _ => None,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Heartbeat(_))
+    }
+}
+
+impl Shortcuts for Leader {
     fn exchange(
         &self,
         view: &ClusterView<'_, MemberState>,

@@ -19,7 +19,7 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
-    Authority, Context, ElectionRole, Opinion, Properties, Topology, Watches,
+    Authority, Context, ElectionRole, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
 };
 use crate::engine::rng::RandomPurpose;
 use store::Store;
@@ -256,22 +256,6 @@ impl Topology for Lease {
         }
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "reply", "request"]
-    }
-
-    fn message_kind(message: &Message) -> usize {
-        match message {
-            Message::Renew => 0,
-            Message::Record(_) => 1,
-            Message::Read | Message::Acquire(_) => 2,
-        }
-    }
-
-    fn sends_on_timer(&self, timer: &Timer) -> bool {
-        matches!(timer, Timer::Heartbeat(_) | Timer::Poll)
-    }
-
     fn start(&self, context: &mut impl Context<Self>) -> Node {
         if !context.cluster().is_member(context.me()) {
             return Node::Store(Store::start(self, context.now()));
@@ -353,6 +337,26 @@ impl Topology for Lease {
         }
     }
 }
+
+impl Traffic for Lease {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "reply", "request"]
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Renew => 0,
+            Message::Record(_) => 1,
+            Message::Read | Message::Acquire(_) => 2,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Heartbeat(_) | Timer::Poll)
+    }
+}
+
+impl Shortcuts for Lease {}
 
 impl Predictable for Lease {
     fn model(&self, cluster: Cluster) -> TopologyModel {

@@ -19,7 +19,8 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
-    Authority, Context, MessageRole, Opinion, PayloadId, Properties, ResumeOrder, Topology, Watches,
+    Authority, Context, MessageRole, Opinion, PayloadId, Properties, ResumeOrder, Shortcuts,
+    Topology, Traffic, Watches,
 };
 pub use node::{Detection, Host, Node};
 use process::{AnyProcess, AnyProtocol, Event, Protocol};
@@ -182,22 +183,6 @@ impl Topology for Own {
         }
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["message"]
-    }
-
-    fn message_role(&self, _: &Packet) -> MessageRole {
-        MessageRole::Request
-    }
-
-    fn extra_bytes(&self, packet: &Packet) -> u64 {
-        packet.bytes.into()
-    }
-
-    fn payload_of(packet: &Packet) -> Option<PayloadId> {
-        Some(packet.payload_id)
-    }
-
     fn start(&self, context: &mut impl Context<Self>) -> Self::Node {
         guarded(context, |context| self.protocol.start(context, self.detection))
     }
@@ -231,6 +216,26 @@ impl Topology for Own {
         handle(&mut **process, context, Event::Leave);
     }
 }
+
+impl Traffic for Own {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["message"]
+    }
+
+    fn message_role(&self, _: &Packet) -> MessageRole {
+        MessageRole::Request
+    }
+
+    fn extra_bytes(&self, packet: &Packet) -> u64 {
+        packet.bytes.into()
+    }
+
+    fn payload_of(packet: &Packet) -> Option<PayloadId> {
+        Some(packet.payload_id)
+    }
+}
+
+impl Shortcuts for Own {}
 
 impl Predictable for Own {
     fn model(&self, cluster: Cluster) -> TopologyModel {

@@ -7,7 +7,7 @@ use super::{
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::exchange::{ClusterView, Exchange};
-use crate::engine::protocol::{Context, Properties, Topology, Watches};
+use crate::engine::protocol::{Context, Properties, Shortcuts, Topology, Traffic, Watches};
 
 crate::table! {
     /// Nodes watch each other in pairs: `n0` and `n1`, `n2` and `n3`, and so on.
@@ -64,7 +64,11 @@ impl Topology for Pairs {
     ) {
         context.heartbeat_received(from, sent);
     }
+}
 
+impl Traffic for Pairs {}
+
+impl Shortcuts for Pairs {
     fn exchange(
         &self,
         view: &ClusterView<'_, ()>,

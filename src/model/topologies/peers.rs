@@ -20,7 +20,9 @@ use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
 };
-use crate::engine::protocol::{Context, MissedReply, Opinion, Properties, Topology, Watches};
+use crate::engine::protocol::{
+    Context, MissedReply, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
+};
 use crate::engine::rng::RandomPurpose;
 
 crate::table! {
@@ -260,23 +262,6 @@ impl Topology for Peers {
         }
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "request", "reply", "vote"]
-    }
-
-    fn message_kind(message: &Message) -> usize {
-        match message {
-            Message::Heartbeat => 0,
-            Message::Request => 1,
-            Message::Reply(_) => 2,
-            Message::Vote(_) => 3,
-        }
-    }
-
-    fn sends_on_timer(&self, timer: &Timer) -> bool {
-        matches!(timer, Timer::Heartbeat(_))
-    }
-
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let me = context.me();
         let probes = if self.direction == HeartbeatDirection::Pull {
@@ -391,7 +376,28 @@ impl Topology for Peers {
             context.reply_missed(to, MissedReply { requested_at, since: context.now() });
         }
     }
+}
 
+impl Traffic for Peers {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "request", "reply", "vote"]
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Heartbeat => 0,
+            Message::Request => 1,
+            Message::Reply(_) => 2,
+            Message::Vote(_) => 3,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Heartbeat(_))
+    }
+}
+
+impl Shortcuts for Peers {
     fn exchange(
         &self,
         view: &ClusterView<'_, MemberState>,

@@ -5,8 +5,7 @@ use std::fmt::Debug;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Context, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, SuspicionReason,
-    Topology,
+    Context, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, SuspicionReason, Traffic,
 };
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
@@ -46,7 +45,7 @@ impl<I: Copy + Debug> Recorder<I> {
     }
 }
 
-impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
+impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
     fn me(&self) -> NodeId {
         self.me
     }

@@ -38,7 +38,9 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::MAX_DATAGRAM_BYTES;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, PayloadId, Properties, SuspicionReason, Topology, Watches};
+use crate::engine::protocol::{
+    Context, PayloadId, Properties, Shortcuts, SuspicionReason, Topology, Traffic, Watches,
+};
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
 pub(crate) use messages::{Message, Timer, Update};
@@ -196,56 +198,6 @@ impl Topology for Swim {
         }
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        if self.tcp_fallback {
-            MessageKind::NAMES
-        } else {
-            &MessageKind::NAMES[..MessageKind::NAMES_WITHOUT_TCP]
-        }
-    }
-
-    fn message_kind(message: &Message) -> usize {
-        message.kind.name_index()
-    }
-
-    fn extra_bytes(&self, message: &Message) -> u64 {
-        let updates = match message.kind {
-            // The full state has an entry for each member, including those without a record.
-            MessageKind::PushPullRequest | MessageKind::PushPullReply => u64::from(self.members),
-            _ => u64::from(message.updates()),
-        };
-        updates * u64::from(self.entry_bytes)
-    }
-
-    fn has_own_connection(message: &Message) -> bool {
-        matches!(message.kind, MessageKind::PushPullRequest | MessageKind::PushPullReply)
-    }
-
-    fn payload_of(message: &Message) -> Option<PayloadId> {
-        message.payload_id()
-    }
-
-    fn sends_on_timer(&self, timer: &Timer) -> bool {
-        !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_) | Timer::Reconnect)
-    }
-
-    fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
-        match timer {
-            // The time of a probe runs from before its ping is sent. So one probe begins, and its
-            // thread is stuck. When it is free again, the time may be over, and the probe fails.
-            Timer::Probe(_) => state.probe.in_progress,
-            // The same holds for a push-pull.
-            Timer::PushPull => false,
-            _ => self.sends_on_timer(timer),
-        }
-    }
-
-    #[inline]
-    fn prefetch(state: &MemberState, updates: &[Update]) {
-        updates.iter().for_each(|update| state.records.prefetch_summary(update.member));
-        state.broadcasts.prefetch();
-    }
-
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let (me, now) = (context.me(), context.now());
         let members = context.cluster().members;
@@ -375,6 +327,60 @@ impl Topology for Swim {
             MessageKind::Nack => state.probe.count_nack(probe_number),
             MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
         }
+    }
+}
+
+impl Traffic for Swim {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        if self.tcp_fallback {
+            MessageKind::NAMES
+        } else {
+            &MessageKind::NAMES[..MessageKind::NAMES_WITHOUT_TCP]
+        }
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        message.kind.name_index()
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let updates = match message.kind {
+            // The full state has an entry for each member, including those without a record.
+            MessageKind::PushPullRequest | MessageKind::PushPullReply => u64::from(self.members),
+            _ => u64::from(message.updates()),
+        };
+        updates * u64::from(self.entry_bytes)
+    }
+
+    fn has_own_connection(message: &Message) -> bool {
+        matches!(message.kind, MessageKind::PushPullRequest | MessageKind::PushPullReply)
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        message.payload_id()
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_) | Timer::Reconnect)
+    }
+
+    fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
+        match timer {
+            // The time of a probe runs from before its ping is sent. So one probe begins, and its
+            // thread is stuck. When it is free again, the time may be over, and the probe fails.
+            Timer::Probe(_) => state.probe.in_progress,
+            // The same holds for a push-pull.
+            Timer::PushPull => false,
+            _ => self.sends_on_timer(timer),
+        }
+    }
+}
+
+impl Shortcuts for Swim {
+    #[inline]
+    fn prefetch(state: &MemberState, updates: &[Update]) {
+        updates.iter().for_each(|update| state.records.prefetch_summary(update.member));
+        state.broadcasts.prefetch();
     }
 }
 

@@ -1,10 +1,11 @@
 use super::*;
 use crate::base::config::{Document, read_table};
 use crate::base::error::Diagnostics;
-use crate::model::topologies::TopologyConfig;
 use crate::model::topologies::recorder::Recorder;
 use crate::model::topologies::shared::failover::Failover;
+use crate::model::topologies::shared::monitors::Monitors;
 use crate::model::topologies::shared::quorum::Vote;
+use crate::model::topologies::{HeartbeatSchedule, TopologyConfig, TopologyReadContext};
 
 const CLUSTER: Cluster = Cluster::monitored(2, 1);
 const THREE: Cluster = Cluster::monitored(2, 3);
@@ -51,22 +52,19 @@ impl TestNode {
     }
 
     fn timer(&mut self, millis: u64) -> String {
+        self.expire(millis, Timer::Heartbeat(DueTime(time(millis))))
+    }
+
+    fn expire(&mut self, millis: u64, timer: Timer) -> String {
         self.recorder.take_output();
-        let timer = HeartbeatTimer(DueTime(time(millis)));
-        self.config.on_timer(&mut self.state, self.recorder.at(millis), timer);
+        self.config.on_timer(&mut self.state, self.recorder.at(millis), timer.packed());
         self.recorder.take_output()
     }
 
     fn receive(&mut self, millis: u64, from: NodeId, message: Message) -> String {
         self.recorder.take_output();
         let TestNode { config, recorder, state } = self;
-        config.on_message(
-            state,
-            recorder.at(millis),
-            from,
-            time(millis - 10),
-            PackedMessage::pack(message),
-        );
+        config.on_message(state, recorder.at(millis), from, time(millis - 10), message.packed());
         recorder.take_output()
     }
 
@@ -87,7 +85,7 @@ fn role(active_node: NodeId) -> Message {
 #[test]
 fn members_send_heartbeats_and_the_monitor_receives_them() {
     let mut member = TestNode::start(config(), CLUSTER, N1, 0);
-    let expected = "wake at 0s and every 5s for HeartbeatTimer(DueTime(Time(0)))";
+    let expected = "wake at 0s and every 5s for Heartbeat(DueTime(Time(0)))";
     assert_eq!(member.recorder.take_output(), expected);
     assert_eq!(member.timer(5_000), "to m0: Heartbeat(0)");
     let mut monitor = TestNode::start(config(), CLUSTER, CLUSTER.monitor(0), 0);
@@ -123,14 +121,16 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
         .and_then(|period| period.parse().ok());
     let period: Span = period.expect("it is a time span");
     assert!((Span::from_millis(4_500)..=Span::from_millis(5_500)).contains(&period), "{period}");
-    let Some(RoleState::Member(member_state)) = member.state.as_deref_mut() else {
-        panic!("it is a member")
+    let Some(Role::Member(Member { acknowledgements: Some(known), .. })) =
+        member.state.as_deref_mut()
+    else {
+        panic!("it is a member that gets replies")
     };
-    (member_state.last_heartbeat, member_state.is_acknowledged) = (1, false);
+    assert_eq!(known.next_number(time(6_990)), 1);
     let next = time(7_010) + period;
     assert_eq!(
         member.receive(7_010, monitor, Message::Reply(1)),
-        format!("wake at {next} for HeartbeatTimer(DueTime({next:?}))")
+        format!("wake at {next} for Heartbeat(DueTime({next:?}))")
     );
 }
 
@@ -138,7 +138,7 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
 fn the_state_of_a_million_nodes_is_small() {
     assert_eq!(size_of::<State>(), 8);
     assert_eq!(size_of::<PackedMessage>(), 4);
-    assert_eq!(size_of::<HeartbeatTimer>(), 8);
+    assert_eq!(size_of::<PackedTimer>(), 8);
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn monitors_declare_a_member_dead_when_a_quorum_agrees() {
     let mut first = TestNode::start(config(), THREE, m0, 0);
     first.recorder.take_output();
     let vote = "Monitor(Vote(Vote { subject: NodeId(1), dead: true }))";
-    let refresh = "wake at 1s for MonitorTimer";
+    let refresh = "wake at 1s for Monitor";
     assert_eq!(
         first.verdict(N1, Opinion::Dead),
         format!("to m1: {vote}\nto m2: {vote}\n{refresh}")
@@ -177,14 +177,22 @@ fn a_vote_that_is_not_repeated_expires() {
     let (m0, m1, m2) = (THREE.monitor(0), THREE.monitor(1), THREE.monitor(2));
     let mut first = TestNode::start(config, THREE, m0, 0);
     first.recorder.take_output();
-    let refresh = |at: &str| format!("wake at {at} for MonitorTimer");
+    let refresh = |at: &str| format!("wake at {at} for Monitor");
     assert_eq!(first.receive(1_000, m1, vote_on(N1, true)), refresh("2s"));
     // Two votes are enough, even without its own.
     assert_eq!(first.receive(1_500, m2, vote_on(N1, true)), "declare n1 dead");
-    assert_eq!(first.timer(4_000), refresh("5s"), "exactly three intervals are over");
+    assert_eq!(
+        first.expire(4_000, Timer::Monitor),
+        refresh("5s"),
+        "exactly three intervals are over"
+    );
     let revoked = format!("declare n1 alive\n{}", refresh("5.001s"));
-    assert_eq!(first.timer(4_001), revoked, "m1 has fallen silent, and one vote is not enough");
-    assert_eq!(first.timer(4_600), "", "m2 has, too, so no vote is left");
+    assert_eq!(
+        first.expire(4_001, Timer::Monitor),
+        revoked,
+        "m1 has fallen silent, and one vote is not enough"
+    );
+    assert_eq!(first.expire(4_600, Timer::Monitor), "", "m2 has, too, so no vote is left");
     let vote = "Monitor(Vote(Vote { subject: NodeId(1), dead: true }))";
     let own_vote = format!("to m1: {vote}\nto m2: {vote}\n{}", refresh("5.6s"));
     assert_eq!(first.verdict(N1, Opinion::Dead), own_vote, "expired votes do not count again");
@@ -210,17 +218,18 @@ fn with_a_fixed_delay_the_next_heartbeat_waits_for_the_reply() {
     let mut member = TestNode::start(lease(), CLUSTER, N1, 0);
     let timeout = member.timer(0);
     assert!(
-        timeout.starts_with("to m0: Heartbeat(1)\nwake at 2.000000001s for HeartbeatTimer"),
+        timeout.starts_with("to m0: Heartbeat(1)\nwake at 2.000000001s for AckTimeout"),
         "{timeout}"
     );
-    let next = "wake at 5.02s for HeartbeatTimer(DueTime(Time(5020000000)))";
+    let next = "wake at 5.02s for Heartbeat(DueTime(Time(5020000000)))";
     assert_eq!(member.receive(20, CLUSTER.monitor(0), Message::Reply(1)), next);
     assert_eq!(
         member.receive(25, CLUSTER.monitor(0), Message::Reply(1)),
         "",
         "the same reply again"
     );
-    assert_eq!(member.timer(2_000), "", "the timeout is outdated");
+    let timeout = Timer::AckTimeout(DueTime(time(2_000).just_after()));
+    assert_eq!(member.expire(2_001, timeout), "", "the timeout is outdated");
     assert!(member.timer(5_020).starts_with("to m0: Heartbeat(2)"));
     assert_eq!(
         member.receive(5_030, CLUSTER.monitor(0), Message::Reply(1)),
@@ -238,7 +247,7 @@ fn with_a_fixed_delay_the_next_heartbeat_waits_for_the_reply() {
 fn a_standby_takes_over_and_announces_that_to_all_members() {
     let (m0, m1) = (THREE.monitor(0), THREE.monitor(1));
     let mut first = TestNode::start(with_standbys(), THREE, m0, 0);
-    let expected = "wake at 5s for MonitorTimer\nto m1: Monitor(ActiveMonitor(NodeId(2)))\n\
+    let expected = "wake at 5s for Monitor\nto m1: Monitor(ActiveMonitor(NodeId(2)))\n\
                     to m2: Monitor(ActiveMonitor(NodeId(2)))\nwatch n0\nwatch n1";
     assert_eq!(
         first.recorder.take_output(),
@@ -246,25 +255,25 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
         "at the start, members know that m0 is active"
     );
     let mut second = TestNode::start(with_standbys(), THREE, m1, 0);
-    assert_eq!(second.recorder.take_output(), "wake at 10.000000001s for MonitorTimer");
+    assert_eq!(second.recorder.take_output(), "wake at 10.000000001s for Monitor");
     assert_eq!(
         second.receive(4_000, N1, Message::Heartbeat(1)),
         "to n1: Monitor(ActiveMonitor(NodeId(2)))",
         "it redirects the member to m0"
     );
     second.recorder.now = time(10_000).just_after();
-    second.config.on_timer(&mut second.state, &mut second.recorder, MONITOR_TIMER);
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
     let announcement = "Monitor(ActiveMonitor(NodeId(3)))";
     let expected = format!(
-        "wake at 15.000000001s for MonitorTimer\nto m0: {announcement}\nto m2: {announcement}\n\
+        "wake at 15.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
          watch n0\nwatch n1\nto n0: {announcement}\nto n1: {announcement}"
     );
     assert_eq!(second.recorder.take_output(), expected);
     assert_eq!(second.receive(11_000, N1, Message::Heartbeat(1)), "heartbeat from n1, sent 10.99s");
     second.recorder.now = time(15_000).just_after();
-    second.config.on_timer(&mut second.state, &mut second.recorder, MONITOR_TIMER);
+    second.config.on_timer(&mut second.state, &mut second.recorder, Timer::Monitor.packed());
     let expected = format!(
-        "wake at 20.000000001s for MonitorTimer\nto m0: {announcement}\nto m2: {announcement}\n\
+        "wake at 20.000000001s for Monitor\nto m0: {announcement}\nto m2: {announcement}\n\
          to n0: {announcement}"
     );
     assert_eq!(second.recorder.take_output(), expected, "n0 has not sent a heartbeat yet");
@@ -275,7 +284,7 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
     assert_eq!(second.verdict(N1, Opinion::Dead), "", "n1 has received the announcement");
     let output = second.verdict(NodeId(0), Opinion::Dead);
     assert_eq!(output, format!("to n0: {announcement}"), "n0 may have missed the announcement");
-    let expected = "wake at 26.000000001s for MonitorTimer\nunwatch n0\nunwatch n1";
+    let expected = "wake at 26.000000001s for Monitor\nunwatch n0\nunwatch n1";
     assert_eq!(second.receive(16_000, m0, role(m0)), expected, "m0 has priority");
     assert_eq!(
         second.receive(16_500, N1, Message::Monitor(MonitorMessage::RoleRequest)),
@@ -288,15 +297,14 @@ fn a_standby_takes_over_and_announces_that_to_all_members() {
 fn members_send_heartbeats_to_the_active_monitor() {
     let m1 = THREE.monitor(1);
     let mut member = TestNode::start(with_standbys(), THREE, N1, 0);
-    assert_eq!(member.timer(0), "to m0: Heartbeat(1)");
+    assert_eq!(member.timer(0), "to m0: Heartbeat(0)");
     assert_eq!(member.receive(10_050, m1, role(m1)), "");
-    assert_eq!(member.timer(15_000), "to m1: Heartbeat(2)");
+    assert_eq!(member.timer(15_000), "to m1: Heartbeat(0)");
     let requests =
         "to m0: Monitor(RoleRequest)\nto m1: Monitor(RoleRequest)\nto m2: Monitor(RoleRequest)";
     let mut restarted = TestNode::start(with_standbys(), THREE, N1, 20_000);
-    let expected = format!(
-        "wake at 20s and every 5s for HeartbeatTimer(DueTime(Time(20000000000)))\n{requests}"
-    );
+    let expected =
+        format!("wake at 20s and every 5s for Heartbeat(DueTime(Time(20000000000)))\n{requests}");
     assert_eq!(restarted.recorder.take_output(), expected);
     let acknowledged = Centralized { acknowledge: true, ..with_standbys() };
     let mut member = TestNode::start(acknowledged, THREE, N1, 0);
@@ -315,11 +323,11 @@ fn monitors_that_members_watch_send_heartbeats_to_all_of_them() {
         let m0 = CLUSTER.monitor(0);
         let mut monitor = TestNode::start(config(), CLUSTER, m0, 0);
         let expected =
-            "watch n0\nwatch n1\nwake at 0s and every 5s for HeartbeatTimer(DueTime(Time(0)))";
+            "watch n0\nwatch n1\nwake at 0s and every 5s for Heartbeat(DueTime(Time(0)))";
         assert_eq!(monitor.recorder.take_output(), expected);
         assert_eq!(monitor.timer(5_000), "to n0: Heartbeat(0)\nto n1: Heartbeat(0)");
         let mut member = TestNode::start(config(), CLUSTER, N1, 0);
-        let expected = "watch m0\nwake at 0s and every 5s for HeartbeatTimer(DueTime(Time(0)))";
+        let expected = "watch m0\nwake at 0s and every 5s for Heartbeat(DueTime(Time(0)))";
         assert_eq!(member.recorder.take_output(), expected);
         assert_eq!(
             member.receive(5_010, m0, Message::Heartbeat(0)),

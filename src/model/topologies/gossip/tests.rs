@@ -1,8 +1,12 @@
 //! What a member sends and merges in each round.
 
+use super::keys::Follow;
 use super::*;
 use crate::base::units::time::Span;
+use crate::engine::protocol::Traffic;
+use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::recorder::Recorder;
+use crate::model::topologies::shared::verdict_by::VerdictBy;
 
 const CLUSTER: Cluster = Cluster::of_peers(4);
 const ME: NodeId = NodeId(1);
@@ -24,7 +28,7 @@ fn config(exchange: ExchangeMode) -> Gossip {
 }
 
 /// A member that knows these counters.
-fn with_counters(config: &Gossip, counters: [u32; 4]) -> (Recorder<u16>, MemberState) {
+fn with_counters(config: &Gossip, counters: [u32; 4]) -> (Recorder<u16>, Member) {
     let mut member = Recorder::new(CLUSTER, ME);
     let mut state = config.start(&mut member);
     (0..).zip(counters).for_each(|(number, counter)| state.counters.set(number, counter));

@@ -2,7 +2,9 @@ use super::uplink::Reporting;
 use super::*;
 use crate::base::config::{Document, Table, read_table};
 use crate::base::error::Diagnostics;
+use crate::base::units::time::Span;
 use crate::model::topologies::recorder::Recorder;
+use crate::model::topologies::{HeartbeatSchedule, TopologyReadContext};
 
 /// Two regions: n0 and n1, and n2.
 const MEMBERS: u32 = 3;

@@ -8,7 +8,7 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, RoundTimes,
 };
-use crate::engine::protocol::{Context, ElectionRole, Topology};
+use crate::engine::protocol::{Context, ElectionRole, Traffic};
 
 impl Leader {
     /// The exchange of a leader whom all living members follow, if they agree which members are

@@ -1,6 +1,10 @@
 use super::*;
+use crate::base::units::time::Span;
+use crate::engine::protocol::Traffic;
+use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::recorder::Recorder;
 use crate::model::topologies::shared::failover::Failover;
+use crate::model::topologies::shared::monitors::Monitors;
 
 const CLUSTER: Cluster = Cluster::monitored(2, 1);
 const N1: NodeId = NodeId(1);

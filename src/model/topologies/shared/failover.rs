@@ -225,8 +225,8 @@ impl FailoverState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::protocol::Properties;
     use crate::engine::protocol::cluster::Cluster;
+    use crate::engine::protocol::{Properties, Traffic};
     use crate::model::topologies::recorder::Recorder;
 
     #[derive(Clone, Copy, Debug)]
@@ -234,6 +234,8 @@ mod tests {
 
     /// A topology with three monitors.
     struct TestTopology;
+
+    impl Traffic for TestTopology {}
 
     impl Topology for TestTopology {
         type Node = ();

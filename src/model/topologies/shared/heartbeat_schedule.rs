@@ -94,8 +94,8 @@ impl HeartbeatSchedule {
         context: &mut impl Context<T>,
         member: NodeId,
         timer: impl FnOnce(DueTime) -> T::Timer,
-    ) {
-        self.start_nth(context, member, 0, timer);
+    ) -> DueTime {
+        self.start_nth(context, member, 0, timer)
     }
 
     /// The same if `others` before this node have a timer for the same member. Each of them gets a
@@ -106,7 +106,7 @@ impl HeartbeatSchedule {
         member: NodeId,
         others: u32,
         timer: impl FnOnce(DueTime) -> T::Timer,
-    ) {
+    ) -> DueTime {
         let wait = match self.phase {
             Phase::Random => {
                 let mut phases = context.random(RandomPurpose::Phase, member);
@@ -121,6 +121,7 @@ impl HeartbeatSchedule {
         } else {
             context.wake_at(self.with_jitter(context, member, first), timer(DueTime(first)));
         }
+        DueTime(first)
     }
 
     /// Sets the next timer when one expires, if the schedule does not depend on the completion of

@@ -1,22 +1,13 @@
-//! Messages of the centralized topology, packed into four bytes.
+//! Messages and timers of a central monitor, packed into as few bytes as possible.
 
 use std::fmt;
 
+use super::{Message, Timer};
+use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::NodeId;
+use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::MonitorMessage;
 use crate::model::topologies::shared::quorum::Vote;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Message {
-    /// A heartbeat. It has a number if the monitor replies, otherwise 0.
-    Heartbeat(u32),
-    /// The monitor has received the heartbeat with this number.
-    Reply(u32),
-    /// The sender gives up its membership.
-    Leave,
-    /// About votes and roles of monitors.
-    Monitor(MonitorMessage),
-}
 
 /// A message in four bytes. Large runs need most of their memory for heartbeats in flight.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,9 +28,10 @@ pub(super) fn number_after(number: u32, count: u32) -> u32 {
     (number + count) & CONTENT_MASK
 }
 
-impl PackedMessage {
-    pub(super) fn pack(message: Message) -> PackedMessage {
-        let (kind, content) = match message {
+impl Message {
+    #[inline]
+    pub(super) fn packed(self) -> PackedMessage {
+        let (kind, content) = match self {
             Message::Heartbeat(number) => (0, number & CONTENT_MASK),
             Message::Reply(number) => (1, number & CONTENT_MASK),
             Message::Monitor(MonitorMessage::Vote(Vote { subject, dead })) => {
@@ -52,7 +44,9 @@ impl PackedMessage {
         };
         PackedMessage(kind << CONTENT_BITS | content)
     }
+}
 
+impl PackedMessage {
     #[inline]
     pub(super) fn unpack(self) -> Message {
         let content = self.0 & CONTENT_MASK;
@@ -82,9 +76,54 @@ impl fmt::Debug for PackedMessage {
     }
 }
 
+/// A timer in eight bytes: a time, or with the highest bit one of the other kinds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct PackedTimer(u64);
+
+/// No run is long enough to need this bit for a time.
+const ACK_TIMEOUT: u64 = 1 << 63;
+const MONITOR: u64 = u64::MAX;
+
+impl Timer {
+    #[inline]
+    pub(super) const fn packed(self) -> PackedTimer {
+        PackedTimer(match self {
+            Timer::Heartbeat(DueTime(time)) => time.nanos(),
+            Timer::AckTimeout(DueTime(time)) => ACK_TIMEOUT | time.nanos(),
+            Timer::Monitor => MONITOR,
+        })
+    }
+}
+
+impl PackedTimer {
+    #[inline]
+    pub(super) fn unpack(self) -> Timer {
+        match self.0 {
+            nanos @ ..ACK_TIMEOUT => Timer::Heartbeat(DueTime(Time::from_nanos(nanos))),
+            MONITOR => Timer::Monitor,
+            bits => Timer::AckTimeout(DueTime(Time::from_nanos(bits & !ACK_TIMEOUT))),
+        }
+    }
+}
+
+impl fmt::Debug for PackedTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.unpack().fmt(f)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn packed_timers_can_be_unpacked() {
+        for time in [Time::ZERO, Time::AFTER_ANY_RUN].map(DueTime) {
+            for timer in [Timer::Heartbeat(time), Timer::AckTimeout(time), Timer::Monitor] {
+                assert_eq!(timer.packed().unpack(), timer);
+            }
+        }
+    }
 
     #[test]
     fn packed_messages_can_be_unpacked() {
@@ -99,14 +138,8 @@ mod tests {
             (4, Message::Monitor(MonitorMessage::RoleRequest)),
             (5, Message::Leave),
         ] {
-            assert_eq!(
-                (PackedMessage::pack(message).unpack(), PackedMessage::pack(message).kind()),
-                (message, kind)
-            );
+            assert_eq!((message.packed().unpack(), message.packed().kind()), (message, kind));
         }
-        assert_eq!(
-            PackedMessage::pack(Message::Heartbeat(CONTENT_MASK + 1)).unpack(),
-            Message::Heartbeat(0)
-        );
+        assert_eq!(Message::Heartbeat(CONTENT_MASK + 1).packed().unpack(), Message::Heartbeat(0));
     }
 }
