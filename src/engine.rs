@@ -22,7 +22,6 @@ pub(crate) mod network;
 pub(crate) mod node_order;
 pub(crate) mod outcome;
 pub(crate) mod protocol;
-pub(crate) mod rng;
 mod run_facts;
 pub(crate) mod simulation;
 

@@ -26,7 +26,7 @@ pub use crate::engine::outcome::run_outcome::{
 pub use crate::engine::protocol::Latency;
 pub use crate::engine::protocol::cluster::NodeId;
 pub use crate::engine::protocol::observers::Authority;
-pub use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
+pub use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams, mix};
 pub use crate::engine::simulation::{EngineOutput, RunDetails};
 pub use crate::model::clients::{ClientOutcome, Collapse, FailureCause};
 pub use crate::model::detectors::DetectorKind;

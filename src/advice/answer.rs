@@ -387,7 +387,7 @@ impl Advice {
     fn about_count(&self) -> String {
         let rare = RareFault::all_in(&self.scenario, self.count.runs);
         let mut text = "False positives are those of the whole cluster".to_owned();
-        if self.scenario.topology_properties().follows_sample {
+        if self.scenario.topology_properties().speed.follows_sample {
             text += ", counted in a sample of the nodes and scaled up";
         }
         let Count { false_positives, simulated_s, .. } = self.count;

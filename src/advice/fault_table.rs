@@ -106,7 +106,7 @@ impl<'a> Trials<'a> {
         // later, and so revive a node that has died since.
         let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
         let has_stale_news = self.scenario.network.has_tcp()
-            && self.scenario.topology_properties().relays_heartbeats
+            && self.scenario.topology_properties().heartbeats.are_relayed
             && self.simulate(&pilot)?.outcome.false_positives > 0;
         if has_stale_news {
             wait *= LONGER_WAIT;

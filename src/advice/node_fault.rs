@@ -39,7 +39,7 @@ impl NodeFault {
     /// The time that a stall or a start may take whatever the timeout is, if that can matter.
     pub(crate) fn own_limit_in(self, scenario: &Scenario) -> Option<Span> {
         match self {
-            NodeFault::Stall => scenario.topology_properties().stall_limit,
+            NodeFault::Stall => scenario.topology_properties().process.stall_limit,
             NodeFault::Start => scenario.start_limit(),
             _ => None,
         }

@@ -199,7 +199,7 @@ impl RunCost {
 /// The cost of a member in the simulation. Its tables may only have a sample of the others.
 fn cost_of_member(scenario: &Scenario) -> Cost {
     let cost = scenario.topology_model().cost;
-    if !scenario.topology_properties().follows_sample {
+    if !scenario.topology_properties().speed.follows_sample {
         return cost;
     }
     let cluster = scenario.cluster();
@@ -227,7 +227,7 @@ fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
     /// It is of little use unless this share of the exchanges ends before the next one.
     const USUAL_LATENCIES: f64 = 0.99;
     let has_exchanges =
-        scenario.topology_properties().has_exchanges && !scenario.has_unplanned_changes();
+        scenario.topology_properties().speed.has_exchanges && !scenario.has_unplanned_changes();
     let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
     let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
     if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {

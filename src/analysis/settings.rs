@@ -179,7 +179,8 @@ impl Settings {
         helps: impl Fn(&Setting) -> bool,
     ) -> Result<Option<Setting>, Error> {
         let current = self.unchanged()?;
-        let waits = |one: &Setting| (one.wait(), one.scenario.topology_properties().stall_limit);
+        let waits =
+            |one: &Setting| (one.wait(), one.scenario.topology_properties().process.stall_limit);
         let mut found = Vec::new();
         for line in [self.timeout_line(None, &[])].into_iter().chain(self.other_lines(&[])) {
             let mut longer = self.along(&line, silence);

@@ -7,8 +7,8 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{FaultEvent, FullTopology, Properties};
-use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{
     EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate,
 };
@@ -169,7 +169,7 @@ pub(crate) fn with_monitor_lease(
     mut faults: Vec<(Time, FaultEvent)>,
     scenario: &Scenario,
 ) -> Vec<(Time, FaultEvent)> {
-    if let Some(lease) = scenario.topology_properties().monitor_lease {
+    if let Some(lease) = scenario.topology.monitor_lease() {
         apply_monitor_lease(&mut faults, lease, scenario.cluster());
     }
     faults

@@ -166,7 +166,7 @@ impl RunReport<'_> {
 
     /// Whether only a sample of the nodes was followed.
     fn is_sample(&self) -> bool {
-        self.scenario.topology_properties().follows_sample
+        self.scenario.topology_properties().speed.follows_sample
     }
 
     /// Names the faults that recur, but that the runs may not contain at all.

@@ -49,7 +49,7 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
         ("leader", _) => format!("The leader of {nodes} sends a heartbeat {every}"),
         (_, DetectionModel::Observers { observers, .. })
-            if scenario.topology_properties().polls_subjects =>
+            if scenario.topology_properties().heartbeats.are_replies =>
         {
             format!(
                 "{nodes} {are} probed {every} by {} each",

@@ -105,7 +105,7 @@ impl<'a> Incident<'a> {
     /// Selects the events that the explanation needs: all faults, the opinions about the subject,
     /// and the messages between it and its observer.
     pub(crate) fn event_filter(&self) -> EventFilter {
-        let relays_heartbeats = self.scenario.topology_properties().relays_heartbeats;
+        let relays_heartbeats = self.scenario.topology_properties().heartbeats.are_relayed;
         let (observer, subject, any_loss_matters) = match self.kind {
             IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => (
                 Some(pair.observer),

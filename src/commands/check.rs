@@ -67,7 +67,7 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     if let Some(text) = message_size_text(&scenario) {
         lines.push(("message size", text));
     }
-    if scenario.topology_properties().follows_sample {
+    if scenario.topology_properties().speed.follows_sample {
         lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));
     }
     if let Some(text) = predicted_detection(&scenario) {

@@ -96,7 +96,7 @@ impl RunCommand {
 
         let mut remarks = Vec::new();
         if left_out > 0 {
-            let why = match self.scenario.topology_properties().follows_sample {
+            let why = match self.scenario.topology_properties().speed.follows_sample {
                 true => "; it only lists those about followed nodes",
                 false => "",
             };

@@ -12,12 +12,11 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::outcome::ElectionRole;
 use super::protocol::cluster::{NodeId, Pair};
 use super::protocol::fault_effect::FaultEffect;
 use super::protocol::opinion::Opinion;
+use super::protocol::{ElectionRole, FaultId};
 use crate::base::units::time::Time;
-use crate::engine::protocol::FaultId;
 use lasting_events::LastingEvents;
 pub(crate) use lasting_events::Period;
 

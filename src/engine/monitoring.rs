@@ -35,8 +35,8 @@ use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
+use super::protocol::rng::{RandomPurpose, RandomStreams};
 use super::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion, Properties};
-use super::rng::{RandomPurpose, RandomStreams};
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
@@ -44,7 +44,6 @@ use clocks::Clocks;
 use closed_connections::ClosedConnections;
 pub(crate) use membership::Check;
 use membership::Returns;
-pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
 use pause_guard::PauseGuards;
 pub(crate) use policy::{
@@ -118,7 +117,7 @@ pub(crate) struct FailureDetector<D: Detector> {
     pub notifications: Vec<Notification>,
     /// Whether the topology reacts to opinions, so that observers must be notified of them.
     notifies_observers: bool,
-    /// See [`Properties::expiry_is_final`].
+    /// See [`Properties::heartbeats`].
     expiry_is_final: bool,
     /// The most heartbeats that a subject in a table can have in this run.
     pub max_heartbeats: Option<u64>,
@@ -198,8 +197,8 @@ impl<D: Detector> FailureDetector<D> {
                 Vec::new()
             },
             missing_messages: MissingMessageLog::new(
-                properties.relays_heartbeats,
-                properties.polls_subjects,
+                properties.heartbeats.are_relayed,
+                properties.heartbeats.are_replies,
                 cluster.nodes() as usize,
                 pair_count,
             ),
@@ -217,7 +216,7 @@ impl<D: Detector> FailureDetector<D> {
                 .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_verdicts,
-            expiry_is_final: properties.expiry_is_final,
+            expiry_is_final: properties.heartbeats.expiry_is_final,
             max_heartbeats: None,
             scorer,
         }

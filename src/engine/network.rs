@@ -22,10 +22,10 @@ pub(crate) mod tcp;
 use std::ops::Range;
 
 use super::protocol::Latency;
-use super::rng::{Random, RandomByTime, mix};
+use super::protocol::cluster::{NodeId, Region};
+use super::protocol::rng::mix;
 use crate::base::config::{TableReader, default, required};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Region;
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub(crate) use stable_link::StableLink;
 use tcp::ConnectionPolicy;
@@ -66,23 +66,6 @@ pub(crate) struct LinkModel<'a> {
     pub transport: Transport,
 }
 
-/// Draws the latencies of messages.
-pub trait Sampler {
-    /// The latency of one message.
-    fn latency(&self, random: Random) -> Span;
-
-    /// Adds to each time the latency for `random.at(time)`.
-    fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
-        times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
-    }
-
-    /// The same, but it may add an upper bound. The result must be in the same second as the exact
-    /// one.
-    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
-        self.add_latencies(times, random);
-    }
-}
-
 /// A model for certain links.
 #[derive(Clone, Debug)]
 pub(crate) struct LinkOverride<'a> {
@@ -92,6 +75,13 @@ pub(crate) struct LinkOverride<'a> {
     pub to: Vec<Range<u32>>,
     /// The model of these links.
     pub link: LinkModel<'a>,
+}
+
+impl LinkOverride<'_> {
+    /// Whether a node sends on these links, and whether it receives on them.
+    pub(crate) fn ends_at(&self, node: NodeId) -> [bool; 2] {
+        [&self.from, &self.to].map(|ranges| ranges.iter().any(|range| range.contains(&node.0)))
+    }
 }
 
 // The first state of a link is drawn from the long-run distribution.
@@ -204,6 +194,18 @@ pub(crate) enum Delivery {
     Lost,
 }
 
+/// Why a message did not arrive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DropReason {
+    /// The network lost it.
+    Lost,
+    /// It waits in a receive queue, or was dropped because the queue was full.
+    Queued,
+    /// The receiver is paused: the message waits.
+    ReceiverPaused,
+    /// A partition blocked it.
+    Blocked,
+}
 /// A link between two nodes, given by the ids of their random streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {

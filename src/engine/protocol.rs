@@ -15,19 +15,16 @@ mod fault;
 pub(crate) mod fault_effect;
 pub(crate) mod followed;
 mod latency;
-mod load;
 pub(crate) mod node_map;
 pub(crate) mod observers;
 pub(crate) mod opinion;
 pub(crate) mod payloads;
 pub(crate) mod prefetch;
+pub(crate) mod properties;
+pub(crate) mod rng;
 mod topology;
 
-pub(crate) use super::network::receive_queue::Capacity;
-pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole, handshake_timeout};
-pub(crate) use super::outcome::ElectionRole;
-pub(crate) use super::simulation::periodic_timers::MissedTimers;
-pub(crate) use context::Context;
+pub(crate) use context::{Context, Deciding, ElectionRole, MissedTimers, Surroundings, Watching};
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use entry_set::EntrySet;
 pub(crate) use fault::{Fault, FaultContext};
@@ -36,8 +33,11 @@ pub(crate) use fault_effect::{
     NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
 };
 pub use latency::Latency;
-pub(crate) use load::{Backlogs, Load, Work};
+pub(crate) use latency::Sampler;
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
-pub(crate) use topology::{FullTopology, MonitorLease, Properties, Shortcuts, Topology, Traffic};
+pub(crate) use properties::{Capacity, Properties};
+pub(crate) use topology::{
+    DisconnectPolicy, FullTopology, MessageRole, Shortcuts, Topology, Traffic,
+};

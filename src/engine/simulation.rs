@@ -47,13 +47,14 @@ use super::outcome::history::History;
 use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::followed::FollowedMembers;
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, FaultEvent, FullTopology, Load, PauseScope, Properties, Topology};
-use super::rng::RandomStreams;
+use super::protocol::rng::RandomStreams;
+use super::protocol::{
+    Detector, FaultEffect, FaultEvent, FullTopology, PauseScope, Properties, Topology,
+};
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::FaultEffect;
-use crate::engine::protocol::followed::FollowedMembers;
 use connection_close::ConnectionClose;
 use event_queue::Queue;
 use fast_path::FastPath;
@@ -66,6 +67,7 @@ pub(crate) use restarts::RestartPolicy;
 use restarts::RestartStep;
 use state::SimulationState;
 use tcp_messages::TcpEvent;
+pub(crate) use waiting_probes::{Backlogs, Load, Work};
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal
 /// results on every machine.
@@ -194,10 +196,12 @@ pub(crate) fn simulate<T: FullTopology, D: Detector>(
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let mut facts = RunFacts::default();
-    if properties.follows_sample {
+    if properties.speed.follows_sample {
         facts.followed = Rc::new(FollowedMembers::sample(
             setup.cluster.members,
-            &setup.network.overrides,
+            |member| {
+                Vec::from_iter(setup.network.overrides.iter().map(|links| links.ends_at(member)))
+            },
             setup.faults,
             setup.end,
             setup.random_streams,
@@ -254,7 +258,7 @@ fn failure_detector<D: Detector>(
 
 /// The most heartbeats of one member in a run, if that is known.
 fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
-    let interval = properties.shortest_interval?;
+    let interval = properties.speed.shortest_interval?;
     if setup.plans_any(|effect| matches!(effect, FaultEffect::ClockDrift { .. })) {
         return None; // A fast clock shortens the interval.
     }
@@ -734,7 +738,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 traffic.busiest_node = Some(state.node_order.node_at(node_index));
                 traffic.busiest_node_messages = node_state.message_count;
                 traffic.busiest_node_bytes = node_state.message_count
-                    * state.properties.heartbeat_bytes
+                    * state.properties.heartbeats.bytes
                     + node_state.extra_bytes;
             }
         }

@@ -36,9 +36,9 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::VerdictPolicy;
+use crate::engine::protocol::Properties;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{Load, Properties};
-use crate::engine::simulation::RestartPolicy;
+use crate::engine::simulation::{Load, RestartPolicy};
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};
 use crate::model::faults::{FaultConfig, FaultReadContext};
@@ -354,7 +354,7 @@ impl Scenario {
         };
         let verdict =
             table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
-        if properties.as_ref().is_some_and(|properties| properties.follows_sample)
+        if properties.as_ref().is_some_and(|properties| properties.speed.follows_sample)
             && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
         {
             let reason =
@@ -371,7 +371,7 @@ impl Scenario {
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
             allows_leaves: properties
                 .as_ref()
-                .is_none_or(|properties| properties.leave_takes.is_some()),
+                .is_none_or(|properties| properties.process.leave_takes.is_some()),
             has_one_host: members.as_ref().is_some_and(|members| members.one_host),
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
@@ -386,8 +386,12 @@ impl Scenario {
         let delivery =
             conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
         let network = table.table_or_defaults("network", |table| {
-            let kind = topology.as_ref().map(TopologyConfig::kind);
-            NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
+            NetworkConfig::read_for(
+                table,
+                &context,
+                topology.as_ref().zip(properties.as_ref()),
+                &delivery,
+            )
         });
         let channels = network.as_ref().map(NetworkConfig::channel_names);
         let context = FaultReadContext { channels: channels.as_deref(), ..context };
@@ -452,17 +456,15 @@ impl Scenario {
     /// What the engine must know about the topology and its nodes before a run.
     pub fn topology_properties(&self) -> Properties {
         let ClusterConfig { heartbeats_by, capacity, .. } = self.members;
-        let of_protocol = self.topology.properties(self.cluster());
-        Properties {
-            // A protocol can name the one kind of message that needs the application.
-            application_sends: heartbeats_by == NodePart::Application
-                && of_protocol.application_message.is_none(),
-            capacity,
-            heartbeat_interval: self.heartbeat_timing().interval,
-            // In a queue, heartbeats delay each other.
-            has_exchanges: of_protocol.has_exchanges && capacity.is_none(),
-            ..of_protocol
-        }
+        let mut properties = self.topology.properties(self.cluster());
+        // A protocol can name the one kind of message that needs the application.
+        properties.process.application_sends = heartbeats_by == NodePart::Application
+            && properties.process.application_message.is_none();
+        properties.process.capacity = capacity;
+        properties.heartbeats.interval = self.heartbeat_timing().interval;
+        // In a queue, heartbeats delay each other.
+        properties.speed.has_exchanges = properties.speed.has_exchanges && capacity.is_none();
+        properties
     }
 
     /// How the topology behaves without faults.
@@ -493,7 +495,7 @@ impl Scenario {
     /// The clients, if probes wait behind their requests.
     pub(crate) fn load(&self) -> Option<&dyn Load> {
         let clients = self.clients.as_ref().filter(|clients| clients.backlog.is_some())?;
-        self.topology_properties().application_message.map(|_| clients as &dyn Load)
+        self.topology_properties().process.application_message.map(|_| clients as &dyn Load)
     }
 
     /// The time after its start in which a node does not work yet, or is not checked.
@@ -612,7 +614,7 @@ fn read_actions_and_clients(
             help,
         );
     }
-    if properties.is_some_and(|properties| properties.follows_sample) {
+    if properties.is_some_and(|properties| properties.speed.follows_sample) {
         for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
             let reason = format!(
                 "[{name}] needs the verdicts on all nodes, but only a sample of them is followed"

@@ -12,15 +12,15 @@ use std::ops::Range;
 
 use crate::base::config::{AddedKind, Table, TableDeclaration, TableReader, defaults};
 use crate::base::units::time::Span;
-use crate::engine::network::receive_queue::Capacity;
 use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{FullTopology, Properties};
+use crate::engine::protocol::{Capacity, FullTopology, Properties};
 pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,
     WaitsFor,
 };
 use shared::heartbeat_schedule::MAX_ENTRY_BYTES;
 pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
+pub(crate) use shared::monitors::MonitorLease;
 pub(crate) use shared::node_part::NodePart;
 
 crate::family! {
@@ -159,6 +159,21 @@ impl TopologyConfig {
             }
         }
         self.visit(PropertiesIn(cluster))
+    }
+
+    /// Set if a monitor loses its role in a long fault.
+    pub(crate) fn monitor_lease(&self) -> Option<MonitorLease> {
+        match self {
+            TopologyConfig::Centralized(centralized) => centralized.monitors.lease(),
+            TopologyConfig::Pull(pull) => pull.monitors.lease(),
+            _ => None,
+        }
+    }
+
+    /// Whether an observer can send a probe outside its schedule. With a fixed delay, each further
+    /// probe would start a second series.
+    pub(crate) fn probes_on_demand(&self) -> bool {
+        matches!(self, TopologyConfig::Pull(pull) if pull.heartbeat_schedule.schedule == IntervalMode::FixedRate)
     }
 
     /// The protocol of the user's program, if it is one.

@@ -58,7 +58,7 @@ fn compare_built_in_scenarios(is_compared: fn(&str) -> bool) {
     for built_in in built_in::all_scenarios().filter(|built_in| is_compared(built_in.name())) {
         let document = Document::parse(built_in.path, built_in.text).expect("it is TOML");
         let scenario = Scenario::read(&document, built_in.input_files()).expect("it is valid");
-        if !scenario.topology_properties().has_exchanges {
+        if !scenario.topology_properties().speed.has_exchanges {
             continue; // The switch has no effect.
         }
         let result = compare_both_ways(&scenario, built_in.path);

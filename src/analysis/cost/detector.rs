@@ -48,13 +48,15 @@ impl DetectorCost {
         // right.
         let has_drift =
             scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
-        let needs_bytes =
-            scenario.topology_properties().shortest_interval.filter(|_| !has_drift).is_none_or(
-                |interval| {
-                    kind.implementation()
-                        .needs_history_bytes_for(scenario.duration.seconds() / interval.seconds())
-                },
-            );
+        let needs_bytes = scenario
+            .topology_properties()
+            .speed
+            .shortest_interval
+            .filter(|_| !has_drift)
+            .is_none_or(|interval| {
+                kind.implementation()
+                    .needs_history_bytes_for(scenario.duration.seconds() / interval.seconds())
+            });
         let history = kind.detector().boxed_bytes() as f64
             + if needs_bytes { kind.implementation().history_bytes(heartbeats) } else { 0.0 };
         let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };

@@ -8,7 +8,7 @@ use crate::model::scenario::Scenario;
 /// The messages that the busiest observer receives in an interval, and the seconds that it needs
 /// for each.
 fn load(scenario: &Scenario) -> Option<(f64, f64)> {
-    let Capacity { per_message, .. } = scenario.topology_properties().capacity?;
+    let Capacity { per_message, .. } = scenario.topology_properties().process.capacity?;
     let messages = scenario.topology_model().traffic?.received_per_observer?;
     Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
 }

@@ -79,7 +79,7 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let sends_replies = traffic.replies > 0.0;
     let depends_on_link = network.has_special_links()
         || !network.channels.is_empty()
-        || scenario.topology_properties().capacity.is_some();
+        || scenario.topology_properties().process.capacity.is_some();
     let is_fixed_rate =
         scenario.topology_model().heartbeat_schedule.schedule == IntervalMode::FixedRate;
     if let EventTraffic::Other(why) = traffic.on_events {
@@ -88,7 +88,7 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if sends_replies && !is_fixed_rate && !scenario.faults.is_empty() {
         return Some("the next probe of a crashed node waits for a timeout".to_owned());
     }
-    if scenario.topology_properties().needs_application()
+    if scenario.topology_properties().process.needs_application()
         && !scenario.faults.is_empty()
         && (scenario.load().is_some() || !scenario.members.startup.is_zero())
     {

@@ -90,7 +90,7 @@ impl Observer<'_> {
         let trips = if scenario.has_handshakes() { 4.0 } else { 2.0 };
         let is_planned =
             |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
-        if scenario.topology_properties().capacity.is_some() {
+        if scenario.topology_properties().process.capacity.is_some() {
             Some("heartbeats wait in a queue")
         } else if detector.learns()
             && (varies

@@ -115,7 +115,8 @@ fn rounds(scenario: &Scenario, longer_by: f64) -> Rounds {
         // A limit for the verdicts would let crashes wait for each other.
         _ if scenario.limits_verdicts() => one_by_one,
         detection => {
-            let are_independent = cluster.non_members() > 0 && properties.capacity.is_none();
+            let are_independent =
+                cluster.non_members() > 0 && properties.process.capacity.is_none();
             let share = if are_independent { ONE_IN_IF_INDEPENDENT } else { ONE_IN };
             let at_once = u64::from(cluster.members / share).clamp(1, CRASHES / RUNS);
             let rest = if matches!(detection, DetectionModel::Probes { .. }) {

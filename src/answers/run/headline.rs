@@ -11,8 +11,8 @@ use crate::base::units::numbers::{
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{Authority, FaultEffect, FaultEvent, FaultTarget};
-use crate::engine::rng::RandomStreams;
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::topologies::hierarchical::SilentRegion;
@@ -50,7 +50,7 @@ impl RunReport<'_> {
         let false_positives = self.total(Metric::FalsePositives);
         let only_partitions_matter =
             false_positives == 0.0 || self.share_of_cause(Metric::FalsePositivesPartition) > 0.5;
-        let spreads = properties.relays_heartbeats
+        let spreads = properties.heartbeats.are_relayed
             || (properties.relays_opinions && self.scenario.cluster().globals == 0);
         if properties.elects_leader {
             Question::Leader

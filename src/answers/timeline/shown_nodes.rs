@@ -8,8 +8,8 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter};
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
-use crate::engine::rng::RandomStreams;
 use crate::model::faults::plan_all;
 use crate::model::scenario::Scenario;
 

@@ -46,7 +46,7 @@ pub(super) fn quorum(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<
 pub(super) fn capacity(incident: &Incident<'_>, helps: SettingTest<'_>) -> Option<Remedy> {
     const TARGET_UTILISATION: f64 = 0.8;
     let scenario = incident.scenario;
-    let current = scenario.topology_properties().capacity?.per_message;
+    let current = scenario.topology_properties().process.capacity?.per_message;
     let received =
         scenario.topology_model().traffic.and_then(|traffic| traffic.received_per_observer);
     let interval = scenario.heartbeat_timing().interval;

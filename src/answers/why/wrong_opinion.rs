@@ -105,7 +105,7 @@ fn is_for_silent_region(context: &IncidentContext<'_>, now: Time) -> bool {
 /// is one.
 fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'a Period> {
     let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application)?;
-    (context.scenario.topology_properties().needs_application() && now <= stall.until)
+    (context.scenario.topology_properties().process.needs_application() && now <= stall.until)
         .then_some(stall)
 }
 
@@ -456,7 +456,8 @@ impl WrongOpinionExplanation<'_, '_> {
     fn pause(&self) -> String {
         let (context, now) = (self.context, self.wrong_opinion.start);
         let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application);
-        if let Some((stall, limit)) = stall.zip(context.scenario.topology_properties().stall_limit)
+        if let Some((stall, limit)) =
+            stall.zip(context.scenario.topology_properties().process.stall_limit)
             && (stall.from + limit..=stall.until).contains(&now)
         {
             let duration = duration_text(Some(stall));
@@ -543,7 +544,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 self.observer
             );
         }
-        match context.scenario.topology_properties().capacity {
+        match context.scenario.topology_properties().process.capacity {
             Some(Capacity { per_message, queue }) => format!(
                 "{text} {} needs {per_message} for each message, and its queue holds {queue}.",
                 self.observer

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
 use crate::base::units::time::Time;
-use crate::engine::outcome::ElectionRole;
+use crate::engine::protocol::ElectionRole;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 use crate::engine::protocol::fault_effect::{FaultEffect, FaultId, PauseScope};
 use crate::engine::protocol::opinion::Opinion;

@@ -109,7 +109,7 @@ mod tests {
     use crate::engine::monitoring::AtDeadline;
     use crate::engine::monitoring::clocks::Clocks;
     use crate::engine::node_order::NodeIndex;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
     use crate::model::detectors::timeout::Timeout;
 
     const OBSERVER: NodeIndex = NodeIndex(1);

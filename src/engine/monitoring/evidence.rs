@@ -1,8 +1,9 @@
 //! Collects the evidence for a suspicion: the last heartbeat, and the messages that went missing
 //! since. The scorer derives the cause of a wrong opinion from it.
 
-use super::{DropReason, FailureDetector, IndexPair};
+use super::{FailureDetector, IndexPair};
 use crate::base::units::time::Time;
+use crate::engine::network::DropReason;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::outcome::SilenceEvidence;
 use crate::engine::protocol::cluster::Pair;

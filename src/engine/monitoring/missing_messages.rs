@@ -2,21 +2,9 @@
 
 use super::IndexPair;
 use crate::base::units::time::Time;
+use crate::engine::network::DropReason;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::run_outcome::MissingCounts;
-
-/// Why a message did not arrive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DropReason {
-    /// The network lost it.
-    Lost,
-    /// It waits in a receive queue, or was dropped because the queue was full.
-    Queued,
-    /// The receiver is paused: the message waits.
-    ReceiverPaused,
-    /// A partition blocked it.
-    Blocked,
-}
 
 /// How many messages are remembered per reason and pair (or node), and how many delayed actions per
 /// node. More would not change the cause that is found.

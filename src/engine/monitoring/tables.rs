@@ -14,10 +14,8 @@ mod last_messages;
 
 use std::collections::BTreeMap;
 
-pub(super) use deadlines::Deadlines;
-use last_messages::LastMessages;
-
-use super::{FailureDetector, IndexPair, NOT_RECOVERING, Recovery};
+use super::recovery::{NOT_RECOVERING, Recovery};
+use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
@@ -27,6 +25,8 @@ use crate::engine::protocol::entry_set::SetBits;
 use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
 use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival, Opinion};
+pub(super) use deadlines::Deadlines;
+use last_messages::LastMessages;
 
 /// What one observer thinks of all other members. Each followed member has an entry.
 pub(super) struct Table {

@@ -1,8 +1,8 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
 
+use super::key_numbers::KeyNumbers;
 use super::{BurstLoss, Transport};
-use crate::engine::network::key_numbers::KeyNumbers;
-use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
+use crate::engine::protocol::rng::{RandomPurpose, RandomSource, RandomStreams};
 
 /// The state of each link that has carried a message.
 pub(super) struct BurstStates {

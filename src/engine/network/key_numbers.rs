@@ -3,7 +3,7 @@
 //! Data per key can then be stored in vectors. The hash table is never iterated, so its order
 //! cannot affect results.
 
-use crate::engine::rng::STEP;
+use crate::engine::protocol::rng::STEP;
 
 /// Maps keys to consecutive numbers.
 #[derive(Clone, Debug, Default)]

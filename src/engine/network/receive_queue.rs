@@ -2,20 +2,8 @@
 
 use std::collections::VecDeque;
 
-use crate::base::config::{default, required};
 use crate::base::units::time::{Span, Time};
-
-crate::table! {
-    /// How fast a machine processes messages. It processes one at a time, and the others wait.
-    #[derive(Copy, PartialEq)]
-    pub struct Capacity {
-        /// The time to process one message.
-        pub per_message: Span = required("50us").above(0),
-        /// The maximum number of messages in the queue, including the one in process. Further ones
-        /// are dropped.
-        pub queue: u32 = default(10_000).at_least(1),
-    }
-}
+use crate::engine::protocol::Capacity;
 
 /// The receive queue of one node. `M` is a message.
 pub(in crate::engine) struct ReceiveQueue<M> {

@@ -1,9 +1,9 @@
 //! A link whose latency and packet loss depend only on the send time.
 
-use super::Sampler;
 use super::degradation::LinkQuality;
 use crate::base::units::time::Time;
-use crate::engine::rng::{Bernoulli, Random, RandomByTime};
+use crate::engine::protocol::Sampler;
+use crate::engine::protocol::rng::{Bernoulli, Random, RandomByTime};
 
 /// What will happen to the messages of one kind on one link, until a fault changes the link. The
 /// results are those of [`NetworkState::attempt`](super::NetworkState::attempt).

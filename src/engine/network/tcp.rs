@@ -10,12 +10,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use serde::{Deserialize, Serialize};
-
+use super::DropReason;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::monitoring::DropReason;
 use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::DisconnectPolicy;
 
 /// How nodes use their connections.
 #[derive(Clone, Copy, Debug)]
@@ -41,29 +40,6 @@ impl ConnectionPolicy {
         connect_timeout: Span::from_secs(131),
         on_disconnect: DisconnectPolicy::Ignore,
     };
-}
-
-/// What an observer does when the connection to a node is closed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum DisconnectPolicy {
-    /// Nothing.
-    Ignore,
-    /// It suspects the node at once.
-    Suspect,
-    /// It connects again and sends a probe. A refused probe stays open until its timeout.
-    Probe,
-}
-
-/// What a message is for. That decides which connection carries it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MessageRole {
-    /// A heartbeat or a probe.
-    Request,
-    /// The reply to it.
-    Reply,
-    /// Anything else, such as a vote.
-    Other,
 }
 
 /// The kind of packets without a message, which selects their random numbers. Their position is the

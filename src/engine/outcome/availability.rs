@@ -1,9 +1,9 @@
 //! Which nodes are marked down for the cluster, and by which observers.
 
 use super::Scorer;
+use super::history::Status;
 use super::wrong_opinions::Reason;
 use crate::base::units::time::Time;
-use crate::engine::outcome::history::Status;
 use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 

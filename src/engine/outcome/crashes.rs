@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Scorer;
 use super::dissemination::Dissemination;
+use super::run_outcome::{CrashRecord, WrongOpinionEnd};
 use crate::base::units::time::{Span, Time};
-use crate::engine::outcome::run_outcome::{CrashRecord, WrongOpinionEnd};
 use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use crate::base::units::time::Time;
-use crate::engine::rng::mix;
+use crate::engine::protocol::rng::mix;
 
 /// A 128-bit hash in two 64-bit halves.
 #[derive(

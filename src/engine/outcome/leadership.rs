@@ -2,21 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::run_outcome::Leadership;
 use crate::base::units::time::Time;
-use crate::engine::outcome::run_outcome::Leadership;
+use crate::engine::protocol::ElectionRole;
 use crate::engine::protocol::cluster::NodeId;
-
-/// The role of a node in the election of a leader.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ElectionRole {
-    /// It follows a leader, or waits for one.
-    Follower,
-    /// It has started an election.
-    Candidate,
-    /// It leads.
-    Leader,
-}
 
 /// The nodes that consider themselves the leader.
 pub(crate) struct Leaders {

@@ -1,8 +1,8 @@
 //! Counts messages.
 
+use super::digest::Digest;
 use crate::base::units::time::Time;
 use crate::engine::network::receive_queue::WaitTimes;
-use crate::engine::outcome::digest::Digest;
 use crate::engine::protocol::cluster::NodeId;
 
 /// What happened to the messages of a run, by kind.

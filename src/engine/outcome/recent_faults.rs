@@ -63,7 +63,7 @@ impl RecentFaults {
             partitions: Rc::default(),
             members: vec![FaultsOfMember::default(); cluster.nodes() as usize],
             losses: vec![LossyRounds::default(); cluster.nodes() as usize],
-            interval: properties.heartbeat_interval,
+            interval: properties.heartbeats.interval,
             rounds_to_spread: cluster.rounds_to_spread(),
         }
     }

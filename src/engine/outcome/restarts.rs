@@ -1,8 +1,8 @@
 //! The verdicts that lead to a restart, and what the restarts cost.
 
 use super::Scorer;
+use super::run_outcome::Restarts;
 use crate::base::units::time::Time;
-use crate::engine::outcome::run_outcome::Restarts;
 use crate::engine::protocol::cluster::NodeId;
 
 impl Scorer {

@@ -4,11 +4,9 @@
 //! somebody has asked for a list.
 
 use super::opinions::{Belief, LastOpinion};
+use super::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::{Span, Time};
-use crate::engine::outcome::run_outcome::{
-    Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd,
-};
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// What a [`WrongOpinion`] says about its cause.

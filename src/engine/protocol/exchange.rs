@@ -10,9 +10,9 @@
 //! and tests compare it with the plain engine.
 
 use super::cluster::{Cluster, NodeId};
+use super::rng::Random;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::rng::Random;
 
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
 #[derive(Clone, Copy, Debug)]

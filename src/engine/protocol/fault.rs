@@ -2,8 +2,8 @@
 
 use super::FaultEvent;
 use super::cluster::Cluster;
+use super::rng::RandomStreams;
 use crate::base::units::time::{Span, Time};
-use crate::engine::rng::RandomStreams;
 
 /// Something that goes wrong. All faults are planned before the run.
 ///

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
+use super::Latency;
 use super::cluster::NodeId;
 use crate::base::units::time::Span;
-use crate::engine::protocol::Latency;
 
 /// A fault starts or ends.
 #[derive(Clone, Debug)]

@@ -9,15 +9,13 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use smallvec::SmallVec;
 
 use super::cluster::NodeId;
+use super::rng::{RandomPurpose, RandomStreams};
+use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 use crate::base::units::time::{Span, Time};
-use crate::engine::network::LinkOverride;
-use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
-use crate::engine::rng::{RandomPurpose, RandomStreams};
 
 /// A group has at most this share of all members, and of the members that are cut off or disturbed
 /// in the same way.
@@ -68,11 +66,11 @@ impl FollowedMembers {
         (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
     }
 
-    /// Chooses a sample for a run with these special links and these faults. It does not depend on
-    /// the detector.
-    pub(crate) fn sample(
+    /// Chooses a sample for a run with these faults. A member only stands for others with the same
+    /// kind of links. The sample does not depend on the detector.
+    pub(crate) fn sample<Links: Ord>(
         members: u32,
-        links: &[LinkOverride<'_>],
+        links_of: impl Fn(NodeId) -> Links,
         faults: &[(Time, FaultEvent)],
         end: Time,
         streams: RandomStreams,
@@ -91,7 +89,7 @@ impl FollowedMembers {
                         Reverse(length.nanos().checked_ilog2()),
                         side,
                         is_disturbed,
-                        ends_of_links(member, links),
+                        links_of(member),
                     ))
                     .or_default()
                     .push(member);
@@ -167,13 +165,6 @@ impl FollowedMembers {
         let group = self.entry_of(member).and_then(|entry| self.groups.get(entry));
         [member].into_iter().chain(group.into_iter().flat_map(|group| group[1..].iter().copied()))
     }
-}
-
-/// The special links that begin at a member, and those that end there. Members only stand for
-/// others with the same links.
-fn ends_of_links(member: NodeId, links: &[LinkOverride<'_>]) -> Vec<[bool; 2]> {
-    let contains = |ranges: &[Range<u32>]| ranges.iter().any(|range| range.contains(&member.0));
-    links.iter().map(|link| [contains(&link.from), contains(&link.to)]).collect()
 }
 
 /// By member.
@@ -252,7 +243,7 @@ mod tests {
         }
         FollowedMembers::sample(
             MEMBERS,
-            &[],
+            |_| (),
             &faults,
             Time::ZERO + Span::from_secs(60),
             RandomStreams::new(1, run),

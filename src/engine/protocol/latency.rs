@@ -2,9 +2,8 @@
 
 use std::fmt::Debug;
 
-use crate::base::units::time::Span;
-use crate::engine::network::Sampler;
-use crate::engine::rng::Random;
+use super::rng::{Random, RandomByTime};
+use crate::base::units::time::{Span, Time};
 
 /// How long messages travel.
 ///
@@ -28,4 +27,21 @@ pub trait Latency: Debug + Send + Sync {
     fn quantile(&self, share: f64) -> f64;
     /// The mean latency in seconds, which can be infinite.
     fn mean(&self) -> f64;
+}
+
+/// Draws the latencies of messages.
+pub trait Sampler {
+    /// The latency of one message.
+    fn latency(&self, random: Random) -> Span;
+
+    /// Adds to each time the latency for `random.at(time)`.
+    fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
+        times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
+    }
+
+    /// The same, but it may add an upper bound. The result must be in the same second as the exact
+    /// one.
+    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
+        self.add_latencies(times, random);
+    }
 }

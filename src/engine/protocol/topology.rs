@@ -5,10 +5,7 @@ use std::fmt::Debug;
 
 use super::cluster::{Cluster, NodeId};
 use super::exchange::{ClusterView, Exchange, RoundTimes};
-use super::{
-    Authority, Capacity, Context, DisconnectPolicy, MessageRole, Opinion, PayloadId, ResumeOrder,
-    Watches,
-};
+use super::{Context, Opinion, PayloadId, Properties, ResumeOrder};
 use crate::base::units::time::{Span, Time};
 
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
@@ -97,8 +94,8 @@ pub(crate) trait Topology: Sync {
     fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {
     }
 
-    /// This node tells its observers that it leaves. Needs [`Properties::leave_takes`] or
-    /// [`Properties::stall_limit`].
+    /// This node tells its observers that it leaves. Needs [`Properties::process`] or
+    /// [`Properties::process`].
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
     /// This node has just started, and a member is away as planned.
@@ -144,7 +141,7 @@ pub(crate) trait Traffic: Topology {
         }
     }
 
-    /// How much larger a message is than [`Properties::heartbeat_bytes`].
+    /// How much larger a message is than [`Properties::heartbeats`].
     fn extra_bytes(&self, _message: &Self::Message) -> u64 {
         0
     }
@@ -179,7 +176,7 @@ pub(crate) trait Shortcuts: Topology {
     /// [`prefetch`](super::prefetch::prefetch) what it will read then.
     fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
 
-    // The fast path needs [`Properties::has_exchanges`].
+    // The fast path needs [`Properties::speed`].
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds
     /// the receivers in the order of sending. `None` if anything else can happen.
@@ -220,88 +217,24 @@ pub(crate) trait FullTopology: Topology + Traffic + Shortcuts {}
 
 impl<T: Topology + Traffic + Shortcuts> FullTopology for T {}
 
-/// What the engine must know about a topology before the run. The defaults describe members that
-/// send heartbeats.
-///
-/// The engine reads these instead of asking for the kind of topology. So it needs no change for a
-/// new one.
-#[derive(Clone, Debug, Default)]
-pub struct Properties {
-    /// The size of a message without tables and updates.
-    pub heartbeat_bytes: u64,
-    /// The usual time between two heartbeats. The scenario sets it.
-    pub heartbeat_interval: Span,
-    /// The kind of messages that need the application, and not only the heartbeat thread. If the
-    /// application is paused, they wait.
-    pub application_message: Option<usize>,
-    /// Whether the application of a member also handles its messages and timers, so that a stall is
-    /// a pause.
-    pub application_sends: bool,
-    /// A member leaves if its application does no work for this long.
-    pub stall_limit: Option<Span>,
-    /// How long a member must go on running to tell the others of a planned leave; `None` if it
-    /// cannot tell them.
-    pub leave_takes: Option<Span>,
-    /// The kind of messages that the host answers, even while the process is paused.
-    pub host_message: Option<usize>,
-    /// What a process does first after a pause.
-    pub on_resume: ResumeOrder,
-    /// Set if a monitor loses its role in a long fault.
-    pub monitor_lease: Option<MonitorLease>,
-    /// Whether a heartbeat after the deadline is too late, even if no check has noticed the silence
-    /// yet.
-    pub expiry_is_final: bool,
-    /// Whether an observer can send a probe outside its schedule.
-    pub probes_on_demand: bool,
-    /// Which nodes can watch which others.
-    pub watches: Watches,
-    /// Who can declare a node dead for the cluster.
-    pub authority: Authority,
-    /// Whether opinions about nodes change what is sent. If not, [`Topology::on_verdict`] is never
-    /// called, and several detectors can share one simulation.
-    pub reacts_to_verdicts: bool,
-    /// Whether observers send requests and nodes answer. Then a paused observer is itself the
-    /// reason for a silence.
-    pub polls_subjects: bool,
-    /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a
-    /// silence.
-    pub relays_heartbeats: bool,
-    /// Whether only a sample of the members is watched, which stands for all. See
-    /// `Context::followed`.
-    pub follows_sample: bool,
-    /// No member has heartbeats more often than this, if its clock is right. Tables then need less
-    /// memory.
-    pub shortest_interval: Option<Span>,
-    /// Whether a node can consider another dead because a third node said so.
-    pub relays_opinions: bool,
-    /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use
-    /// several network channels at once.
-    pub supports_channels: bool,
-    /// Whether [`Shortcuts::exchange`] describes the heartbeats.
-    pub has_exchanges: bool,
-    /// Whether members elect a leader.
-    pub elects_leader: bool,
-    /// How fast each node handles messages; `None` if that takes no time.
-    pub capacity: Option<Capacity>,
-    /// The interval of heartbeats if each member sends them in a random phase of its own. Members
-    /// with similar phases are then stored close to each other. This makes the simulation faster,
-    /// and does not change results.
-    pub phase_interval: Option<Span>,
+/// What an observer does when the connection to a node is closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DisconnectPolicy {
+    /// Nothing.
+    Ignore,
+    /// It suspects the node at once.
+    Suspect,
+    /// It connects again and sends a probe. A refused probe stays open until its timeout.
+    Probe,
 }
-
-impl Properties {
-    /// Whether any pause of the application delays heartbeats or replies.
-    pub(crate) fn needs_application(&self) -> bool {
-        self.application_sends || self.application_message.is_some()
-    }
-}
-
-/// How a monitor loses its role.
-#[derive(Clone, Copy, Debug)]
-pub struct MonitorLease {
-    /// Another machine takes over if it is down, paused or isolated for longer.
-    pub replaced_after: Option<Span>,
-    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
-    /// notice that.
-    pub exits_after: Option<Span>,
+/// What a message is for. That decides which connection carries it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MessageRole {
+    /// A heartbeat or a probe.
+    Request,
+    /// The reply to it.
+    Reply,
+    /// Anything else, such as a vote.
+    Other,
 }

@@ -5,10 +5,10 @@ use super::state::SimulationState;
 use super::{EventLoop, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::IndexPair;
-use crate::engine::network::tcp::{DisconnectPolicy, retransmission_timeout};
+use crate::engine::network::tcp::retransmission_timeout;
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Detector, FullTopology};
+use crate::engine::protocol::{Detector, DisconnectPolicy, FullTopology};
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an
 /// observer.

@@ -380,7 +380,7 @@ impl<E: Copy> ChunkArena<E> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 
     /// A simple list that is searched for the earliest event.
     #[derive(Default)]

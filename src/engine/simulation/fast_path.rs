@@ -20,6 +20,7 @@
 mod interference;
 mod stretch;
 
+use super::node_state::NodeFlag;
 use super::state::{Savings, SimulationState};
 use super::{EventLoop, EventOf, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
@@ -31,9 +32,8 @@ use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{Detector, FullTopology, Properties};
-use crate::engine::rng::RandomPurpose;
-use crate::engine::simulation::node_state::NodeFlag;
 use interference::{FaultTimes, InFlightUntil};
 use stretch::{QuietLink, RoundStart, Stretch};
 
@@ -126,7 +126,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return None;
         }
         let mut exchange = self.exchange(sender, timer)?;
-        let bytes = self.state.properties.heartbeat_bytes + exchange.extra_bytes;
+        let bytes = self.state.properties.heartbeats.bytes + exchange.extra_bytes;
         if bytes > u64::from(self.state.setup.network.mtu) {
             return None;
         }
@@ -256,7 +256,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     /// Whether no fault affects how a node sends and receives.
     fn is_unaffected_by_faults(&self, node: NodeIndex) -> bool {
         let mut node_state = self.node_states[node.as_usize()];
-        if !self.properties.needs_application() {
+        if !self.properties.process.needs_application() {
             node_state.set(NodeFlag::ApplicationPaused, false);
         }
         node_state.is_unimpaired()
@@ -406,7 +406,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         links: &[QuietLink<'_>],
         rounds: &RoundTimes,
     ) -> u64 {
-        let (count, bytes) = (rounds.sent.len() as u64, self.properties.heartbeat_bytes);
+        let (count, bytes) = (rounds.sent.len() as u64, self.properties.heartbeats.bytes);
         if self.is_measuring() {
             self.count_load(
                 sender,

@@ -4,24 +4,23 @@
 
 use std::sync::Arc;
 
+use super::node_state::NodeFlag;
 use super::paused_nodes::{PausedNode, TimerPosition};
+use super::periodic_timers::PeriodicTimer;
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
-use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::Leaders;
 use crate::engine::outcome::history::{Status, StopReason};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology, Latency, MissedTimers,
-    PauseEffect, PauseScope, ResumeOrder,
+    Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology,
+    Latency, MissedTimers, PauseEffect, PauseScope, ResumeOrder,
 };
-use crate::engine::simulation::node_state::NodeFlag;
-use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
@@ -242,7 +241,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let resume_order = match scope {
             // Its timeouts have expired while it could not read.
             PauseScope::Io => ResumeOrder::TimersFirst,
-            _ => resume_order.unwrap_or(self.state.properties.on_resume),
+            _ => resume_order.unwrap_or(self.state.properties.process.on_resume),
         };
 
         if scope == PauseScope::Process {
@@ -343,7 +342,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
         let node_state = &state.node_states[in_flight.to.as_usize()];
         let needs_process =
-            state.properties.host_message != Some(T::message_kind(&in_flight.message));
+            state.properties.process.host_message != Some(T::message_kind(&in_flight.message));
         // An application only opens its port when it has started.
         let is_closed = state.setup.network.connections.is_per_request
             && (!needs_process || state.needs_application(&in_flight.message))
@@ -558,7 +557,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
     /// A hang begins or ends. It stops the protocol of a member if the application runs that.
     fn set_frozen(&mut self, node: NodeId, is_frozen: bool) {
-        if !self.properties.application_sends || !self.setup.cluster.is_member(node) {
+        if !self.properties.process.application_sends || !self.setup.cluster.is_member(node) {
             return;
         }
         if let Some(leaders) = &mut self.leaders {
@@ -571,7 +570,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
     /// A pause begins or ends. If it stops the heartbeats, it can be the cause of a false positive.
     fn set_paused(&mut self, node: NodeId, scope: PauseScope, is_paused: bool) {
-        if scope == PauseScope::Application && !self.properties.needs_application() {
+        if scope == PauseScope::Application && !self.properties.process.needs_application() {
             return;
         }
         for detector in &mut self.detectors {

@@ -7,8 +7,7 @@
 use super::state::SimulationState;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
-use crate::engine::monitoring::Check;
-use crate::engine::monitoring::DetectorId;
+use crate::engine::monitoring::{Check, DetectorId};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::cluster::NodeId;
@@ -46,7 +45,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn add_absence(&mut self, node: NodeId, effect: &FaultEffect) -> bool {
         let (has_left, stays) = match effect {
             FaultEffect::Leave { drain } => {
-                (true, *drain.max(&self.properties.leave_takes.unwrap_or_default()))
+                (true, *drain.max(&self.properties.process.leave_takes.unwrap_or_default()))
             }
             _ => (false, Span::ZERO),
         };

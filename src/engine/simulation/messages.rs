@@ -4,15 +4,13 @@ use super::state::SimulationState;
 use super::{DeliveredOf, InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
-use crate::engine::monitoring::DropReason;
 use crate::engine::network::packets::exceeds_datagram;
 use crate::engine::network::receive_queue::Admission;
-use crate::engine::network::tcp::DisconnectPolicy;
-use crate::engine::network::{Delivery, Link, MessageKey, SendAttempt, Transport};
+use crate::engine::network::{Delivery, DropReason, Link, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultId, FullTopology, PauseScope};
-use crate::engine::rng::RandomPurpose;
+use crate::engine::protocol::rng::RandomPurpose;
+use crate::engine::protocol::{Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope};
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
@@ -27,7 +25,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
     #[inline(always)]
     fn bytes_of(&self, message: &T::Message) -> u64 {
-        self.properties.heartbeat_bytes + self.topology.extra_bytes(message)
+        self.properties.heartbeats.bytes + self.topology.extra_bytes(message)
     }
 
     /// The size that decides whether a message arrives.
@@ -44,7 +42,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             self.count_load(in_flight.from, &[now], 1, extra_bytes);
             self.counters.traffic.count_sent(
                 T::message_kind(&in_flight.message),
-                self.properties.heartbeat_bytes + extra_bytes,
+                self.properties.heartbeats.bytes + extra_bytes,
                 &[now],
             );
         }
@@ -339,7 +337,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         let cluster = self.setup.cluster;
         // The idle queues of members would hide an overloaded monitor in the mean.
         let may_be_left_out = |index| {
-            self.properties.capacity.is_some()
+            self.properties.process.capacity.is_some()
                 && cluster.members < cluster.nodes()
                 && cluster.is_member(self.node_order.node_at(index))
         };

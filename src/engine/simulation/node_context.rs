@@ -1,5 +1,7 @@
 //! The implementation of [`Context`].
 
+use super::node_state::NodeFlag;
+use super::periodic_timers::PeriodicTimer;
 use super::state::SimulationState;
 use super::{InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
@@ -8,13 +10,11 @@ use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
 use crate::engine::protocol::followed::FollowedMembers;
+use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Context, Detector, ElectionRole, EntrySet, FullTopology, MissedReply, MissedTimers, Opinion,
-    PayloadId, SuspicionReason,
+    Context, Deciding, Detector, ElectionRole, EntrySet, FullTopology, MissedReply, MissedTimers,
+    Opinion, PayloadId, Surroundings, SuspicionReason, Watching,
 };
-use crate::engine::rng::{Random, RandomPurpose};
-use crate::engine::simulation::node_state::NodeFlag;
-use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
 /// What a node can see and do while it handles an event.
 pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
@@ -80,48 +80,6 @@ impl<T: FullTopology, D: Detector> NodeContext<'_, '_, T, D> {
 }
 
 impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
-    fn me(&self) -> NodeId {
-        self.me
-    }
-
-    fn cluster(&self) -> Cluster {
-        self.state.setup.cluster
-    }
-
-    fn now(&self) -> Time {
-        self.state.now
-    }
-
-    fn clock_rate(&self) -> f64 {
-        self.state.clock_rate(self.node_index)
-    }
-
-    fn is_leaving(&self) -> bool {
-        self.state.faults.absences.contains_key(&self.me)
-    }
-
-    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        let generation = self.state.node_states[self.node_index.as_usize()].generation();
-        self.state
-            .setup
-            .random_streams
-            .of(purpose)
-            .at(self.state.setup.cluster.random_stream_id(about), u64::from(generation))
-    }
-
-    #[inline]
-    fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
-        self.state
-            .setup
-            .random_streams
-            .of(purpose)
-            .at(self.state.setup.cluster.random_stream_id(about), at.nanos())
-    }
-
-    fn shared_random(&self, purpose: RandomPurpose) -> Random {
-        self.state.setup.random_streams.of(purpose).at(u64::MAX, 0)
-    }
-
     #[inline(always)]
     fn send(&mut self, to: NodeId, message: T::Message) {
         let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
@@ -175,7 +133,44 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
         self.state.transit.payloads.get(payload_id)
     }
+}
 
+impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
+    fn me(&self) -> NodeId {
+        self.me
+    }
+
+    fn cluster(&self) -> Cluster {
+        self.state.setup.cluster
+    }
+
+    fn now(&self) -> Time {
+        self.state.now
+    }
+
+    fn clock_rate(&self) -> f64 {
+        self.state.clock_rate(self.node_index)
+    }
+
+    fn is_leaving(&self) -> bool {
+        self.state.faults.absences.contains_key(&self.me)
+    }
+
+    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
+        let generation = self.state.node_states[self.node_index.as_usize()].generation();
+        self.state
+            .setup
+            .random_streams
+            .of(purpose)
+            .at(self.state.setup.cluster.random_stream_id(about), u64::from(generation))
+    }
+
+    fn random_streams(&self) -> RandomStreams {
+        self.state.setup.random_streams
+    }
+}
+
+impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn watch(&mut self, subject: NodeId) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
@@ -185,6 +180,59 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
                 indices,
                 detector.watch(node_order, indices, now),
             );
+        }
+    }
+
+    fn unwatch(&mut self, subject: NodeId) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        let (detectors, node_order, _) = self.state.detectors_and_scheduler();
+        for detector in detectors {
+            detector.unwatch(node_order, indices, now);
+        }
+    }
+
+    #[inline(always)]
+    fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
+        self.reply_received(subject, sent, sent);
+    }
+
+    fn subject_left(&mut self, subject: NodeId, sent: Time) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        if self.state.faults.absences.contains_key(&subject) {
+            let (detectors, node_order, _) = self.state.detectors_and_scheduler();
+            for detector in detectors {
+                detector.subject_left(node_order, indices, now);
+            }
+        } else {
+            self.state.suspect_at_once(indices, sent);
+        }
+    }
+
+    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors {
+            let check = detector.next_heartbeat_announced(node_order, indices, (sent, period), now);
+            scheduler.check_deadline(detector.id, indices, check);
+        }
+    }
+
+    #[inline(always)]
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+        self.report_reply(subject, (requested_at, sent), false);
+    }
+
+    #[cold]
+    fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+        self.report_reply(subject, (requested_at, sent), true);
+    }
+
+    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors {
+            let check = detector.reply_missed(node_order, indices, missed, now);
+            scheduler.check_deadline(detector.id, indices, check);
         }
     }
 
@@ -204,38 +252,6 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
-    fn unwatch(&mut self, subject: NodeId) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            detector.unwatch(node_order, indices, now);
-        }
-    }
-
-    #[inline(always)]
-    fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
-        self.reply_received(subject, sent, sent);
-    }
-
-    #[inline(always)]
-    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        self.report_reply(subject, (requested_at, sent), false);
-    }
-
-    #[cold]
-    fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        self.report_reply(subject, (requested_at, sent), true);
-    }
-
-    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.next_heartbeat_announced(node_order, indices, (sent, period), now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
-    }
-
     #[inline]
     fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
         let (node_index, now) = (self.node_index, self.state.now);
@@ -245,28 +261,9 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
             scheduler.check_table(detector.id, node_index, check);
         }
     }
+}
 
-    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.reply_missed(node_order, indices, missed, now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
-    }
-
-    fn subject_left(&mut self, subject: NodeId, sent: Time) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        if self.state.faults.absences.contains_key(&subject) {
-            let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-            for detector in detectors {
-                detector.subject_left(node_order, indices, now);
-            }
-        } else {
-            self.state.suspect_at_once(indices, sent);
-        }
-    }
-
+impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
         self.log_opinion(subject, Opinion::Suspected, Some(reason));
         let (indices, now) = (self.index_pair(subject), self.state.now);

@@ -7,19 +7,7 @@
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::NodeIndex;
-
-/// What happens when a periodic timer expires while the process is paused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum MissedTimers {
-    /// It expires once when the process resumes, like a ticker that remembers one tick.
-    One,
-    /// It is skipped, like in a loop that computes the next time itself.
-    None,
-    /// It expires as often as it was missed when the process resumes, like in a scheduler that
-    /// catches up.
-    All,
-}
+use crate::engine::protocol::MissedTimers;
 
 /// All periodic timers of a run.
 pub(super) struct PeriodicTimers<T> {

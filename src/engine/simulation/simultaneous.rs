@@ -80,10 +80,12 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             ScheduledEvent::CheckDeadline(_, pair) => {
                 Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
             }
-            ScheduledEvent::PeriodicTimer(number) if self.properties.has_exchanges => {
+            ScheduledEvent::PeriodicTimer(number) if self.properties.speed.has_exchanges => {
                 Some(Rank::PeriodicTimer(number))
             }
-            ScheduledEvent::Timer { node_index, timer, .. } if self.properties.has_exchanges => {
+            ScheduledEvent::Timer { node_index, timer, .. }
+                if self.properties.speed.has_exchanges =>
+            {
                 Some(Rank::Timer { node: id(node_index), rank: T::timer_rank(&timer) })
             }
             _ => None,

@@ -27,9 +27,9 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         if !state.setup.cluster.is_member(node) {
             return;
         }
-        if state.properties.application_sends {
+        if state.properties.process.application_sends {
             self.start_fault(FaultId::Silence(node), FaultTarget::Node(node), PAUSE);
-        } else if let Some(limit) = state.properties.stall_limit {
+        } else if let Some(limit) = state.properties.process.stall_limit {
             state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
         }
     }
@@ -40,7 +40,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         let stalled =
             state.faults.paused_applications.since(node_index).map(|since| state.now - since);
-        if stalled < state.properties.stall_limit
+        if stalled < state.properties.process.stall_limit
             || state.delay_io(node_index, ScheduledEvent::StallLimit(node_index))
         {
             return;
@@ -59,7 +59,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn leave_if_paused_too_long(&mut self, node_index: NodeIndex, pause: Span) {
         let state = &self.state;
         let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
-        if is_member && state.properties.stall_limit.is_some_and(|limit| pause >= limit) {
+        if is_member && state.properties.process.stall_limit.is_some_and(|limit| pause >= limit) {
             self.leave(node_index);
         }
     }

@@ -7,10 +7,13 @@ use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::event_queue::Queue;
 use super::fast_path::FastPath;
 use super::membership::Absence;
 use super::node_context::NodeContext;
+use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
+use super::periodic_timers::PeriodicTimers;
 use super::simultaneous::SimultaneousEvents;
 use super::tcp_messages::TcpMessage;
 use super::waiting_probes::WaitingProbes;
@@ -28,14 +31,11 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
+use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
     Detector, FaultEffect, FaultId, FullTopology, Latency, PauseScope, Properties,
 };
-use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::run_facts::RunFacts;
-use crate::engine::simulation::event_queue::Queue;
-use crate::engine::simulation::node_state::{NodeFlag, NodeState};
-use crate::engine::simulation::periodic_timers::PeriodicTimers;
 
 /// The effects of several faults on one node, by fault.
 type ByFault<E> = Vec<(FaultId, E)>;
@@ -222,7 +222,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
         let table_bytes =
             (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
-        let allows_fast_path = properties.has_exchanges && setup.network.is_stable();
+        let allows_fast_path = properties.speed.has_exchanges && setup.network.is_stable();
         let uses_fast_path = uses_fast_path
             && allows_fast_path
             && setup.event_filter.is_none()
@@ -238,7 +238,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                 simultaneous: SimultaneousEvents::new(),
                 periodic_timers: PeriodicTimers::new(),
             },
-            node_order: NodeOrder::new(cluster, |member| match properties.phase_interval {
+            node_order: NodeOrder::new(cluster, |member| match properties.speed.phase_interval {
                 Some(interval) => random_phase(member, interval, setup.random_streams).nanos(),
                 None => 0,
             }),
@@ -269,7 +269,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                 can_have_notifications: setup.restart.is_some()
                     || detectors.iter().any(FailureDetector::can_notify),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
-                prefetches_nodes: properties.relays_heartbeats
+                prefetches_nodes: properties.heartbeats.are_relayed
                     && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
             },
             detectors,
@@ -287,7 +287,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                 &state.detectors,
             )));
         }
-        if let Some(capacity) = state.properties.capacity {
+        if let Some(capacity) = state.properties.process.capacity {
             for node_index in (0..cluster.nodes()).map(NodeIndex) {
                 state.transit.receive_queues.insert(node_index, ReceiveQueue::new(capacity));
                 state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
@@ -341,7 +341,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// Whether a message waits while the application of its receiver is paused.
     pub(super) fn needs_application(&self, message: &T::Message) -> bool {
-        self.properties.application_message == Some(T::message_kind(message))
+        self.properties.process.application_message == Some(T::message_kind(message))
     }
 
     /// The generation of a node, or `None` if it is down.

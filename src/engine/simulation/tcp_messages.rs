@@ -6,20 +6,19 @@
 
 mod connecting;
 
+use super::node_state::NodeFlag;
 use super::state::SimulationState;
 use super::{EventLoop, InFlight, ScheduledEvent};
 use crate::base::units::time::Time;
 use crate::engine::event_log::MessageStep;
-use crate::engine::monitoring::DropReason;
 use crate::engine::network::tcp::{
-    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, MessageRole, Segment,
-    SegmentState, Stall, handshake_timeout, retransmission_timeout,
+    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Segment, SegmentState,
+    Stall, handshake_timeout, retransmission_timeout,
 };
-use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
+use crate::engine::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FullTopology};
-use crate::engine::simulation::node_state::NodeFlag;
+use crate::engine::protocol::{Detector, FullTopology, MessageRole};
 
 /// A message that is sent by TCP.
 #[derive(Clone, Copy, Debug)]

@@ -9,6 +9,7 @@ use crate::base::units::time::Span;
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
 use crate::engine::network::LinkModel;
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::properties::Process;
 use crate::engine::protocol::{
     Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers, Shortcuts,
     Traffic,
@@ -43,7 +44,10 @@ impl Topology for RecordingTopology {
     type PayloadItem = ();
 
     fn properties(&self, _: Cluster) -> Properties {
-        Properties { application_message: Some(1), ..Properties::default() }
+        Properties {
+            process: Process { application_message: Some(1), ..Process::default() },
+            ..Properties::default()
+        }
     }
 
     fn start(&self, context: &mut impl Context<Self>) {

@@ -10,12 +10,38 @@ use super::state::{SimulationState, only};
 use super::{EventLoop, InFlight, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
-use crate::engine::monitoring::DropReason;
+use crate::engine::network::DropReason;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Backlogs, Detector, FullTopology, Load, PauseScope, Work};
+use crate::engine::outcome::history::History;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, FullTopology, PauseScope};
 
 /// A probe does not wait for less work than this many seconds. Sums of requests are not exact.
 const NEGLIGIBLE: f64 = 1e-3;
+
+/// Clients whose requests can pile up at the nodes.
+pub(crate) trait Load {
+    /// The backlogs at the beginning of a run.
+    fn empty_backlogs(&self) -> Box<dyn Backlogs>;
+}
+
+/// The requests that wait at all nodes.
+///
+/// They follow from the history of the run, and have no events of their own. So the engine asks
+/// when it needs to know.
+pub(crate) trait Backlogs {
+    /// How far a node is with its work. `now` never goes back.
+    fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work;
+}
+
+/// Requests, measured in the seconds that a node needs for them.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Work {
+    /// Those that wait.
+    pub waiting: f64,
+    /// Those that have left the backlog. Only the difference between two times has a meaning.
+    pub done: f64,
+}
 
 /// The backlogs, and the probes in them by node.
 pub(super) struct WaitingProbes<M> {

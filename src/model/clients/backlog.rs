@@ -22,7 +22,7 @@ use super::{Clients, FailureCause};
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::history::{History, Status, StatusChange};
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Backlogs, Load, Work};
+use crate::engine::simulation::{Backlogs, Load, Work};
 pub use collapse::Collapse;
 use collapse::CollapseWatch;
 use server::{Batch, Limits, Server};

@@ -116,7 +116,7 @@ pub(super) fn offset_time(time: Time, nanos: i64) -> Time {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 
     const SECOND: Span = Span::from_secs(1);
 

@@ -108,7 +108,7 @@ impl DetectorFacts for Bertier {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 
     fn bertier(interval: u64, window: u32, phi: f64) -> Bertier {
         Bertier { phi, window, interval: Span::from_secs(interval) }

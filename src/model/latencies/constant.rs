@@ -7,8 +7,8 @@ use std::fmt;
 use super::DurationDistribution;
 use crate::base::config::required;
 use crate::base::units::time::Span;
-use crate::engine::network::Sampler;
-use crate::engine::rng::Random;
+use crate::engine::protocol::Sampler;
+use crate::engine::protocol::rng::Random;
 
 crate::table! {
     /// Always the same duration.

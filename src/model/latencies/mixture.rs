@@ -10,7 +10,7 @@ use super::{DurationDistribution, LatencyDistribution};
 use crate::base::config::{FileLoader, required};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
-use crate::engine::rng::Random;
+use crate::engine::protocol::rng::Random;
 
 crate::table! {
     /// A random choice between several distributions.

@@ -6,7 +6,7 @@ use super::regions::{self, RegionNames, Regions};
 use crate::base::config::{TableReader, default, optional};
 use crate::base::error::printable;
 use crate::base::units::time::Span;
-use crate::engine::network::receive_queue::Capacity;
+use crate::engine::protocol::Capacity;
 use crate::engine::protocol::cluster::{Cluster, NodeRole, Region};
 use crate::model::topologies::{NodePart, TopologyReadContext};
 

@@ -10,7 +10,7 @@ use crate::engine::network::packets::{
 impl Scenario {
     /// The size of the largest message without faults, and the number of its packets.
     pub(crate) fn message_size(&self) -> (u64, u64) {
-        let bytes = self.topology_properties().heartbeat_bytes + self.topology_model().table_bytes;
+        let bytes = self.topology_properties().heartbeats.bytes + self.topology_model().table_bytes;
         (bytes, packet_count(bytes, self.network.mtu))
     }
 

@@ -13,11 +13,12 @@ use crate::base::error::printable;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::network::packets::{MAX_DATAGRAM_BYTES, SMALLEST_MTU, USUAL_MTU};
-use crate::engine::network::tcp::{ConnectionPolicy, DisconnectPolicy};
+use crate::engine::network::tcp::ConnectionPolicy;
 use crate::engine::network::{LinkOverride, Network, Transport};
-use crate::engine::protocol::Properties;
 use crate::engine::protocol::cluster::Region;
+use crate::engine::protocol::{DisconnectPolicy, Properties};
 use crate::model::faults::{FaultReadContext, NodeSet};
+use crate::model::topologies::TopologyConfig;
 pub(crate) use delivery::DeliveryConfig;
 
 crate::table! {
@@ -100,8 +101,8 @@ crate::table! {
 pub(crate) struct NetworkReadContext<'a> {
     /// The nodes, and the files that the scenario names.
     pub(super) nodes: &'a FaultReadContext<'a>,
-    /// The kind and the properties of the topology, if it is valid.
-    pub(super) topology: Option<(&'a str, &'a Properties)>,
+    /// The topology and its properties, if it is valid.
+    pub(super) topology: Option<(&'a TopologyConfig, &'a Properties)>,
     /// The values of missing keys.
     default: &'a DeliveryConfig,
     /// Whether these are the values in the scenario.
@@ -118,7 +119,7 @@ impl NetworkConfig {
     pub(super) fn read_for(
         table: &mut TableReader<'_>,
         nodes: &FaultReadContext<'_>,
-        topology: Option<(&str, &Properties)>,
+        topology: Option<(&TopologyConfig, &Properties)>,
         default: &DeliveryConfig,
     ) -> Option<NetworkConfig> {
         let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
@@ -165,7 +166,7 @@ impl NetworkConfig {
             }
         }
         let has_fixed_peers = |topology: &Properties| {
-            !topology.relays_heartbeats && !topology.detects_failures_itself()
+            !topology.heartbeats.are_relayed && !topology.detects_failures_itself()
         };
         if self.connections().is_per_request
             && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
@@ -206,16 +207,17 @@ impl NetworkConfig {
                 reason,
                 "write transport = \"tcp\", or delete on_disconnect",
             );
-        } else if let Some((kind, _)) =
-            context.topology.filter(|(_, topology)| topology.relays_heartbeats)
+        } else if let Some((topology, _)) =
+            context.topology.filter(|(_, properties)| properties.heartbeats.are_relayed)
         {
+            let kind = topology.kind();
             let reason = format!(
                 "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to \
                  watched nodes"
             );
             table.report_unused("on_disconnect", reason, help);
         } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
-            && context.topology.is_some_and(|(_, topology)| !topology.probes_on_demand)
+            && context.topology.is_some_and(|(topology, _)| !topology.probes_on_demand())
         {
             let reason = "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \
                 \"fixed-rate\"";
@@ -248,9 +250,10 @@ impl NetworkConfig {
                 table.report(&format!("channels.{number}.name"), reason, "choose a different name");
             }
         }
-        if let Some((kind, _)) =
-            context.topology.filter(|(_, topology)| !topology.supports_channels)
+        if let Some((topology, _)) =
+            context.topology.filter(|(_, properties)| !properties.heartbeats.are_one_way)
         {
+            let kind = topology.kind();
             let reason = format!(
                 "this topology (\"{kind}\") does not support channels, which can only carry \
                  heartbeats without a reply"

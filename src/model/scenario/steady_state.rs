@@ -37,7 +37,7 @@ impl Scenario {
     /// Whether each heartbeat or probe waits for a TCP handshake.
     pub(crate) fn has_handshakes(&self) -> bool {
         self.network.connections().is_per_request
-            && self.topology_properties().host_message.is_none()
+            && self.topology_properties().process.host_message.is_none()
     }
 
     /// Whether a fault has no effect: it only stalls the application, and too briefly for anybody
@@ -53,7 +53,11 @@ impl Scenario {
     /// How long the application can stall before that affects heartbeats; `None` if it never does.
     pub(crate) fn stall_noticed_after(&self) -> Option<Span> {
         let properties = self.topology_properties();
-        properties.needs_application().then_some(Span::ZERO).or(properties.stall_limit)
+        properties
+            .process
+            .needs_application()
+            .then_some(Span::ZERO)
+            .or(properties.process.stall_limit)
     }
 
     /// Whether a fault disturbs living nodes once per run, however long the run is. False positives

@@ -81,7 +81,7 @@ impl Scenario {
         let all = [
             ("topology.probe_timeout", written("probe_timeout")),
             ("topology.renew_deadline", written("renew_deadline")),
-            ("topology.stall_limit", self.topology_properties().stall_limit),
+            ("topology.stall_limit", self.topology_properties().process.stall_limit),
             ("verdict.initial_delay", self.start_limit()),
         ];
         all.into_iter().filter_map(|(key, value)| Some((key, value?)))

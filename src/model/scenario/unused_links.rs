@@ -58,7 +58,7 @@ impl Scenario {
             _ => vec![[members, others.clone()]],
         };
         // Replies go the other way, and so do the acknowledgements of TCP.
-        if !properties.supports_channels || self.network.has_tcp() {
+        if !properties.heartbeats.are_one_way || self.network.has_tcp() {
             routes.extend(routes.clone().into_iter().map(|[from, to]| [to, from]));
         }
         routes.push([others.clone(), others]);

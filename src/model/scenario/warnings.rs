@@ -109,7 +109,7 @@ impl Scenario {
             ),
             (
                 self.members.heartbeats_by.is_kernel()
-                    && self.topology_properties().host_message.is_none(),
+                    && self.topology_properties().process.host_message.is_none(),
                 "a host or a machine only answers the probes of `pull`, so the process handles the \
                  heartbeats here; for heartbeats that go on during a pause, write \
                  scope = \"application\" in the pause",

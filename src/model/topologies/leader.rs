@@ -234,21 +234,19 @@ impl Topology for Leader {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         let members = cluster.range(NodeRole::Member);
-        let schedule = self.heartbeat_schedule.properties();
+        let mut properties = self.heartbeat_schedule.properties();
         let all_send = self.heartbeats == HeartbeatSenders::All;
-        Properties {
-            // Only the leader watches, but every member can become leader.
-            watches: Watches::group(members.clone(), members),
-            authority: Authority::Protocol,
-            reacts_to_verdicts: true,
-            // Followers only reply to the leader, unless all members send heartbeats.
-            polls_subjects: !all_send,
-            relays_opinions: true,
-            elects_leader: true,
-            has_exchanges: !all_send,
-            phase_interval: schedule.phase_interval.filter(|_| all_send),
-            ..schedule
-        }
+        // Only the leader watches, but every member can become leader.
+        properties.watches = Watches::group(members.clone(), members);
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_verdicts = true;
+        // Followers only reply to the leader, unless all members send heartbeats.
+        properties.heartbeats.are_replies = !all_send;
+        properties.relays_opinions = true;
+        properties.elects_leader = true;
+        properties.speed.has_exchanges = !all_send;
+        properties.speed.phase_interval = properties.speed.phase_interval.filter(|_| all_send);
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {

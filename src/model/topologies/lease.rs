@@ -18,10 +18,10 @@ use crate::base::config::{TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{
     Authority, Context, ElectionRole, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
 };
-use crate::engine::rng::RandomPurpose;
 use store::Store;
 
 crate::table! {
@@ -243,17 +243,17 @@ impl Topology for Lease {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         let observers = if self.store_watches() { NodeRole::Monitor } else { NodeRole::Member };
-        Properties {
-            watches: Watches::group(cluster.range(observers), cluster.range(NodeRole::Member)),
-            authority: Authority::Protocol,
-            reacts_to_verdicts: true,
-            relays_heartbeats: !self.store_watches(),
-            elects_leader: true,
-            // In the order of their phases, the member with the earliest one would always get the
-            // lease first.
-            phase_interval: None,
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches =
+            Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_verdicts = true;
+        properties.heartbeats.are_relayed = !self.store_watches();
+        properties.elects_leader = true;
+        // In the order of their phases, the member with the earliest one would always get the
+        // lease first.
+        properties.speed.phase_interval = None;
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> Node {

@@ -168,19 +168,19 @@ impl Topology for Own {
             Detection::ByMonitors(_) => Watches::group(cluster.range(NodeRole::Monitor), members),
             Detection::ByProtocol { .. } => Watches::Nobody,
         };
-        Properties {
-            heartbeat_bytes: HEADER_BYTES.into(),
-            leave_takes: Some(self.interval),
-            on_resume: self.on_resume,
-            authority: self.verdict_by.map_or(Authority::FirstObserver, VerdictBy::authority),
-            reacts_to_verdicts: true,
-            // The protocol is not known, so any of these can be the cause of a silence.
-            polls_subjects: true,
-            relays_heartbeats: watches == Watches::Nobody,
-            relays_opinions: watches == Watches::Nobody,
-            watches,
-            ..Properties::default()
-        }
+        let mut properties = Properties::default();
+        properties.heartbeats.bytes = HEADER_BYTES.into();
+        properties.process.leave_takes = Some(self.interval);
+        properties.process.on_resume = self.on_resume;
+        properties.authority =
+            self.verdict_by.map_or(Authority::FirstObserver, VerdictBy::authority);
+        properties.reacts_to_verdicts = true;
+        // The protocol is not known, so any of these can be the cause of a silence.
+        properties.heartbeats.are_replies = true;
+        properties.heartbeats.are_relayed = watches == Watches::Nobody;
+        properties.relays_opinions = watches == Watches::Nobody;
+        properties.watches = watches;
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> Self::Node {

@@ -30,12 +30,11 @@ impl Topology for Pairs {
     type PayloadItem = ();
 
     fn properties(&self, _: Cluster) -> Properties {
-        Properties {
-            watches: Watches::Some(1),
-            has_exchanges: true,
-            supports_channels: true,
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Some(1);
+        properties.speed.has_exchanges = true;
+        properties.heartbeats.are_one_way = true;
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) {

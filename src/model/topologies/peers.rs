@@ -20,10 +20,10 @@ use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
 };
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{
     Context, MissedReply, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
 };
-use crate::engine::rng::RandomPurpose;
 
 crate::table! {
     /// Nodes watch each other. They form a ring, and each is watched by some of the others.
@@ -167,7 +167,10 @@ impl Peers {
         if self.observer_choice != Some(ObserverChoice::Random) {
             return Box::default();
         }
-        let mut random = context.shared_random(RandomPurpose::PeerChoice);
+        // All members must draw the same distances, so the stream belongs to no node.
+        const WHOLE_CLUSTER: u64 = u64::MAX;
+        let mut random =
+            context.random_streams().of(RandomPurpose::PeerChoice).at(WHOLE_CLUSTER, 0);
         let mut distances: Vec<u32> = Vec::new();
         while distances.len() < self.observers_per_member() as usize {
             let distance = 1 + random.below(self.members - 1);
@@ -248,18 +251,17 @@ impl Topology for Peers {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         let members = cluster.range(NodeRole::Member);
-        Properties {
-            watches: match self.observers {
-                ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
-                ObserversPerMember::All => Watches::group(members.clone(), members),
-            },
-            has_exchanges: true,
-            authority: self.quorum.authority(),
-            reacts_to_verdicts: self.quorum.needs_votes(),
-            polls_subjects: self.direction == HeartbeatDirection::Pull,
-            supports_channels: self.direction == HeartbeatDirection::Push,
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = match self.observers {
+            ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
+            ObserversPerMember::All => Watches::group(members.clone(), members),
+        };
+        properties.speed.has_exchanges = true;
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_verdicts = self.quorum.needs_votes();
+        properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
+        properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {

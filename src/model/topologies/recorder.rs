@@ -4,10 +4,11 @@ use std::fmt::Debug;
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Context, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, SuspicionReason, Traffic,
+    Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, Surroundings,
+    SuspicionReason, Traffic, Watching,
 };
-use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
 /// A context that records each action as a line of text.
 pub(super) struct Recorder<I = ()> {
@@ -46,26 +47,6 @@ impl<I: Copy + Debug> Recorder<I> {
 }
 
 impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
-    fn me(&self) -> NodeId {
-        self.me
-    }
-
-    fn cluster(&self) -> Cluster {
-        self.cluster
-    }
-
-    fn now(&self) -> Time {
-        self.now
-    }
-
-    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        RandomStreams::new(1, 0).of(purpose).at(self.cluster.random_stream_id(about), 0)
-    }
-
-    fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
-        RandomStreams::new(1, 0).of(purpose).at(self.cluster.random_stream_id(about), at.nanos())
-    }
-
     fn send(&mut self, to: NodeId, message: T::Message) {
         let payload = T::payload_of(&message)
             .map(|payload_id| format!(" with {:?}", self.payloads[payload_id.0 as usize]))
@@ -82,12 +63,59 @@ impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
         self.record(format!("wake at {first} and every {interval} for {timer:?}"));
     }
 
+    fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
+        self.payload_id(items)
+    }
+
+    fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
+        &self.payloads[payload_id.0 as usize]
+    }
+}
+
+impl<I: Copy + Debug> Surroundings for Recorder<I> {
+    fn me(&self) -> NodeId {
+        self.me
+    }
+
+    fn cluster(&self) -> Cluster {
+        self.cluster
+    }
+
+    fn now(&self) -> Time {
+        self.now
+    }
+
+    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
+        RandomStreams::new(1, 0).of(purpose).at(self.cluster.random_stream_id(about), 0)
+    }
+
+    fn random_streams(&self) -> RandomStreams {
+        RandomStreams::new(1, 0)
+    }
+}
+
+impl<I: Copy + Debug> Watching for Recorder<I> {
     fn watch(&mut self, subject: NodeId) {
         self.record(format!("watch {}", self.cluster.name(subject)));
     }
 
+    fn unwatch(&mut self, subject: NodeId) {
+        self.record(format!("unwatch {}", self.cluster.name(subject)));
+    }
+
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
         self.record(format!("heartbeat from {}, sent {sent}", self.cluster.name(subject)));
+    }
+
+    fn subject_left(&mut self, subject: NodeId, sent: Time) {
+        self.record(format!("{} left at {sent}", self.cluster.name(subject)));
+    }
+
+    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
+        self.record(format!(
+            "next heartbeat from {} {period} after {sent}",
+            self.cluster.name(subject)
+        ));
     }
 
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
@@ -101,39 +129,12 @@ impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
         self.record(format!("late reply from {}", self.cluster.name(subject)));
     }
 
-    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
-        self.record(format!(
-            "next heartbeat from {} {period} after {sent}",
-            self.cluster.name(subject)
-        ));
-    }
-
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
         self.record(format!("no reply from {} since {}", self.cluster.name(subject), missed.since));
     }
 
-    fn subject_left(&mut self, subject: NodeId, sent: Time) {
-        self.record(format!("{} left at {sent}", self.cluster.name(subject)));
-    }
-
-    fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
-        self.payload_id(items)
-    }
-
-    fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
-        &self.payloads[payload_id.0 as usize]
-    }
-
     fn watch_all(&mut self) {
         self.record("watch all others".to_owned());
-    }
-
-    fn unwatch(&mut self, subject: NodeId) {
-        self.record(format!("unwatch {}", self.cluster.name(subject)));
-    }
-
-    fn shared_random(&self, purpose: RandomPurpose) -> Random {
-        RandomStreams::new(1, 0).of(purpose).at(u64::MAX, 0)
     }
 
     fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
@@ -141,7 +142,9 @@ impl<T: Traffic> Context<T> for Recorder<T::PayloadItem> {
         let names = Vec::from_iter(entries.iter().map(name));
         self.record(format!("heartbeats from {}, sent {sent}", names.join(" ")));
     }
+}
 
+impl<I: Copy + Debug> Deciding for Recorder<I> {
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
         let reason =
             if reason == SuspicionReason::ReportedByOther { ", reported by others" } else { "" };

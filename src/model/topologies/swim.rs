@@ -186,16 +186,15 @@ impl Topology for Swim {
     type PayloadItem = Update;
 
     fn properties(&self, _: Cluster) -> Properties {
-        Properties {
-            watches: Watches::Nobody,
-            reacts_to_verdicts: true,
-            polls_subjects: true,
-            authority: self.verdict_by.authority(),
-            relays_heartbeats: true,
-            relays_opinions: true,
-            leave_takes: Some(self.time_to_broadcast()),
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Nobody;
+        properties.reacts_to_verdicts = true;
+        properties.heartbeats.are_replies = true;
+        properties.authority = self.verdict_by.authority();
+        properties.heartbeats.are_relayed = true;
+        properties.relays_opinions = true;
+        properties.process.leave_takes = Some(self.time_to_broadcast());
+        properties
     }
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {

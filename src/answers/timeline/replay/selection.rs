@@ -9,7 +9,7 @@ use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, EventFilter, MessageInfo, MessageStep};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::rng::mix;
+use crate::engine::protocol::rng::mix;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::Scenario;
 

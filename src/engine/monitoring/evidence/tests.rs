@@ -11,10 +11,11 @@ use crate::engine::monitoring::{
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::properties::Heartbeats;
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{
     BlockedDirection, FaultId, HeartbeatArrival, NetworkPartition, Properties, Watches,
 };
-use crate::engine::rng::RandomStreams;
 
 #[derive(Clone)]
 struct TenSeconds;
@@ -111,8 +112,11 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
     let node_order = NodeOrder::new(cluster, |_| 0);
     let properties = Properties {
         watches: Watches::group(0..3, 0..3),
-        polls_subjects: matches!(protocol, Pull | Probe),
-        relays_heartbeats: matches!(protocol, Gossip | Probe),
+        heartbeats: Heartbeats {
+            are_replies: matches!(protocol, Pull | Probe),
+            are_relayed: matches!(protocol, Gossip | Probe),
+            ..Heartbeats::default()
+        },
         ..Properties::default()
     };
     let mut detector = failure_detector(&policy, &properties, (1, 1));
@@ -379,7 +383,10 @@ fn decisions_of_the_protocol_have_causes_too() {
         };
         let cluster = Cluster::of_peers(3);
         let node_order = NodeOrder::new(cluster, |_| 0);
-        let properties = Properties { relays_heartbeats: true, ..Properties::default() };
+        let properties = Properties {
+            heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
+            ..Properties::default()
+        };
         let mut detector = failure_detector(&policy, &properties, (1, 1));
         detector.message_missing(&node_order, PAIR.observer, PAIR.subject, Lost, at(6));
         detector.suspect_by_protocol(&node_order, PAIR, reason, at(8));
@@ -393,7 +400,7 @@ fn decisions_of_the_protocol_have_causes_too() {
 /// For random events, every wrong opinion and every suspicion has exactly one cause.
 #[test]
 fn counts_by_cause_sum_to_the_total() {
-    use crate::engine::rng::RandomPurpose;
+    use crate::engine::protocol::rng::RandomPurpose;
     for seed in 0..200 {
         let mut random = RandomStreams::new(seed, 0).of(RandomPurpose::PeerChoice).at(1, 1);
         let mut draw = |below: f64| (random.fraction() * below) as u64;

@@ -8,8 +8,8 @@ use crate::engine::monitoring::{
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{Opinion, Properties, Watches};
-use crate::engine::rng::RandomStreams;
 use crate::model::detectors::timeout::Timeout;
 
 const CLUSTER: Cluster = Cluster::monitored(5, 1);

@@ -9,8 +9,9 @@ use crate::engine::monitoring::{
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::properties::Heartbeats;
+use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{Properties, Watches};
-use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that
 /// deadlines can move earlier.
@@ -58,7 +59,11 @@ struct TableTest {
 
 impl TableTest {
     fn new(policy: &MonitoringPolicy<VariableTimeout>, watches: Watches) -> TableTest {
-        let properties = Properties { watches, relays_heartbeats: true, ..Properties::default() };
+        let properties = Properties {
+            watches,
+            heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
+            ..Properties::default()
+        };
         let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector =

@@ -1,8 +1,8 @@
 use super::*;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::{BurstLoss, LinkOverride};
+use crate::engine::protocol::rng::Random;
 use crate::engine::protocol::{DegradedLinks, Latency};
-use crate::engine::rng::Random;
 use crate::model::latencies::LatencyDistribution;
 
 /// Each sample is different.

@@ -25,7 +25,7 @@ impl FaultTimes {
         node_order: &NodeOrder,
         properties: &Properties,
     ) -> FaultTimes {
-        let needs_application = properties.needs_application();
+        let needs_application = properties.process.needs_application();
         let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
         let mut active = BTreeMap::new();
         for (time, event) in faults {
@@ -36,7 +36,7 @@ impl FaultTimes {
                 FaultEvent::End { fault_id } => active.remove(fault_id),
             };
             if let FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. } = event
-                && let Some(limit) = properties.stall_limit
+                && let Some(limit) = properties.process.stall_limit
                 && effect.stalls_application()
             {
                 // A heartbeat at that very time comes first, and must not begin a stretch either.

@@ -7,8 +7,8 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::exchange::{
     Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
+use crate::engine::protocol::rng::RandomByTime;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
-use crate::engine::rng::RandomByTime;
 
 /// The link to one receiver.
 pub(super) struct QuietLink<'a> {

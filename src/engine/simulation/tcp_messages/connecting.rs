@@ -6,15 +6,16 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::{ConnectionId, ConnectionPhase, Direction, Segment};
 use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{Detector, FullTopology};
-use crate::engine::rng::RandomPurpose;
 use crate::engine::simulation::ScheduledEvent;
 use crate::engine::simulation::state::SimulationState;
 
 impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Whether a probe and its reply are themselves the handshake, as in a TCP health check.
     pub(super) fn probes_only_connect(&self) -> bool {
-        self.setup.network.connections.is_per_request && self.properties.host_message.is_some()
+        self.setup.network.connections.is_per_request
+            && self.properties.process.host_message.is_some()
     }
 
     /// Whether each heartbeat or probe over TCP waits for a handshake.

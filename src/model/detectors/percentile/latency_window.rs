@@ -104,7 +104,7 @@ impl LatencyWindow {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 
     const SECOND: u64 = 1_000_000_000;
 

@@ -13,7 +13,7 @@ crate::table! {
         #[serde(flatten)]
         pub(super) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
-        pub(super) monitors: Monitors,
+        pub(in crate::model::topologies) monitors: Monitors,
         /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the
         /// messages.
         pub(super) acknowledge: bool = default(false),
@@ -88,18 +88,17 @@ impl Centralized {
 
     /// What the engine needs to know before the run.
     pub(super) fn properties_of_keys(&self, cluster: Cluster) -> Properties {
-        let of_monitors = self.monitors.properties(cluster, &self.heartbeat_schedule);
-        Properties {
-            // The fast path does not know that a heartbeat can be too late for the connection.
-            has_exchanges: of_monitors.has_exchanges && self.connection_check.is_none(),
-            reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
-            expiry_is_final: self.expiry_is_final,
-            stall_limit: self.stall_limit,
-            leave_takes: Some(Span::ZERO),
-            // Otherwise members also receive messages from monitors.
-            supports_channels: !self.acknowledge && !self.monitors.have_standbys(),
-            ..of_monitors
-        }
+        let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
+        // The fast path does not know that a heartbeat can be too late for the connection.
+        properties.speed.has_exchanges =
+            properties.speed.has_exchanges && self.connection_check.is_none();
+        properties.reacts_to_verdicts = self.monitors.need_votes() || self.monitors.have_standbys();
+        properties.heartbeats.expiry_is_final = self.expiry_is_final;
+        properties.process.stall_limit = self.stall_limit;
+        properties.process.leave_takes = Some(Span::ZERO);
+        // Otherwise members also receive messages from monitors.
+        properties.heartbeats.are_one_way = !self.acknowledge && !self.monitors.have_standbys();
+        properties
     }
 
     /// Whether members need memory: for the active monitor, or for replies.

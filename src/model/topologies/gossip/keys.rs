@@ -112,20 +112,19 @@ impl Gossip {
 
     /// What the engine needs to know before the run.
     pub(super) fn properties_of_keys(&self) -> Properties {
-        Properties {
-            watches: Watches::AllMembers,
-            reacts_to_verdicts: self.avoid == ExcludedPartners::Dead,
-            polls_subjects: self.exchange == ExchangeMode::Pull,
-            authority: self.verdict_by.authority(),
-            relays_heartbeats: true,
-            leave_takes: Some(Span::ZERO),
-            follows_sample: self.follow == Follow::Sample,
-            // At a fixed rate, jitter only shifts the rounds.
-            shortest_interval: (!self.counts_messages).then_some(
-                self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval),
-            ),
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::AllMembers;
+        properties.reacts_to_verdicts = self.avoid == ExcludedPartners::Dead;
+        properties.heartbeats.are_replies = self.exchange == ExchangeMode::Pull;
+        properties.authority = self.verdict_by.authority();
+        properties.heartbeats.are_relayed = true;
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties.speed.follows_sample = self.follow == Follow::Sample;
+        // At a fixed rate, jitter only shifts the rounds.
+        properties.speed.shortest_interval = (!self.counts_messages).then_some(
+            self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval),
+        );
+        properties
     }
 
     pub(super) fn seeds(&self) -> Seeds {

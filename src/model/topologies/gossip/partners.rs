@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::rng::Random;
+use crate::engine::protocol::rng::Random;
 
 /// Usually three partners, or one excluded member.
 type Members = SmallVec<[u32; 4]>;
@@ -145,7 +145,7 @@ fn draw_distinct(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 
     fn stream() -> Random {
         RandomStreams::new(3, 0).of(RandomPurpose::PeerChoice).at(0, 0)

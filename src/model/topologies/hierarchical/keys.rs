@@ -106,17 +106,16 @@ impl Hierarchical {
             observers: self.coordinators_of(cluster, NodeId(members.start)),
             subjects: members.clone(),
         };
-        Properties {
-            watches: Watches::Groups(self.regions.iter().map(region).collect()),
-            authority: Authority::Protocol,
-            reacts_to_verdicts: true,
-            relays_opinions: true,
-            // Otherwise members also receive messages from coordinators.
-            supports_channels: self.failover.is_none(),
-            has_exchanges: self.failover.is_none(),
-            leave_takes: Some(Span::ZERO),
-            ..self.heartbeat_schedule.properties()
-        }
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Groups(self.regions.iter().map(region).collect());
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_verdicts = true;
+        properties.relays_opinions = true;
+        // Otherwise members also receive messages from coordinators.
+        properties.heartbeats.are_one_way = self.failover.is_none();
+        properties.speed.has_exchanges = self.failover.is_none();
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties
     }
 
     /// After which silence of a region its nodes are declared dead, if they are.

@@ -5,8 +5,8 @@ use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, o
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{Context, ElectionRole, SuspicionReason};
-use crate::engine::rng::RandomPurpose;
 
 impl Leader {
     /// Starts the election timeout again, with a new random duration.

@@ -13,9 +13,9 @@ crate::table! {
     /// Monitors probe each node, and the node replies.
     pub struct Pull(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
-        pub(super) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        pub(in crate::model::topologies) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
-        pub(super) monitors: Monitors,
+        pub(in crate::model::topologies) monitors: Monitors,
         /// How long a monitor waits for a reply. Only the detector `unanswered` counts later ones.
         /// The next probe waits for this one to end.
         pub(super) probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
@@ -78,18 +78,16 @@ impl Pull {
     /// What the engine needs to know before the run.
     pub(super) fn properties_of_keys(&self, cluster: Cluster) -> Properties {
         const REQUEST: usize = 0;
-        let of_monitors = self.monitors.properties(cluster, &self.heartbeat_schedule);
-        Properties {
-            polls_subjects: true,
-            leave_takes: Some(Span::ZERO),
-            // With a fixed delay, each further probe would start a second series.
-            probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
-            host_message: self.answered_by.is_kernel().then_some(REQUEST),
-            // The fast path takes each refusal for a failed probe.
-            has_exchanges: of_monitors.has_exchanges && self.answered_by != NodePart::Machine,
-            application_message: (self.answered_by == NodePart::Application).then_some(REQUEST),
-            ..of_monitors
-        }
+        let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
+        properties.heartbeats.are_replies = true;
+        properties.process.leave_takes = Some(Span::ZERO);
+        properties.process.host_message = self.answered_by.is_kernel().then_some(REQUEST);
+        // The fast path takes each refusal for a failed probe.
+        properties.speed.has_exchanges =
+            properties.speed.has_exchanges && self.answered_by != NodePart::Machine;
+        properties.process.application_message =
+            (self.answered_by == NodePart::Application).then_some(REQUEST);
+        properties
     }
 
     /// Whether the time until the next probe depends on how the last one has failed.

@@ -198,7 +198,7 @@ fn only_a_probe_of_the_application_needs_the_application() {
     let request = Pull::message_kind(&Message::ProbeRequest);
     for (answered_by, kind) in [(NodePart::Process, None), (NodePart::Application, Some(request))] {
         let config = Pull { answered_by, ..config() };
-        assert_eq!(config.properties(CLUSTER).application_message, kind, "{answered_by:?}");
+        assert_eq!(config.properties(CLUSTER).process.application_message, kind, "{answered_by:?}");
     }
 }
 

@@ -8,8 +8,8 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{Exchange, IntervalStart, JitteredInterval};
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{Context, MissedTimers, Properties, ResumeOrder, Topology};
-use crate::engine::rng::RandomPurpose;
 
 crate::table! {
     /// The keys that all topologies have.
@@ -88,7 +88,8 @@ impl HeartbeatSchedule {
     }
 
     /// Sets the first timer for `member`. That is this node itself, or a member that it probes.
-    /// Each member has its own random phase, which does not depend on who sets the timer.
+    /// Each member has its own random phase, which does not depend on who sets the timer. Returns
+    /// when the timer is due.
     pub(crate) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
@@ -284,11 +285,10 @@ impl HeartbeatSchedule {
 
     /// The properties of a topology in which each member sends heartbeats by this schedule.
     pub(crate) fn properties(&self) -> Properties {
-        Properties {
-            phase_interval: (self.phase == Phase::Random).then_some(self.interval),
-            on_resume: self.on_resume,
-            heartbeat_bytes: self.heartbeat_bytes.into(),
-            ..Properties::default()
-        }
+        let mut properties = Properties::default();
+        properties.speed.phase_interval = (self.phase == Phase::Random).then_some(self.interval);
+        properties.process.on_resume = self.on_resume;
+        properties.heartbeats.bytes = self.heartbeat_bytes.into();
+        properties
     }
 }

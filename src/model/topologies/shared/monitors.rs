@@ -13,7 +13,7 @@ use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
-    Capacity, Context, MonitorLease, ObserverGroup, Opinion, Properties, Topology, Watches,
+    Capacity, Context, ObserverGroup, Opinion, Properties, Topology, Watches,
 };
 use crate::model::topologies::{
     DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern,
@@ -233,18 +233,19 @@ impl Monitors {
         if self.watch_monitors {
             groups.push(ObserverGroup { observers: members, subjects: monitors });
         }
-        Properties {
-            watches: Watches::Groups(groups),
-            authority: self.quorum.authority(),
-            reacts_to_verdicts: self.quorum.needs_votes(),
-            // A standby can take over at any time.
-            has_exchanges: !self.have_standbys(),
-            monitor_lease: self.replaced_after.or(self.exits_after).map(|_| MonitorLease {
-                replaced_after: self.replaced_after,
-                exits_after: self.exits_after,
-            }),
-            ..heartbeat_schedule.properties()
-        }
+        let mut properties = heartbeat_schedule.properties();
+        properties.watches = Watches::Groups(groups);
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_verdicts = self.quorum.needs_votes();
+        // A standby can take over at any time.
+        properties.speed.has_exchanges = !self.have_standbys();
+        properties
+    }
+
+    /// Set if a monitor loses its role in a long fault.
+    pub(crate) fn lease(&self) -> Option<MonitorLease> {
+        let (replaced_after, exits_after) = (self.replaced_after, self.exits_after);
+        replaced_after.or(exits_after).map(|_| MonitorLease { replaced_after, exits_after })
     }
 
     /// The share of so many messages per interval that a monitor can handle; `None` without
@@ -480,4 +481,14 @@ impl MonitorGroupState {
     pub(in crate::model::topologies) fn is_active(&self) -> bool {
         self.failover_state.as_ref().is_none_or(FailoverState::is_active)
     }
+}
+
+/// How a monitor loses its role.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct MonitorLease {
+    /// Another machine takes over if it is down, paused or isolated for longer.
+    pub replaced_after: Option<Span>,
+    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
+    /// notice that.
+    pub exits_after: Option<Span>,
 }

@@ -117,7 +117,7 @@ impl BroadcastQueue {
 mod tests {
     use super::*;
     use crate::engine::protocol::cluster::NodeId;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
     use crate::model::topologies::swim::messages::MemberStatus;
 
     const ROOM: usize = 32;

@@ -9,7 +9,7 @@ use crate::base::units::time::Span;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::Context;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::rng::RandomPurpose;
+use crate::engine::protocol::rng::RandomPurpose;
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 
 impl Swim {

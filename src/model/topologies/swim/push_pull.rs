@@ -11,7 +11,7 @@ use super::{Swim, TCP_TIMEOUT, Timer};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::Context;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::rng::RandomPurpose;
+use crate::engine::protocol::rng::RandomPurpose;
 
 impl Swim {
     pub(super) fn schedule_push_pull(

@@ -5,7 +5,7 @@
 //! with Arbitrary Finite Domains", 2002). It encrypts pairs (left, right) with a × b ≥ n, and adds
 //! modulo a and b instead of using exclusive or. Results outside the list are encrypted again.
 
-use crate::engine::rng::mix;
+use crate::engine::protocol::rng::mix;
 
 /// Permutations of the numbers below `len`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +75,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::engine::rng::{RandomPurpose, RandomStreams};
+    use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 
     fn chi2<'a>(counts: impl Iterator<Item = &'a u32>, expected: f64) -> f64 {
         let differences = counts.map(|count| f64::from(*count) - expected);

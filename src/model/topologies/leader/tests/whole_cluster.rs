@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use super::*;
 use crate::base::units::range::MinMax;
-use crate::engine::protocol::{EntrySet, MissedReply, MissedTimers, SuspicionReason};
-use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
+use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
+use crate::engine::protocol::{
+    Deciding, EntrySet, MissedReply, MissedTimers, Surroundings, SuspicionReason, Watching,
+};
 
 /// A small simulation of a cluster.
 struct TestCluster {
@@ -150,26 +152,6 @@ impl TestCluster {
 }
 
 impl Context<Leader> for TestContext<'_> {
-    fn me(&self) -> NodeId {
-        self.me
-    }
-
-    fn cluster(&self) -> Cluster {
-        self.simulation.cluster
-    }
-
-    fn now(&self) -> Time {
-        self.simulation.now
-    }
-
-    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        self.random_at_this_time(purpose, about)
-    }
-
-    fn random_at_this_time(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        self.simulation.streams.of(purpose).at(u64::from(about.0), self.simulation.now.nanos())
-    }
-
     fn send(&mut self, to: NodeId, message: Message) {
         let TestCluster { now, loss, latency: MinMax { min, max }, isolated, .. } =
             *self.simulation;
@@ -209,34 +191,53 @@ impl Context<Leader> for TestContext<'_> {
     fn payload(&self, payload_id: PayloadId) -> &[NodeId] {
         &self.simulation.payloads[payload_id.0 as usize]
     }
+}
 
-    fn set_election_role(&mut self, role: ElectionRole) {
-        let change = (self.simulation.now, self.me, role);
-        self.simulation.changes.push(change);
+impl Surroundings for TestContext<'_> {
+    fn me(&self) -> NodeId {
+        self.me
     }
 
+    fn cluster(&self) -> Cluster {
+        self.simulation.cluster
+    }
+
+    fn now(&self) -> Time {
+        self.simulation.now
+    }
+
+    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
+        self.random_at_this_time(purpose, about)
+    }
+
+    fn random_streams(&self) -> RandomStreams {
+        self.simulation.streams
+    }
+}
+
+impl Watching for TestContext<'_> {
     fn watch(&mut self, _: NodeId) {}
-    fn watch_all(&mut self) {}
     fn unwatch(&mut self, _: NodeId) {}
     fn heartbeat_received(&mut self, _: NodeId, _: Time) {}
-    fn reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
+    fn subject_left(&mut self, _: NodeId, _: Time) {}
     fn next_heartbeat_announced(&mut self, _: NodeId, _: Time, _: Span) {}
-    fn heartbeats_received(&mut self, _: &EntrySet, _: Time) {}
-
-    fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
-        self.simulation.streams.of(purpose).at(u64::from(about.0), at.nanos())
-    }
-    fn shared_random(&self, purpose: RandomPurpose) -> Random {
-        self.simulation.streams.of(purpose).at(u64::MAX, 0)
-    }
+    fn reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
     fn late_reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
     fn reply_missed(&mut self, _: NodeId, _: MissedReply) {}
-    fn subject_left(&mut self, _: NodeId, _: Time) {}
+    fn watch_all(&mut self) {}
+    fn heartbeats_received(&mut self, _: &EntrySet, _: Time) {}
+}
+
+impl Deciding for TestContext<'_> {
     fn suspect(&mut self, _: NodeId, _: SuspicionReason) {}
     fn consider_dead(&mut self, _: NodeId, _: SuspicionReason) {}
     fn trust(&mut self, _: NodeId) {}
     fn declare_dead(&mut self, _: NodeId) {}
     fn declare_alive(&mut self, _: NodeId) {}
+    fn set_election_role(&mut self, role: ElectionRole) {
+        let change = (self.simulation.now, self.me, role);
+        self.simulation.changes.push(change);
+    }
 }
 
 const DEFAULT_INTERVAL: Span = Span::from_millis(50);

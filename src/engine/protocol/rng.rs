@@ -208,7 +208,7 @@ impl rand::TryRng for Random {
 
 /// 2⁶⁴ divided by the golden ratio. Its multiples are evenly distributed (Knuth, vol. 3, section
 /// 6.4).
-pub(super) const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
+pub(crate) const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Mixes 64 bits so that each input bit affects every output bit. Different inputs have different
 /// outputs. This is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014) with the constants of
