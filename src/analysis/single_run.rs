@@ -10,7 +10,7 @@ use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{FaultEvent, FullTopology, Properties};
 use crate::engine::simulation::{
-    EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate,
+    EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate_run,
 };
 use crate::model::detectors::AnyDetector;
 use crate::model::faults::{apply_monitor_lease, plan_all};
@@ -218,7 +218,7 @@ fn monitoring_policy<'a>(
     }
 }
 
-/// Calls [`simulate`] with the type of the topology.
+/// Calls [`simulate_run`] with the type of the topology.
 struct EngineVisitor<'a> {
     properties: Properties,
     setup: &'a RunSetup<'a>,
@@ -230,7 +230,7 @@ impl TopologyVisitor for EngineVisitor<'_> {
     type Output = Option<Vec<EngineOutput>>;
 
     fn visit<T: FullTopology>(self, topology: &T) -> Self::Output {
-        simulate(topology, self.properties, self.setup, self.detectors, self.control)
+        simulate_run(topology, self.properties, self.setup, self.detectors, self.control)
     }
 }
 

@@ -33,7 +33,7 @@ pub struct RunControl {
     failure: Arc<OnceLock<Error>>,
     callback: Option<ProgressCallback>,
     /// The work of one run, in any unit.
-    pub(super) work: u64,
+    work: u64,
     pub(super) no_fast_path: bool,
 }
 
@@ -74,12 +74,6 @@ impl RunControl {
         self.counters.expected_work.store(work, Relaxed);
     }
 
-    /// Adds what a run has done.
-    pub(super) fn add(&self, events: u64, work: u64) {
-        self.counters.events.fetch_add(events, Relaxed);
-        self.counters.done_work.fetch_add(work, Relaxed);
-    }
-
     /// What all runs have done so far.
     pub(crate) fn progress(&self) -> Progress {
         let Counters { events, planned_work, expected_work, done_work } = &*self.counters;
@@ -114,6 +108,32 @@ impl RunControl {
             self.stop();
         }
         self.is_stopped.load(Relaxed)
+    }
+}
+
+/// After this many events, a run reports its progress and checks whether it must stop.
+const EVENTS_BETWEEN_REPORTS: u64 = 1 << 16;
+
+/// What one run has added to the [`RunControl`] so far.
+#[derive(Default)]
+pub(super) struct Reported {
+    events: u64,
+    work: u64,
+}
+
+impl Reported {
+    /// Whether a run that has handled so many events should report again.
+    #[inline(always)]
+    pub(super) fn is_outdated(&self, events: u64) -> bool {
+        events - self.events >= EVENTS_BETWEEN_REPORTS
+    }
+
+    /// Adds what is new. `share` is the share of the simulated time that has passed.
+    pub(super) fn update(&mut self, events: u64, share: f64, control: &RunControl) {
+        let work = (share * control.work as f64) as u64;
+        control.counters.events.fetch_add(events - self.events, Relaxed);
+        control.counters.done_work.fetch_add(work - self.work, Relaxed);
+        *self = Reported { events, work };
     }
 }
 

@@ -202,7 +202,7 @@ impl<D: Detector> FailureDetector<D> {
                 cluster.nodes() as usize,
                 pair_count,
             ),
-            facts: RunFacts::default(),
+            facts: RunFacts::new(NodeOrder::new(cluster, |_| 0)),
             channels: Channels::new(&policy.detector, channels, pair_count),
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::default(),

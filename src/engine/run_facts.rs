@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use super::event_log::{Event, EventLog};
 use super::network::partitions::Partitions;
+use super::node_order::NodeOrder;
 use super::protocol::followed::FollowedMembers;
 use crate::base::units::time::Time;
 
@@ -12,8 +13,10 @@ use crate::base::units::time::Time;
 ///
 /// Detectors need it rarely, but deep in their calls. As an argument, it would have to pass through
 /// nearly all of their methods.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(super) struct RunFacts {
+    /// Where the data of each node is stored.
+    pub node_order: Rc<NodeOrder>,
     /// The members that have an entry in tables of heartbeats.
     pub followed: Rc<FollowedMembers>,
     /// Only the event loop changes them.
@@ -23,6 +26,12 @@ pub(super) struct RunFacts {
 }
 
 impl RunFacts {
+    /// A run without partitions and without an event log, in which all members are followed.
+    pub(super) fn new(node_order: NodeOrder) -> RunFacts {
+        let node_order = Rc::new(node_order);
+        RunFacts { node_order, followed: Rc::default(), partitions: Rc::default(), event_log: None }
+    }
+
     /// Whether this run records events.
     #[inline]
     pub(super) fn records_events(&self) -> bool {

@@ -4,7 +4,7 @@
 //! other messages to the same server share a second connection. A connection with nothing to
 //! deliver has no state, so the fast path can skip it.
 //!
-//! This module has no events: `simulation/tcp_messages.rs` sends the packets and sets the timers.
+//! This module has no events: `simulation/tcp.rs` sends the packets and sets the timers.
 //! The timeouts are those of Linux. `docs/reference/validation.md` compares them with a packet
 //! capture.
 

@@ -20,21 +20,23 @@
 mod interference;
 mod stretch;
 
+use super::EventLoop;
+use super::events::{EventOf, ScheduledEvent};
 use super::node_state::NodeFlag;
-use super::state::{Savings, SimulationState};
-use super::{EventLoop, EventOf, RunSetup, ScheduledEvent};
+use super::state::{InFlightUntil, SimulationState};
+use super::tcp::requests_need_handshake;
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
 use crate::engine::network::{StableLink, Transport};
-use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
 use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Detector, FullTopology, Properties};
-use interference::{FaultTimes, InFlightUntil};
+use crate::engine::protocol::{Detector, FullTopology};
+use interference::FaultTimes;
 use stretch::{QuietLink, RoundStart, Stretch};
 
 /// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns
@@ -51,37 +53,41 @@ const RETRY_EVERY: u8 = 17;
 /// The state of the fast path.
 pub(super) struct FastPath<'a> {
     fault_times: FaultTimes,
-    /// By node.
-    in_flight: Vec<InFlightUntil>,
     /// By member: how many of its rounds in a row went through the event queue.
     uncounted_rounds: Vec<u8>,
     /// The shortest timeout, if all detectors have a fixed one.
     fixed_timeout: Option<Span>,
     /// No detector ignores a heartbeat that travels at most this long.
     max_latency: Span,
-    /// How many messages were counted.
-    pub(super) messages: u64,
-    /// The length of all stretches, summed over their links.
-    pub(super) link_seconds: f64,
     // Buffers for the current stretch.
     receivers: Vec<NodeId>,
     links: Vec<QuietLink<'a>>,
     rounds: RoundTimes,
 }
 
-impl FastPath<'_> {
+/// If the event is a timer whose rounds can be counted, counts them, sets the timer again and
+/// returns true.
+#[inline(always)]
+pub(super) fn counts_instead<'a, T: FullTopology>(
+    fast_path: &mut Option<FastPath<'a>>,
+    run: &mut EventLoop<'a, T, impl Detector>,
+    event: &EventOf<T>,
+) -> bool {
+    matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
+        && fast_path.as_mut().is_some_and(|fast_path| fast_path.skip_timer(run, *event).is_some())
+}
+
+impl<'a> FastPath<'a> {
     pub(super) const BYTES_PER_NODE: usize = size_of::<InFlightUntil>() + size_of::<u8>();
 
-    pub(super) fn new<D: Detector>(
-        setup: &RunSetup<'_>,
-        properties: &Properties,
-        node_order: &NodeOrder,
-        detectors: &[FailureDetector<D>],
-    ) -> Self {
-        let nodes = setup.cluster.nodes() as usize;
-        FastPath {
+    /// Returns `None` if all messages of this run must go through the event queue.
+    pub(super) fn new(
+        state: &SimulationState<'_, impl FullTopology, impl Detector>,
+    ) -> Option<Self> {
+        let SimulationState { setup, properties, node_order, detectors, savings, .. } = state;
+        let nodes = savings.in_flight.as_ref()?.len();
+        Some(FastPath {
             fault_times: FaultTimes::new(setup.faults, node_order, properties),
-            in_flight: vec![InFlightUntil::default(); nodes],
             uncounted_rounds: vec![0; nodes],
             // `None` is less than any timeout.
             fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
@@ -89,143 +95,126 @@ impl FastPath<'_> {
                 .iter()
                 .map(FailureDetector::max_latency)
                 .fold(Span::LONGEST, Span::min),
-            messages: 0,
-            link_seconds: 0.0,
             receivers: Vec::new(),
             links: Vec::new(),
             rounds: RoundTimes::default(),
-        }
-    }
-}
-
-impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
-    /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and
-    /// returns true.
-    #[inline(always)]
-    pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
-        matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
-            && self.state.shortcuts.fast_path.is_some()
-            && self.skip_timer(*event).is_some()
+        })
     }
 
     #[inline(never)]
-    fn skip_timer(&mut self, mut event: EventOf<T>) -> Option<()> {
+    fn skip_timer<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        mut event: EventOf<T>,
+    ) -> Option<()> {
         let (sender, generation, timer) = match event {
             ScheduledEvent::Timer { node_index, generation, timer } => {
                 (node_index, generation, timer)
             }
             ScheduledEvent::PeriodicTimer(number) => {
-                let periodic = self.state.agenda.periodic_timers.separate_timer(number);
+                let periodic = run.state.agenda.periodic_timers.separate_timer(number);
                 (periodic.node_index, periodic.generation, periodic.timer)
             }
             _ => return None,
         };
-        if self.state.generation_if_up(sender) != Some(generation)
-            || !self.state.is_unaffected_by_faults(sender)
+        if run.state.generation_if_up(sender) != Some(generation)
+            || !is_unaffected_by_faults(&run.state, sender)
         {
             return None;
         }
-        let mut exchange = self.exchange(sender, timer)?;
-        let bytes = self.state.properties.heartbeats.bytes + exchange.extra_bytes;
-        if bytes > u64::from(self.state.setup.network.mtu) {
+        let mut exchange = self.exchange(run, sender, timer)?;
+        let bytes = run.state.properties.heartbeats.bytes + exchange.extra_bytes;
+        if bytes > u64::from(run.state.setup.network.mtu) {
             return None;
         }
         if let ScheduledEvent::PeriodicTimer(_) = event {
-            exchange.due = self.state.now;
+            exchange.due = run.state.now;
         }
-        let mut fast_path = self.state.shortcuts.fast_path.take()?;
-        let next = self.count_with_backoff(&mut fast_path, sender, exchange);
-        self.state.shortcuts.fast_path = Some(fast_path);
-        let RoundStart { time, due } = next?;
+
+        let RoundStart { time, due } = self.count_with_backoff(run, sender, exchange)?;
         if let ScheduledEvent::Timer { timer, .. } = &mut event {
-            *timer = self.topology.postpone(&mut self.nodes[sender.as_usize()], *timer, due);
+            *timer = run.topology.postpone(&mut run.nodes[sender.as_usize()], *timer, due);
         }
-        self.state.schedule(time, event);
+        run.state.schedule(time, event);
         Some(())
     }
 
     /// Asks the topology which exchange a timer starts.
-    fn exchange(&mut self, sender: NodeIndex, timer: T::Timer) -> Option<Exchange> {
-        let SimulationState {
-            shortcuts: Savings { fast_path, .. },
-            node_order,
-            node_states,
-            setup,
-            now,
-            ..
-        } = &mut self.state;
+    fn exchange<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        sender: NodeIndex,
+        timer: T::Timer,
+    ) -> Option<Exchange> {
+        let SimulationState { node_order, node_states, setup, now, .. } = &mut run.state;
         let state_of = |node| {
             let index = node_order.index_of(node).as_usize();
-            node_states[index].is_up().then(|| &self.nodes[index])
+            node_states[index].is_up().then(|| &run.nodes[index])
         };
-        let (me, state) = (node_order.node_at(sender), &self.nodes[sender.as_usize()]);
+        let (me, state) = (node_order.node_at(sender), &run.nodes[sender.as_usize()]);
         let view =
             ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
-        let receivers = &mut fast_path.as_mut()?.receivers;
+        let receivers = &mut self.receivers;
         receivers.clear();
-        self.topology.exchange(&view, timer, receivers)
+        run.topology.exchange(&view, timer, receivers)
     }
 
     /// Counts a stretch. Tries less often where that keeps failing, for example with high packet
     /// loss.
-    fn count_with_backoff(
+    fn count_with_backoff<T: FullTopology>(
         &mut self,
-        fast_path: &mut FastPath<'a>,
+        run: &mut EventLoop<'a, T, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
-        let member = if self.state.node_order.is_member(sender) {
+        let member = if run.state.node_order.is_member(sender) {
             sender
         } else {
-            self.state.node_order.index_of(exchange.jitter_of)
+            run.state.node_order.index_of(exchange.jitter_of)
         };
-        let uncounted = fast_path.uncounted_rounds[member.as_usize()];
+        let uncounted = self.uncounted_rounds[member.as_usize()];
         let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
-        let next =
-            is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
-        let worthwhile = (self.state.now + exchange.period.interval.times(4))
-            .min(self.state.counters.peak_load.horizon(self.state.now));
+        let next = is_worth_trying.then(|| self.count_stretch(run, sender, exchange)).flatten();
+        let worthwhile = (run.state.now + exchange.period.interval.times(4))
+            .min(run.state.counters.peak_load.horizon(run.state.now));
         let is_long = next.is_some_and(|next| next.time >= worthwhile);
-        fast_path.uncounted_rounds[member.as_usize()] =
+        self.uncounted_rounds[member.as_usize()] =
             if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
 
     /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was
     /// counted.
-    fn count_stretch(
+    fn count_stretch<T: FullTopology>(
         &mut self,
-        fast_path: &mut FastPath<'a>,
+        run: &mut EventLoop<'a, T, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<RoundStart> {
-        let mut stretch = self.state.find_stretch(fast_path, sender, exchange)?;
-        let FastPath { links, rounds, .. } = fast_path;
+        let mut stretch = self.find_stretch(&run.state, sender, exchange)?;
+        let FastPath { links, rounds, .. } = self;
         let mut batch = 1;
         for _ in 0..MAX_BATCHES {
             batch = (batch * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
-            stretch.advance(batch, links, rounds, &mut self.state.detectors);
+            stretch.advance(batch, links, rounds, &mut run.state.detectors);
             if rounds.sent.is_empty() {
                 break;
             }
-            let messages = self.state.count_messages(sender, &exchange, links, rounds);
-            fast_path.messages += messages;
-            self.state.counters.events += messages;
+            let messages = count_messages(&mut run.state, sender, &exchange, links, rounds);
+            run.state.counters.counted_messages += messages;
+            run.state.counters.events += messages;
             let receivers =
                 links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
             for node in receivers.map(|link| link.receiver).chain([sender]) {
-                let mut context = self.state.node_context(node);
-                self.topology.on_rounds_counted(
-                    &mut self.nodes[node.as_usize()],
-                    &mut context,
-                    rounds,
-                );
+                run.act(node, |topology, node, context| {
+                    topology.on_rounds_counted(node, context, rounds)
+                });
             }
             if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
                 break;
             }
         }
-        let (detectors, _, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, _, mut scheduler) = run.state.detectors_and_scheduler();
         for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
             for detector in &mut *detectors {
                 scheduler.check_deadline(
@@ -235,100 +224,81 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 );
             }
         }
-        let length = stretch.next.time - self.state.now;
-        fast_path.link_seconds += length.seconds() * links.len() as f64;
+        let length = stretch.next.time - run.state.now;
+        run.state.counters.counted_link_seconds += length.seconds() * links.len() as f64;
         (length > Span::ZERO).then_some(stretch.next)
-    }
-}
-
-impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
-    /// Remembers that the event queue contains a message until `time`.
-    #[inline(always)]
-    pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
-        if let Some(fast_path) = &mut self.shortcuts.fast_path {
-            let sent = &mut fast_path.in_flight[from.as_usize()].sent;
-            *sent = time.max(*sent);
-            let received = &mut fast_path.in_flight[to.as_usize()].received;
-            *received = time.max(*received);
-        }
-    }
-
-    /// Whether no fault affects how a node sends and receives.
-    fn is_unaffected_by_faults(&self, node: NodeIndex) -> bool {
-        let mut node_state = self.node_states[node.as_usize()];
-        if !self.properties.process.needs_application() {
-            node_state.set(NodeFlag::ApplicationPaused, false);
-        }
-        node_state.is_unimpaired()
     }
 
     /// The stretch that begins now, if all links of the exchange are quiet.
     fn find_stretch(
-        &self,
-        fast_path: &mut FastPath<'a>,
+        &mut self,
+        state: &SimulationState<'a, impl FullTopology, impl Detector>,
         sender: NodeIndex,
         exchange: Exchange,
     ) -> Option<Stretch> {
-        let now = self.now;
-        let end =
-            if self.is_measuring() { self.setup.end.just_after() } else { self.setup.count_from };
-        let mut until = end
-            .min(self.counters.peak_load.horizon(now))
-            .min(fast_path.fault_times.next(sender, now));
+        let now = state.now;
+        let end = if state.is_measuring() {
+            state.setup.end.just_after()
+        } else {
+            state.setup.count_from
+        };
+        let mut until =
+            end.min(state.counters.peak_load.horizon(now)).min(self.fault_times.next(sender, now));
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
         deadline.after_previous =
-            deadline.after_previous.min(fast_path.fixed_timeout.unwrap_or(Span::LONGEST));
-        fast_path.links.clear();
-        for (position, receiver) in (0..).zip(&fast_path.receivers) {
-            let receiver = self.node_order.index_of(*receiver);
-            let link = self.quiet_link(fast_path, [sender, receiver], &exchange, position)?;
-            until = until.min(fast_path.fault_times.next(receiver, now));
+            deadline.after_previous.min(self.fixed_timeout.unwrap_or(Span::LONGEST));
+        self.links.clear();
+        for (position, receiver) in (0..).zip(&self.receivers) {
+            let receiver = state.node_order.index_of(*receiver);
+            let link = self.quiet_link(state, [sender, receiver], &exchange, position)?;
+            until = until.min(self.fault_times.next(receiver, now));
             if let Some(pair) = link.pair.filter(|_| link.is_up) {
-                let deadlines = self.detectors.iter().map(|detector| detector.deadline_of(pair));
+                let deadlines = state.detectors.iter().map(|detector| detector.deadline_of(pair));
                 deadline.first = deadlines.fold(deadline.first, Time::min);
             }
-            fast_path.links.push(link);
+            self.links.push(link);
         }
-        let (node, buffers) = (*fast_path.receivers.first()?, &mut fast_path.rounds.receivers);
-        buffers.resize_with(fast_path.links.len(), || ReceiverTimes {
+        let (node, buffers) = (*self.receivers.first()?, &mut self.rounds.receivers);
+        buffers.resize_with(self.links.len(), || ReceiverTimes {
             node,
             arrived: Vec::new(),
             replied: Vec::new(),
         });
-        buffers.iter_mut().zip(&fast_path.receivers).for_each(|(buffer, node)| buffer.node = *node);
-        let jitter_stream = self.setup.cluster.random_stream_id(exchange.jitter_of);
+        buffers.iter_mut().zip(&self.receivers).for_each(|(buffer, node)| buffer.node = *node);
+        let jitter_stream = state.setup.cluster.random_stream_id(exchange.jitter_of);
         let timeout = exchange.reply.and_then(|reply| reply.timeout);
         Some(Stretch {
             exchange,
-            jitter: self.setup.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
+            jitter: state.setup.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
             next: RoundStart { time: now, due: exchange.due },
             until,
-            max_duration: fast_path.max_latency.min(timeout.unwrap_or(Span::LONGEST)),
+            max_duration: self.max_latency.min(timeout.unwrap_or(Span::LONGEST)),
             deadline,
-            detectors_learn: fast_path.fixed_timeout.is_none(),
+            detectors_learn: self.fixed_timeout.is_none(),
         })
     }
 
     /// The link to the receiver at this position, if it is quiet.
     fn quiet_link(
         &self,
-        fast_path: &FastPath<'_>,
+        state: &SimulationState<'a, impl FullTopology, impl Detector>,
         [sender, receiver]: [NodeIndex; 2],
         exchange: &Exchange,
         position: u32,
     ) -> Option<QuietLink<'a>> {
-        let receiver_state = &self.node_states[receiver.as_usize()];
+        let receiver_state = &state.node_states[receiver.as_usize()];
         let is_up = receiver_state.is_up();
-        if is_up && !self.is_unaffected_by_faults(receiver)
+        if is_up && !is_unaffected_by_faults(state, receiver)
             || receiver_state.has(NodeFlag::RefusesConnections)
         {
             return None;
         }
+        let in_flight = state.savings.in_flight.as_deref()?;
         let is_busy = |from: NodeIndex, to: NodeIndex| {
             // A protocol with its own timeout can also be affected by messages to other nodes.
-            fast_path.in_flight[from.as_usize()].sent >= self.now
-                && (fast_path.in_flight[to.as_usize()].received >= self.now
+            in_flight[from.as_usize()].sent >= state.now
+                && (in_flight[to.as_usize()].received >= state.now
                     || exchange.protocol_timeout.is_some())
         };
         if is_busy(sender, receiver) || exchange.reply.is_some() && is_busy(receiver, sender) {
@@ -340,18 +310,18 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             if sender_observes { [sender, receiver] } else { [receiver, sender] };
         let mut pair = None;
         if is_up || sender_observes {
-            for detector in &self.detectors {
+            for detector in &state.detectors {
                 pair = Some(detector.quiet_pair(
-                    &self.node_order,
+                    &state.node_order,
                     IndexPair { observer, subject },
                     is_up,
-                    self.now,
+                    state.now,
                 )?);
             }
         }
-        let outward = self.stable_link(sender, receiver, exchange.kind, position)?;
+        let outward = stable_link(state, sender, receiver, exchange.kind, position)?;
         let back = match exchange.reply {
-            Some(reply) if is_up => Some(self.stable_link(receiver, sender, reply.kind, 0)?),
+            Some(reply) if is_up => Some(stable_link(state, receiver, sender, reply.kind, 0)?),
             _ => None,
         };
         let mut link = QuietLink {
@@ -363,10 +333,10 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             pair,
             last_heartbeat: None,
         };
-        if self.requests_need_handshake() && self.uses_tcp(sender, receiver) {
+        if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
             let [syn, syn_ack] = Direction::BOTH.map(|direction| {
                 let [from, to] = direction.order([sender, receiver]);
-                self.stable_link(from, to, CONTROL_KIND, direction as u32)
+                stable_link(state, from, to, CONTROL_KIND, direction as u32)
             });
             if is_up {
                 link.handshake = Some([syn?, syn_ack?]);
@@ -376,70 +346,86 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
         Some(link)
     }
+}
 
-    fn uses_tcp(&self, from: NodeIndex, to: NodeIndex) -> bool {
-        self.transit.network.transport([from, to].map(|node| self.node_order.node_at(node)), 0)
-            != Transport::Udp
+/// Whether no fault affects how a node sends and receives.
+fn is_unaffected_by_faults<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    node: NodeIndex,
+) -> bool {
+    let mut node_state = state.node_states[node.as_usize()];
+    if !state.properties.process.needs_application() {
+        node_state.set(NodeFlag::ApplicationPaused, false);
     }
+    node_state.is_unimpaired()
+}
 
-    fn stable_link(
-        &self,
-        from: NodeIndex,
-        to: NodeIndex,
-        kind: usize,
-        position: u32,
-    ) -> Option<StableLink<'a>> {
-        let ends = [self.node_order.node_at(from), self.node_order.node_at(to)];
-        let blocks_acknowledgements =
-            self.partitions().blocks(ends[1], ends[0]) && self.uses_tcp(from, to);
-        if self.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
-            return None;
-        }
-        self.transit.network.stable_link(ends, self.link(from, to), kind, position)
+fn uses_tcp<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+) -> bool {
+    state.network.transport([from, to].map(|node| state.node_order.node_at(node)), 0)
+        != Transport::Udp
+}
+
+fn stable_link<'a, T: FullTopology>(
+    state: &SimulationState<'a, T, impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+    kind: usize,
+    position: u32,
+) -> Option<StableLink<'a>> {
+    let ends = [state.node_order.node_at(from), state.node_order.node_at(to)];
+    let blocks_acknowledgements =
+        state.partitions().blocks(ends[1], ends[0]) && uses_tcp(state, from, to);
+    if state.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
+        return None;
     }
+    state.network.stable_link(ends, state.link(from, to), kind, position)
+}
 
-    /// Adds the messages of these rounds to the statistics. Returns how many there are.
-    fn count_messages(
-        &mut self,
-        sender: NodeIndex,
-        exchange: &Exchange,
-        links: &[QuietLink<'_>],
-        rounds: &RoundTimes,
-    ) -> u64 {
-        let (count, bytes) = (rounds.sent.len() as u64, self.properties.heartbeats.bytes);
-        if self.is_measuring() {
-            self.count_load(
-                sender,
+/// Adds the messages of these rounds to the statistics. Returns how many there are.
+fn count_messages<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    sender: NodeIndex,
+    exchange: &Exchange,
+    links: &[QuietLink<'_>],
+    rounds: &RoundTimes,
+) -> u64 {
+    let (count, bytes) = (rounds.sent.len() as u64, state.properties.heartbeats.bytes);
+    if state.is_measuring() {
+        state.count_load(
+            sender,
+            &rounds.sent,
+            links.len() as u32,
+            links.len() as u64 * exchange.extra_bytes,
+        );
+        for (link, times) in links.iter().zip(&rounds.receivers) {
+            state.counters.traffic.count_sent(
+                exchange.kind,
+                bytes + exchange.extra_bytes,
                 &rounds.sent,
-                links.len() as u32,
-                links.len() as u64 * exchange.extra_bytes,
             );
-            for (link, times) in links.iter().zip(&rounds.receivers) {
-                self.counters.traffic.count_sent(
-                    exchange.kind,
-                    bytes + exchange.extra_bytes,
-                    &rounds.sent,
-                );
-                self.count_between_regions(
-                    [sender, link.receiver],
-                    count,
-                    bytes + exchange.extra_bytes,
-                );
-                if !link.is_up {
-                    self.counters.traffic.lost[exchange.kind] += count;
-                    continue;
-                }
-                self.counters.traffic.delivered[exchange.kind] += count;
-                let messages = 1 + u32::from(exchange.reply.is_some());
-                self.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
-                if let Some(reply) = exchange.reply {
-                    self.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
-                    self.count_between_regions([link.receiver, sender], count, bytes);
-                    self.counters.traffic.delivered[reply.kind] += count;
-                    self.count_load(sender, &times.replied, 1, 0);
-                }
+            state.count_between_regions(
+                [sender, link.receiver],
+                count,
+                bytes + exchange.extra_bytes,
+            );
+            if !link.is_up {
+                state.counters.traffic.lost[exchange.kind] += count;
+                continue;
+            }
+            state.counters.traffic.delivered[exchange.kind] += count;
+            let messages = 1 + u32::from(exchange.reply.is_some());
+            state.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
+            if let Some(reply) = exchange.reply {
+                state.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
+                state.count_between_regions([link.receiver, sender], count, bytes);
+                state.counters.traffic.delivered[reply.kind] += count;
+                state.count_load(sender, &times.replied, 1, 0);
             }
         }
-        rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum()
     }
+    rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum()
 }

@@ -4,10 +4,12 @@
 //! further states of a node. Only the scorer knows that these two are planned, and does not count
 //! them.
 
-use super::state::SimulationState;
-use super::{EventLoop, ScheduledEvent};
-use crate::base::units::time::{Span, Time};
-use crate::engine::monitoring::{Check, DetectorId};
+use super::EventLoop;
+use super::absences::Absence;
+use super::events::{MembershipStep, ScheduledEvent};
+use super::state::only;
+use crate::base::units::time::Span;
+use crate::engine::monitoring::Check;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::cluster::NodeId;
@@ -17,57 +19,14 @@ use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullT
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
 const STARTING: &FaultEffect = &FaultEffect::Hang;
 
-/// A node is away as planned, or about to go.
-pub(super) struct Absence {
-    /// How many faults keep it away.
-    faults: u32,
-    /// When its process ends.
-    stops_at: Time,
-    /// False if it has never been a member.
-    pub(super) has_left: bool,
-}
-
-/// A step of a leave or of a start.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum MembershipStep {
-    Announce,
-    Stop,
-    /// The application has started.
-    Ready,
-    /// The initial delay of this detector is over.
-    FirstCheck(DetectorId),
-    /// The startup probes of the start at this time have failed.
-    TooSlow(Time),
-}
-
-impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
-    /// Counts a fault that keeps a node away. Returns whether it is the first.
-    pub(super) fn add_absence(&mut self, node: NodeId, effect: &FaultEffect) -> bool {
-        let (has_left, stays) = match effect {
-            FaultEffect::Leave { drain } => {
-                (true, *drain.max(&self.properties.process.leave_takes.unwrap_or_default()))
-            }
-            _ => (false, Span::ZERO),
-        };
-        let first = Absence { faults: 0, stops_at: self.now + stays, has_left };
-        let absence = self.faults.absences.entry(node).or_insert(first);
-        absence.faults += 1;
-        absence.faults == 1
-    }
-
-    /// Such a fault ends. Returns whether it was the last.
-    pub(super) fn remove_absence(&mut self, node: NodeId) -> bool {
-        let absence = self.faults.absences.get_mut(&node).expect("the fault has begun");
-        absence.faults -= 1;
-        absence.faults == 0
-    }
-}
-
 impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
-        let Absence { stops_at, has_left, .. } = state.faults.absences[&node];
-        state.faults.kill_times.remove(&node);
+        let Absence { stops_at, has_left, .. } =
+            state.faults.absences.of(node).expect("it has begun");
+        if let Some(restarts) = &mut self.restarts {
+            restarts.cancel(node);
+        }
         for detector in &mut state.detectors {
             detector.scorer.absence_started(node, has_left, state.now);
             detector.await_return(node_index);
@@ -89,7 +48,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         // The absence can be shorter than the drain.
         self.stop(node);
         let state = &mut self.state;
-        state.faults.absences.remove(&node);
+        state.faults.absences.end(node);
         for detector in &mut state.detectors {
             detector.scorer.absence_ended(node, state.now);
         }
@@ -110,14 +69,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A new process gets the list of the present members, so it does not wait for those that are
     /// away.
     pub(super) fn tell_of_absences(&mut self, node_index: NodeIndex) {
-        let state = &mut self.state;
-        let has_stopped = |node: &&NodeId| state.faults.by_id.contains_key(&FaultId::Stop(**node));
-        for member in Vec::from_iter(state.faults.absences.keys().filter(has_stopped).copied()) {
-            self.topology.begin_without(
-                &mut self.nodes[node_index.as_usize()],
-                &mut state.node_context(node_index),
-                member,
-            );
+        let state = &self.state;
+        let has_stopped = |node: &NodeId| state.faults.by_id.contains_key(&FaultId::Stop(*node));
+        for member in Vec::from_iter(state.faults.absences.nodes().filter(has_stopped)) {
+            self.act(node_index, |topology, node, context| {
+                topology.begin_without(node, context, member)
+            });
         }
     }
 
@@ -128,7 +85,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             let detector = &mut state.detectors[number];
             let step = MembershipStep::FirstCheck(detector.id);
             let first_check = detector.subject_started(node_index, state.now);
-            if state.faults.absences.contains_key(&node) {
+            if state.faults.absences.contains(node) {
                 // It has crashed and restarted while it was draining.
                 detector.await_return(node_index);
             }
@@ -160,7 +117,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let (now, node_index) = (state.now, state.node_order.index_of(node));
         // The steps of an earlier leave or start have other times.
         let is_stop_due =
-            state.faults.absences.get(&node).is_some_and(|absence| absence.stops_at == now);
+            state.faults.absences.of(node).is_some_and(|absence| absence.stops_at == now);
         let has_started = state.faults.ready_times.get(&node) == Some(&now);
         match step {
             MembershipStep::Announce => self.announce_leave(node, node_index),
@@ -183,8 +140,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             MembershipStep::TooSlow(started) => {
                 let is_same_start =
                     state.faults.ready_times.get(&node) == Some(&(started + state.setup.startup));
-                if is_same_start && !state.faults.absences.contains_key(&node) {
-                    self.restart_after_slow_start(node);
+                if is_same_start
+                    && !state.faults.absences.contains(node)
+                    && let Some(restarts) = &mut self.restarts
+                {
+                    only(&mut state.detectors).scorer.startup_probes_failed(node);
+                    restarts.plan(state, node);
                 }
             }
             MembershipStep::FirstCheck(id) => {
@@ -205,13 +166,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// A paused node says it later, unless it is stopped before.
     fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
-        if state.faults.absences.contains_key(&node)
+        if state.faults.absences.contains(node)
             && state.node_states[node_index.as_usize()].is_up()
             && !state
                 .delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
         {
-            self.topology
-                .leave(&mut self.nodes[node_index.as_usize()], &mut state.node_context(node_index));
+            self.act(node_index, |topology, node, context| topology.leave(node, context));
             self.notify_observers();
         }
     }
@@ -222,20 +182,15 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         {
             let other = self.state.node_order.index_of(other);
             if self.state.node_states[other.as_usize()].is_up() {
-                let mut context = self.state.node_context(other);
-                self.topology.begin_without(
-                    &mut self.nodes[other.as_usize()],
-                    &mut context,
-                    member,
-                );
+                self.act(other, |topology, node, context| {
+                    topology.begin_without(node, context, member)
+                });
                 self.notify_observers();
             }
         }
     }
 
     fn stop(&mut self, node: NodeId) {
-        if !self.state.faults.by_id.contains_key(&FaultId::Stop(node)) {
-            self.start_fault(FaultId::Stop(node), FaultTarget::Node(node), STOPPED);
-        }
+        self.start_once(FaultId::Stop(node), node, STOPPED);
     }
 }

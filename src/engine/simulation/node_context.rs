@@ -1,9 +1,11 @@
 //! The implementation of [`Context`].
 
+use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::periodic_timers::PeriodicTimer;
+use super::sending;
 use super::state::SimulationState;
-use super::{InFlight, PackedTime, ScheduledEvent};
+use super::tcp::Connections;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::IndexPair;
@@ -18,19 +20,39 @@ use crate::engine::protocol::{
 
 /// What a node can see and do while it handles an event.
 pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
-    pub(super) me: NodeId,
-    pub(super) node_index: NodeIndex,
+    me: NodeId,
+    node_index: NodeIndex,
     /// The node whose message is being handled. Its position is known, and most calls are about
     /// this node.
     pub(super) sender: (NodeId, NodeIndex),
     /// The channel on which this message arrived.
     pub(super) channel: u8,
     /// How many messages the node has sent while handling this event.
-    pub(super) sent_messages: u32,
-    pub(super) state: &'s mut SimulationState<'a, T, D>,
+    sent_messages: u32,
+    state: &'s mut SimulationState<'a, T, D>,
+    tcp: &'s mut Connections<T>,
 }
 
-impl<T: FullTopology, D: Detector> NodeContext<'_, '_, T, D> {
+impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
+    #[inline]
+    pub(super) fn new(
+        state: &'s mut SimulationState<'a, T, D>,
+        tcp: &'s mut Connections<T>,
+        node_index: NodeIndex,
+    ) -> Self {
+        assert!(state.node_states[node_index.as_usize()].is_up(), "a node that is down acts");
+        let me = state.node_order.node_at(node_index);
+        NodeContext {
+            me,
+            node_index,
+            sender: (me, node_index),
+            channel: 0,
+            sent_messages: 0,
+            state,
+            tcp,
+        }
+    }
+
     #[inline]
     fn index_of(&self, node: NodeId) -> NodeIndex {
         if node == self.sender.0 { self.sender.1 } else { self.state.node_order.index_of(node) }
@@ -85,15 +107,20 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
         let position = self.sent_messages;
         self.sent_messages += 1;
-        if self.state.shortcuts.delivers_directly && self.state.transit.network.is_plain() {
-            self.state.send_plain(InFlight { sent, from, to, message }, position);
+        if self.state.savings.delivers_directly && self.state.network.is_plain() {
+            sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
         } else if self.sender.1 == from
             && self.state.node_states[from.as_usize()].has(NodeFlag::IoBlocked)
         {
             // A blocked process handles no message. If it seems to, its host answers.
-            self.state.hold_back(InFlight { sent, from, to, message });
+            sending::hold_back(self.state, InFlight { sent, from, to, message });
         } else {
-            self.state.send_with_extras(InFlight { sent, from, to, message }, position);
+            sending::send_with_extras(
+                self.state,
+                self.tcp,
+                InFlight { sent, from, to, message },
+                position,
+            );
         }
     }
 
@@ -127,11 +154,11 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
-        self.state.transit.payloads.store(items)
+        self.state.payloads.store(items)
     }
 
     fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
-        self.state.transit.payloads.get(payload_id)
+        self.state.payloads.get(payload_id)
     }
 }
 
@@ -149,11 +176,11 @@ impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
     }
 
     fn clock_rate(&self) -> f64 {
-        self.state.clock_rate(self.node_index)
+        self.state.faults.clocks.rate(self.node_index)
     }
 
     fn is_leaving(&self) -> bool {
-        self.state.faults.absences.contains_key(&self.me)
+        self.state.faults.absences.contains(self.me)
     }
 
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
@@ -198,7 +225,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn subject_left(&mut self, subject: NodeId, sent: Time) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        if self.state.faults.absences.contains_key(&subject) {
+        if self.state.faults.absences.contains(subject) {
             let (detectors, node_order, _) = self.state.detectors_and_scheduler();
             for detector in detectors {
                 detector.subject_left(node_order, indices, now);

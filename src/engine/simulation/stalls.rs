@@ -5,7 +5,8 @@
 //! tells the observers, and is silent until the application works again. That silence is a block of
 //! input and output, so a topology needs no state for it.
 
-use super::{EventLoop, ScheduledEvent};
+use super::EventLoop;
+use super::events::ScheduledEvent;
 use crate::base::units::time::Span;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
@@ -70,9 +71,6 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         for detector in &mut self.state.detectors {
             detector.action_delayed(node_index, silent_from);
         }
-        self.topology.leave(
-            &mut self.nodes[node_index.as_usize()],
-            &mut self.state.node_context(node_index),
-        );
+        self.act(node_index, |topology, node, context| topology.leave(node, context));
     }
 }

@@ -5,40 +5,31 @@
 
 use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::rc::Rc;
 
+use super::RunSetup;
+use super::absences::Absences;
+use super::agenda::Agenda;
+use super::clocks::DriftingClocks;
 use super::event_queue::Queue;
-use super::fast_path::FastPath;
-use super::membership::Absence;
-use super::node_context::NodeContext;
+use super::events::{EventOf, ScheduledEvent};
 use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
-use super::periodic_timers::PeriodicTimers;
-use super::simultaneous::SimultaneousEvents;
-use super::tcp_messages::TcpMessage;
-use super::waiting_probes::WaitingProbes;
-use super::{DeliveredOf, EventOf, InFlight, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::{DetectorId, FailureDetector, IndexPair};
 use crate::engine::network::NetworkState;
 use crate::engine::network::partitions::Partitions;
-use crate::engine::network::receive_queue::{ReceiveQueue, WaitTimes};
-use crate::engine::network::tcp::TcpConnections;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::outcome::Leaders;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
-use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultId, FullTopology, Latency, PauseScope, Properties,
+    Detector, FaultEffect, FaultId, FullTopology, PauseScope, Properties,
 };
 use crate::engine::run_facts::RunFacts;
-
-/// The effects of several faults on one node, by fault.
-type ByFault<E> = Vec<(FaultId, E)>;
 
 /// The state of a simulation, except what the nodes themselves remember.
 pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
@@ -46,10 +37,11 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) properties: Properties,
     pub(super) setup: &'a RunSetup<'a>,
     pub(super) now: Time,
-    pub(super) agenda: Agenda<T>,
-    pub(super) node_order: NodeOrder,
+    pub(super) agenda: Agenda<'a, T>,
+    pub(super) node_order: Rc<NodeOrder>,
     pub(super) node_states: Vec<NodeState>,
-    pub(super) transit: Transit<'a, T>,
+    pub(super) network: NetworkState<'a>,
+    pub(super) payloads: Payloads<T::PayloadItem>,
     pub(super) faults: ActiveFaults<'a, T>,
     pub(super) facts: RunFacts,
     /// The present leaders, if nodes elect one.
@@ -57,26 +49,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     pub(super) counters: Counters,
-    pub(super) shortcuts: Savings<'a>,
-}
-
-/// What will happen, apart from the planned faults.
-pub(super) struct Agenda<T: FullTopology> {
-    pub(super) queue: Queue<EventOf<T>>,
-    pub(super) simultaneous: SimultaneousEvents<EventOf<T>>,
-    pub(super) periodic_timers: PeriodicTimers<T::Timer>,
-}
-
-/// What lies between the sender of a message and the node that handles it.
-pub(super) struct Transit<'a, T: FullTopology> {
-    pub(super) network: NetworkState<'a>,
-    /// TCP messages that have not been delivered yet.
-    pub(super) tcp_connections: TcpConnections<TcpMessage<T::Message>>,
-    pub(super) payloads: Payloads<T::PayloadItem>,
-    /// Only for nodes that need time to handle a message.
-    pub(super) receive_queues: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
-    /// Only if probes wait behind the requests of clients.
-    pub(super) waiting_probes: Option<WaitingProbes<T::Message>>,
+    pub(super) savings: Savings,
 }
 
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a
@@ -84,38 +57,28 @@ pub(super) struct Transit<'a, T: FullTopology> {
 pub(super) struct ActiveFaults<'a, T: FullTopology> {
     /// Each fault, with the affected node.
     pub(super) by_id: BTreeMap<FaultId, (Option<NodeId>, &'a FaultEffect)>,
-    /// The extra time that nodes need for each message, by fault.
-    pub(super) slow_nodes: BTreeMap<NodeIndex, ByFault<Arc<dyn Latency>>>,
-    /// How fast the clocks of nodes drift, in parts per million, by fault.
-    pub(super) clock_drifts: BTreeMap<NodeIndex, ByFault<f64>>,
-    /// The resulting speed of each clock; 1 is exact. Empty until a clock drifts.
-    pub(super) clock_rates: Vec<f64>,
+    pub(super) clocks: DriftingClocks,
     pub(super) paused_processes: PausedNodes<EventOf<T>>,
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
     pub(super) blocked_processes: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<FaultId>>,
-    /// When an action last killed a node, or will kill it.
-    pub(super) kill_times: BTreeMap<NodeId, Time>,
     /// When the last start of an application ends.
     pub(super) ready_times: BTreeMap<NodeId, Time>,
-    pub(super) absences: BTreeMap<NodeId, Absence>,
+    pub(super) absences: Absences,
 }
 
 impl<T: FullTopology> ActiveFaults<'_, T> {
     fn none() -> Self {
         ActiveFaults {
             by_id: BTreeMap::new(),
-            slow_nodes: BTreeMap::new(),
-            clock_drifts: BTreeMap::new(),
-            clock_rates: Vec::new(),
+            clocks: DriftingClocks::default(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             blocked_processes: PausedNodes::new(),
             hangs: BTreeMap::new(),
-            kill_times: BTreeMap::new(),
             ready_times: BTreeMap::new(),
-            absences: BTreeMap::new(),
+            absences: Absences::default(),
         }
     }
 
@@ -133,37 +96,41 @@ impl<T: FullTopology> ActiveFaults<'_, T> {
 pub(super) struct Counters {
     pub(super) traffic: MessageCounts,
     pub(super) peak_load: PeakLoad,
-    /// The waiting times in receive queues that were removed.
-    pub(super) past_wait_times: Option<WaitTimes>,
     pub(super) events: u64,
+    /// How many messages the fast path has counted.
+    pub(super) counted_messages: u64,
+    /// The length of all its stretches, summed over their links.
+    pub(super) counted_link_seconds: f64,
     /// How many pairs can be watched individually.
     pairs: usize,
 }
 
 /// What only saves time. The results would be the same without it.
-pub(super) struct Savings<'a> {
-    /// `None` if all messages go through the event queue.
-    pub(super) fast_path: Option<Box<FastPath<'a>>>,
+pub(super) struct Savings {
+    /// By node, for the fast path. `None` if all messages go through the event queue.
+    pub(super) in_flight: Option<Box<[InFlightUntil]>>,
     /// Whether there is no partition, no blocked process, no event log and no load, so that a
     /// message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
     /// Whether the detectors need more memory than the processor caches.
-    prefetches_pairs: bool,
+    pub(super) prefetches_pairs: bool,
     /// The same for nodes that receive messages in random order.
     pub(super) prefetches_nodes: bool,
+}
+
+/// Until when the event queue contains messages from and to a node.
+#[derive(Clone, Copy, Default)]
+pub(super) struct InFlightUntil {
+    pub(super) sent: Time,
+    pub(super) received: Time,
 }
 
 /// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
 pub(super) fn only<D: Detector>(detectors: &mut [FailureDetector<D>]) -> &mut FailureDetector<D> {
     let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
     detector
-}
-
-/// When a member sends its heartbeats in each interval.
-fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -> Span {
-    interval.fraction(random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0).fraction())
 }
 
 /// Loading state into the cache before it is needed does not pay if there is less than this.
@@ -233,23 +200,11 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             topology,
             setup,
             now: Time::ZERO,
-            agenda: Agenda {
-                queue: Queue::new(),
-                simultaneous: SimultaneousEvents::new(),
-                periodic_timers: PeriodicTimers::new(),
-            },
-            node_order: NodeOrder::new(cluster, |member| match properties.speed.phase_interval {
-                Some(interval) => random_phase(member, interval, setup.random_streams).nanos(),
-                None => 0,
-            }),
+            agenda: Agenda::new(setup.faults),
+            node_order: Rc::clone(&facts.node_order),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
-            transit: Transit {
-                network: NetworkState::new(setup.network, setup.random_streams),
-                tcp_connections: TcpConnections::new(),
-                payloads: Payloads::new(),
-                receive_queues: BTreeMap::new(),
-                waiting_probes: setup.load.map(WaitingProbes::new),
-            },
+            network: NetworkState::new(setup.network, setup.random_streams),
+            payloads: Payloads::new(),
             faults: ActiveFaults::none(),
             facts,
             leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
@@ -259,12 +214,14 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                     cluster,
                     if uses_fast_path { setup.end.second() } else { 0 },
                 ),
-                past_wait_times: None,
+                counted_messages: 0,
+                counted_link_seconds: 0.0,
                 events: 0,
                 pairs: pairs / detectors.len(),
             },
-            shortcuts: Savings {
-                fast_path: None,
+            savings: Savings {
+                in_flight: uses_fast_path
+                    .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
                 delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
                 can_have_notifications: setup.restart.is_some()
                     || detectors.iter().any(FailureDetector::can_notify),
@@ -279,30 +236,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             // Timers in the ring cannot be postponed, so it stays empty.
             state.agenda.periodic_timers.start();
         }
-        if uses_fast_path {
-            state.shortcuts.fast_path = Some(Box::new(FastPath::new(
-                setup,
-                &state.properties,
-                &state.node_order,
-                &state.detectors,
-            )));
-        }
-        if let Some(capacity) = state.properties.process.capacity {
-            for node_index in (0..cluster.nodes()).map(NodeIndex) {
-                state.transit.receive_queues.insert(node_index, ReceiveQueue::new(capacity));
-                state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
-            }
-        }
         state
-    }
-
-    /// A node starts, at the beginning of the run or after a crash.
-    pub(super) fn start_node(&mut self, topology: &T, node_index: NodeIndex) -> T::Node {
-        let generation = self.node_states[node_index.as_usize()].generation();
-        for detector in &mut self.detectors {
-            detector.observer_started(&self.node_order, node_index, generation, self.now);
-        }
-        topology.start(&mut self.node_context(node_index))
     }
 
     /// The nodes that watch a subject now.
@@ -375,9 +309,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     }
 
     /// A partition, a pause of the process or of its input and output has begun or ended.
-    pub(super) fn update_shortcuts(&mut self) {
+    pub(super) fn update_savings(&mut self) {
         let none_is_blocked = self.faults.blocked_processes.is_empty();
-        self.shortcuts.delivers_directly = none_is_blocked
+        self.savings.delivers_directly = none_is_blocked
             && self.partitions().is_empty()
             && self.setup.event_filter.is_none()
             && self.setup.load.is_none();
@@ -387,12 +321,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// How long a span on the clock of a node takes in true time.
     pub(super) fn real_duration(&self, node_index: NodeIndex, span: Span) -> Span {
-        span.at_rate(self.clock_rate(node_index))
-    }
-
-    #[inline]
-    pub(super) fn clock_rate(&self, node_index: NodeIndex) -> f64 {
-        self.faults.clock_rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
+        span.at_rate(self.faults.clocks.rate(node_index))
     }
 
     /// The active network partitions.
@@ -419,10 +348,19 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scheduler.check_deadline(detector_id, indices, next);
     }
 
+    /// An observer suspects a subject whose connection has ended at `closed_at`.
+    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
+        let now = self.now;
+        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
+        for detector in detectors {
+            let check = detector.connection_closed(node_order, pair, closed_at, now);
+            scheduler.check_deadline(detector.id, pair, check);
+        }
+    }
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         // The others no longer talk to a node that leaves, so their silence says nothing.
-        if self.faults.absences.contains_key(&self.node_order.node_at(observer)) {
+        if self.faults.absences.contains(self.node_order.node_at(observer)) {
             return;
         }
         let now = self.now;
@@ -431,53 +369,25 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scheduler.check_table(detector_id, observer, next);
     }
 
-    #[inline]
-    pub(super) fn node_context(&mut self, node_index: NodeIndex) -> NodeContext<'_, 'a, T, D> {
-        assert!(self.node_states[node_index.as_usize()].is_up(), "a node that is down acts");
-        let me = self.node_order.node_at(node_index);
-        NodeContext {
-            me,
-            node_index,
-            sender: (me, node_index),
-            channel: 0,
-            sent_messages: 0,
-            state: self,
+    /// Remembers that the event queue contains a message until `time`.
+    #[inline(always)]
+    pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
+        if let Some(in_flight) = &mut self.savings.in_flight {
+            let sent = &mut in_flight[from.as_usize()].sent;
+            *sent = time.max(*sent);
+            let received = &mut in_flight[to.as_usize()].received;
+            *received = time.max(*received);
         }
     }
-
-    /// The next event in the queue, if it is due before `limit`.
-    #[inline(always)]
-    pub(super) fn next_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        let SimulationState { agenda, detectors, node_order, shortcuts, .. } = self;
-        agenda.queue.pop_before(limit, |event| match *event {
-            _ if !shortcuts.prefetches_pairs => (),
-            ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
-                let indices = IndexPair { observer: to, subject: from };
-                detectors.iter().for_each(|detector| detector.prefetch(node_order, indices));
-            }
-            ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                detectors[detector_id.index()].prefetch(node_order, indices)
-            }
-            _ => (),
-        })
-    }
-
     /// Records an event, if this run records events.
     #[inline]
     pub(super) fn log(&mut self, event: Event) {
         self.facts.log(self.now, event);
     }
 
-    /// How many messages the fast path has counted.
-    pub(super) fn counted_messages(&self) -> u64 {
-        self.shortcuts.fast_path.as_ref().map_or(0, |fast_path| fast_path.messages)
-    }
-
     /// The share of the run that is done. The fast path can be ahead of the clock.
     pub(super) fn share_done(&self) -> f64 {
-        let link_seconds =
-            self.shortcuts.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
-        let counted = link_seconds / self.counters.pairs.max(1) as f64;
+        let counted = self.counters.counted_link_seconds / self.counters.pairs.max(1) as f64;
         (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
     }
 

@@ -5,14 +5,16 @@ mod faults;
 use std::sync::{Arc, Mutex};
 
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
-use crate::engine::network::LinkModel;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::network::{LinkModel, Network};
+use crate::engine::outcome::message_counts::MessageCounts;
+use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::properties::Process;
+use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{
-    Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers, Shortcuts,
-    Traffic,
+    Context, ElectionRole, FaultEffect, FaultEvent, FaultTarget, HeartbeatArrival, MissedTimers,
+    Shortcuts, Topology, Traffic,
 };
 use crate::model::latencies::LatencyDistribution;
 
@@ -171,7 +173,7 @@ fn simulate_topology<T: FullTopology>(
         startup: Span::ZERO,
         event_filter: None,
     };
-    simulate(topology, topology.properties(run.cluster), &run, &[policy], control)?.pop()
+    simulate_run(topology, topology.properties(run.cluster), &run, &[policy], control)?.pop()
 }
 
 fn crash(fault_id: u64, node: u32, refuses_connections: bool) -> FaultEvent {

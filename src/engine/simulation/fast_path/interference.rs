@@ -1,5 +1,4 @@
-//! What can interfere with an exchange: planned faults, and earlier messages that are still in
-//! flight.
+//! When planned faults can interfere with an exchange.
 
 use std::collections::BTreeMap;
 
@@ -83,11 +82,4 @@ fn affects_other_nodes(effect: &FaultEffect) -> bool {
         | FaultEffect::SlowProcessing(_)
         | FaultEffect::ClockDrift { .. } => false,
     }
-}
-
-/// Until when the event queue contains messages from and to a node.
-#[derive(Clone, Copy, Default)]
-pub(super) struct InFlightUntil {
-    pub(super) sent: Time,
-    pub(super) received: Time,
 }
