@@ -14,8 +14,10 @@
 //! There, each observer has a table: see `tables`.
 
 mod channels;
+mod check_times;
 mod clocks;
 mod closed_connections;
+mod common;
 mod deadlines;
 mod evidence;
 mod membership;
@@ -25,35 +27,32 @@ mod policy;
 mod quiet_pairs;
 mod rate_limit;
 mod recovery;
-mod reports;
 mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
+use std::rc::Rc;
+
 use super::event_log::Event;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
-use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::cluster::{NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::rng::{RandomPurpose, RandomStreams};
+use super::protocol::rng::RandomStreams;
 use super::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion, Properties};
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
-use clocks::Clocks;
 use closed_connections::ClosedConnections;
+use common::Common;
 pub(crate) use membership::Check;
-use membership::Returns;
-use missing_messages::MissingMessageLog;
-use pause_guard::PauseGuards;
 pub(crate) use policy::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after,
 };
 pub(crate) use quiet_pairs::QuietPair;
-use rate_limit::VerdictQueues;
 pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
-use tables::{Deadlines, Table};
+pub(crate) use tables::Tables;
 pub(crate) use verdict_policy::{PauseGuard, VerdictLimit, VerdictPolicy};
 use watched_pairs::WatchedPairs;
 
@@ -89,40 +88,22 @@ struct WatchedSubject<M> {
 pub(crate) struct FailureDetector<D: Detector> {
     /// Its number in the run.
     pub id: DetectorId,
-    policy: MonitoringPolicy<D>,
-    cluster: Cluster,
+    node_order: Rc<NodeOrder>,
+    /// The slot of each pair that can be watched, and what its observer knows.
     watched_pairs: WatchedPairs,
     subjects: Vec<WatchedSubject<D::History>>,
-    /// Used instead of `subjects` where all members watch each other. By observer.
-    tables: Vec<Table>,
-    /// The deadlines of the subjects in these tables.
-    deadlines: Deadlines<D::History>,
+    /// Used instead of these where all members watch each other.
+    pub tables: Tables<D>,
+    pub common: Common<D>,
+
+    // Options that only pairs have.
     /// Empty if one heartbeat is enough to trust a dead subject again.
     recovery_progress: Vec<Recovery>,
-    /// When each observer's scans begin. Empty unless deadlines are checked by scans.
-    scan_phases: Vec<Span>,
-    missing_messages: MissingMessageLog,
     /// `None` if heartbeats travel over one channel.
     channels: Option<Channels<D::History>>,
-    clocks: Clocks,
-    pause_guards: PauseGuards,
     closed_connections: ClosedConnections,
-    returns: Returns,
-    /// Shared with the event loop and the other detectors.
-    pub(super) facts: RunFacts,
-    random_streams: RandomStreams,
-    /// Deaths that wait because of the rate limit, if there is one.
-    verdict_queues: Option<Box<VerdictQueues>>,
-    /// What the simulation must do next.
-    pub notifications: Vec<Notification>,
-    /// Whether the topology reacts to opinions, so that observers must be notified of them.
-    notifies_observers: bool,
-    /// See [`Properties::heartbeats`].
+    /// Whether a heartbeat after the deadline is too late, even before the next check.
     expiry_is_final: bool,
-    /// The most heartbeats that a subject in a table can have in this run.
-    pub max_heartbeats: Option<u64>,
-    /// Compares the opinions with the truth.
-    pub scorer: Scorer,
 }
 
 /// What the simulation must do after the detector has come to a conclusion.
@@ -162,126 +143,68 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) const BYTES_PER_PAIR: usize = size_of::<WatchedSubject<D::History>>();
 
     /// Creates a detector in which no node watches any other yet.
-    pub(crate) fn new(
+    pub(super) fn new(
         policy: &MonitoringPolicy<D>,
-        cluster: Cluster,
+        facts: RunFacts,
         properties: &Properties,
         channels: (u8, u32),
         random_streams: RandomStreams,
         scorer: Scorer,
     ) -> FailureDetector<D> {
+        let cluster = facts.node_order.cluster();
         let watched_pairs = WatchedPairs::new(cluster, &properties.watches);
         let pair_count = watched_pairs.pair_count();
-        let table_count = if properties.has_tables() { cluster.members as usize } else { 0 };
-        let requires_recovery = policy.verdict.requires_recovery();
-        let uses_scans = matches!(policy.check, CheckSchedule::Scan { .. });
 
         // A feature that is off gets empty vectors, because there can be millions of pairs.
+        let table_count = if properties.has_tables() { cluster.members as usize } else { 0 };
+        let recovery_count = if policy.verdict.requires_recovery() { pair_count } else { 0 };
         FailureDetector {
             id: DetectorId(0),
-            policy: policy.clone(),
-            cluster,
+            node_order: Rc::clone(&facts.node_order),
+            watched_pairs,
             subjects: (0..pair_count)
                 .map(|_| WatchedSubject::unwatched(&policy.detector))
                 .collect(),
-            tables: (0..table_count).map(|_| Table::empty()).collect(),
-            deadlines: Deadlines::new(policy, table_count),
-            recovery_progress: if requires_recovery {
-                vec![NOT_RECOVERING; pair_count]
-            } else {
-                Vec::new()
-            },
-            scan_phases: if uses_scans {
-                vec![Span::ZERO; cluster.nodes() as usize]
-            } else {
-                Vec::new()
-            },
-            missing_messages: MissingMessageLog::new(
-                properties.heartbeats.are_relayed,
-                properties.heartbeats.are_replies,
-                cluster.nodes() as usize,
-                pair_count,
-            ),
-            facts: RunFacts::new(NodeOrder::new(cluster, |_| 0)),
+            tables: Tables::new(policy, table_count),
+            common: Common::new(policy, properties, pair_count, facts, random_streams, scorer),
+            recovery_progress: vec![NOT_RECOVERING; recovery_count],
             channels: Channels::new(&policy.detector, channels, pair_count),
-            clocks: Clocks::new(policy.at_deadline),
-            pause_guards: PauseGuards::default(),
             closed_connections: ClosedConnections::default(),
-            returns: Returns::default(),
-            watched_pairs,
-            random_streams,
-            verdict_queues: policy
-                .verdict
-                .limit
-                .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
-            notifications: Vec::new(),
-            notifies_observers: properties.reacts_to_verdicts,
             expiry_is_final: properties.heartbeats.expiry_is_final,
-            max_heartbeats: None,
-            scorer,
         }
     }
 
+    /// An observer has started. `generation` counts its restarts.
+    pub(crate) fn observer_started(&mut self, observer: NodeIndex, generation: u32, now: Time) {
+        self.common.pause_guards.clear(observer);
+        self.common.check_times.observer_started(&self.node_order, observer, generation, now);
+    }
+
     /// The nodes that watch a subject now.
-    pub(crate) fn current_observers_of(
-        &self,
-        node_order: &NodeOrder,
-        subject: NodeIndex,
-    ) -> Vec<NodeId> {
+    pub(crate) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
         let is_watching = |observer: &NodeIndex| {
             self.watched_pairs
-                .slot(node_order, *observer, subject)
+                .slot(&self.node_order, *observer, subject)
                 .is_some_and(|slot| self.subjects[slot].is_watched)
         };
         self.watched_pairs
             .observers()
             .filter(is_watching)
-            .map(|observer| node_order.node_at(observer))
+            .map(|observer| self.node_order.node_at(observer))
             .collect()
     }
 
-    /// An observer has started. `generation` counts its restarts.
-    pub(crate) fn observer_started(
-        &mut self,
-        node_order: &NodeOrder,
-        observer: NodeIndex,
-        generation: u32,
-        now: Time,
-    ) {
-        self.pause_guards.clear(observer);
-        let CheckSchedule::Scan { interval, phase } = self.policy.check else { return };
-
-        // Without a fixed phase, each new process draws its own.
-        self.scan_phases[observer.as_usize()] = match phase {
-            Some(phase) => phase,
-            None => {
-                let streams = self.random_streams.of(RandomPurpose::Scan);
-                let mut random =
-                    streams.at(node_order.random_stream_id(observer), u64::from(generation));
-                (now + interval.fraction(random.fraction())).since_start()
-            }
-        };
-    }
-
     /// An observer has crashed. It checks nothing any more; its last opinions remain.
-    pub(crate) fn observer_crashed(
-        &mut self,
-        node_order: &NodeOrder,
-        observer: NodeIndex,
-        now: Time,
-    ) {
-        let FailureDetector { watched_pairs, subjects, scorer, .. } = self;
-        for (slot, subject) in watched_pairs.slots_of(node_order, observer) {
-            subjects[slot].next_check = Time::NEVER;
-            if std::mem::take(&mut subjects[slot].is_watched) {
-                scorer.unwatched(IndexPair { observer, subject }.ids(node_order).subject, now);
+    pub(crate) fn observer_crashed(&mut self, observer: NodeIndex, now: Time) {
+        for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
+            self.subjects[slot].next_check = Time::NEVER;
+            if std::mem::take(&mut self.subjects[slot].is_watched) {
+                self.common.scorer.uptime.unwatched(self.node_order.node_at(subject), now);
             }
         }
 
-        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
-            table.cancel_checks();
-        }
-        if let Some(queues) = &mut self.verdict_queues {
+        self.tables.cancel_checks(observer);
+        if let Some(queues) = &mut self.common.verdict_queues {
             queues.reset(observer, 0);
         }
     }
@@ -291,74 +214,64 @@ impl<D: Detector> FailureDetector<D> {
         self.subjects.len()
     }
 
-    /// Whether the simulation may have to handle notifications.
-    pub(crate) fn can_notify(&self) -> bool {
-        self.notifies_observers || self.verdict_queues.is_some()
-    }
-
     /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are
     /// most of the cost of an event, and loading the state of many pairs together is much faster.
     #[inline]
-    pub(crate) fn prefetch(&self, node_order: &NodeOrder, pair: IndexPair) {
-        if let Some(slot) = self.slot(node_order, pair) {
+    pub(crate) fn prefetch(&self, pair: IndexPair) {
+        if let Some(slot) = self.slot(pair) {
             prefetch(&self.subjects[slot]);
         }
     }
 
     /// Where the state of a pair is stored.
     #[inline(always)]
-    fn slot(&self, node_order: &NodeOrder, pair: IndexPair) -> Option<usize> {
-        self.watched_pairs.slot(node_order, pair.observer, pair.subject)
+    fn slot(&self, pair: IndexPair) -> Option<usize> {
+        self.watched_pairs.slot(&self.node_order, pair.observer, pair.subject)
     }
 
     /// An observer starts to watch a subject and trusts it at first. Returns when to check the
     /// deadline.
-    pub(crate) fn watch(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        now: Time,
-    ) -> Option<Time> {
+    pub(crate) fn watch(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
         let is_watched = |slot: usize| self.subjects[slot].is_watched;
         let slot = self.watched_pairs.slot_or_insert(
-            node_order,
+            &self.node_order,
             pair.observer,
             pair.subject,
             is_watched,
         )?;
-        let ids = pair.ids(node_order);
-        self.scorer.reset_opinion(ids, now);
-        self.facts.log(now, Event::WatchingStarted(ids));
+        let ids = pair.ids(&self.node_order);
+        self.common.scorer.reset_opinion(ids, now);
+        self.common.facts.log(now, Event::WatchingStarted(ids));
 
         // The rate limit needs the old state of the pair, so it is updated first.
         let was_watched = self.subjects[slot].is_watched;
         self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
-        self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
+        self.subjects[slot] = WatchedSubject::watched_since(&self.common.policy.detector, now);
         if let Some(channels) = &mut self.channels {
-            channels.start(&self.policy.detector, slot, now);
+            channels.start(&self.common.policy.detector, slot, now);
         }
 
         if !was_watched {
-            self.scorer.watched(ids.subject, now);
+            self.common.scorer.uptime.watched(ids.subject, now);
         }
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
     }
 
     /// An observer stops watching a subject and forgets its opinion.
-    pub(crate) fn unwatch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        let Some(slot) = self.slot(node_order, pair) else {
+    pub(crate) fn unwatch(&mut self, pair: IndexPair, now: Time) {
+        let Some(slot) = self.slot(pair) else {
             return;
         };
-        let ids = pair.ids(node_order);
-        self.scorer.reset_opinion(ids, now);
-        self.facts.log(now, Event::WatchingEnded(ids));
+        let ids = pair.ids(&self.node_order);
+        self.common.scorer.reset_opinion(ids, now);
+        self.common.facts.log(now, Event::WatchingEnded(ids));
 
         self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
         if self.subjects[slot].is_watched {
-            self.scorer.unwatched(ids.subject, now);
+            self.common.scorer.uptime.unwatched(ids.subject, now);
         }
-        self.subjects[slot] = WatchedSubject::unwatched(&self.policy.detector);
+        self.subjects[slot] = WatchedSubject::unwatched(&self.common.policy.detector);
     }
 
     /// Updates the counts of watched and untrusted subjects on which the rate limit depends.
@@ -369,14 +282,14 @@ impl<D: Detector> FailureDetector<D> {
         will_watch: bool,
         now: Time,
     ) {
-        let Some(queues) = &mut self.verdict_queues else { return };
+        let Some(queues) = &mut self.common.verdict_queues else { return };
         let WatchedSubject { is_watched, opinion, .. } = self.subjects[slot];
         queues.watch_changed(
             (observer, subject),
             (is_watched, will_watch),
             is_watched && opinion != Opinion::Trusted,
         );
-        self.schedule_verdicts(observer, now);
+        self.common.schedule_verdicts(observer, now);
     }
 
     /// An observer has received a heartbeat. Returns the time of the next check if it is earlier
@@ -384,14 +297,15 @@ impl<D: Detector> FailureDetector<D> {
     #[inline(always)]
     pub(crate) fn heartbeat_received(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         channel: u8,
         (exchange_started, sent): (Time, Time),
         now: Time,
     ) -> Option<Time> {
-        let slot = self.slot(node_order, pair)?;
-        if !self.subjects[slot].is_watched || now > sent.saturating_add(self.policy.max_latency) {
+        let slot = self.slot(pair)?;
+        if !self.subjects[slot].is_watched
+            || now > sent.saturating_add(self.common.policy.max_latency)
+        {
             return None;
         }
         if self.expiry_is_final && self.awaits_verdict(pair, slot, now) {
@@ -401,14 +315,13 @@ impl<D: Detector> FailureDetector<D> {
 
         if self.channels.is_some() {
             return self.heartbeat_received_on_channel(
-                node_order,
                 pair,
                 (slot, channel),
                 (exchange_started, sent),
                 now,
             );
         }
-        self.record_heartbeat(node_order, pair, slot, (exchange_started, sent), now)
+        self.record_heartbeat(pair, slot, (exchange_started, sent), now)
     }
 
     /// Whether the deadline of a subject has passed, but it was not declared dead yet.
@@ -418,58 +331,20 @@ impl<D: Detector> FailureDetector<D> {
         *opinion != Opinion::Dead && now > self.deadline(pair, slot, history)
     }
 
-    /// A heartbeat has arrived on one of several channels.
-    #[cold]
-    fn heartbeat_received_on_channel(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        (slot, channel): (usize, u8),
-        (exchange_started, sent): (Time, Time),
-        now: Time,
-    ) -> Option<Time> {
-        let counts_from = self.counts_from(pair.observer, sent, now);
-        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
-        let policy = &self.policy;
-        let last_started = self.scorer.last_started(node_order.node_at(pair.subject));
-        if !self.channels.as_mut()?.heartbeat_received(
-            &policy.detector,
-            (slot, channel),
-            last_started,
-            arrival,
-        ) {
-            return None;
-        }
-
-        // Another channel may have delivered a newer heartbeat already.
-        let subject = &mut self.subjects[slot];
-        subject.newest_sent =
-            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
-        subject.has_heartbeat = true;
-
-        let opinion = subject.opinion;
-        self.log_deadline(node_order, pair, slot, now);
-        match opinion {
-            Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(node_order, pair, slot, (sent, now)),
-        }
-    }
-
     /// Passes a heartbeat to the detector, unless it is outdated.
     #[inline(always)]
     fn record_heartbeat(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         slot: usize,
         (exchange_started, sent): (Time, Time),
         now: Time,
     ) -> Option<Time> {
-        let counts_from = self.counts_from(pair.observer, sent, now);
-        let detector = &self.policy.detector;
+        let counts_from = self.common.counts_from(pair.observer, sent, now);
+        let detector = &self.common.policy.detector;
         // The lookup takes time, so it is only made for detectors that need it.
         let last_started = if detector.resets_after_restart() {
-            self.scorer.last_started(node_order.node_at(pair.subject))
+            self.common.scorer.last_started(self.node_order.node_at(pair.subject))
         } else {
             Time::ZERO
         };
@@ -492,43 +367,32 @@ impl<D: Detector> FailureDetector<D> {
         );
 
         let opinion = subject.opinion;
-        self.log_deadline(node_order, pair, slot, now);
+        self.log_deadline(pair, slot, now);
         match opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
-            _ => self.heartbeat_from_untrusted(node_order, pair, slot, (sent, now)),
-        }
-    }
-
-    /// The time from which the silence after a heartbeat is measured.
-    #[inline]
-    fn counts_from(&self, observer: NodeIndex, sent: Time, now: Time) -> Time {
-        match self.policy.timestamp {
-            HeartbeatTimestamp::Arrival => now,
-            HeartbeatTimestamp::Sent => sent,
-            HeartbeatTimestamp::NextScan => self.scan_at_or_after(observer, now),
+            _ => self.heartbeat_from_untrusted(pair, slot, (sent, now)),
         }
     }
 
     /// Whether a reply counts even after it was reported as missed.
     pub(crate) fn counts_late_replies(&self) -> bool {
-        self.policy.detector.counts_late_replies()
+        self.common.policy.detector.counts_late_replies()
     }
 
     /// A subject has not answered a request in time. Returns the time of the next check if it is
     /// earlier than the pending one.
     pub(crate) fn reply_missed(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         missed: MissedReply,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.slot(node_order, pair)?;
+        let slot = self.slot(pair)?;
         if !self.subjects[slot].is_watched {
             return None;
         }
 
-        self.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
+        self.common.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
             // The check that confirms the suspicion is pending already.
@@ -537,7 +401,7 @@ impl<D: Detector> FailureDetector<D> {
                 // A recovery needs replies without a gap.
                 self.reset_recovery(slot);
                 // A dead subject only needs a check while the observer waits for its start.
-                if self.returns.is_timed(pair) {
+                if self.common.returns.is_timed(pair) {
                     self.schedule_check(pair, slot, now)
                 } else {
                     None
@@ -551,16 +415,15 @@ impl<D: Detector> FailureDetector<D> {
     /// ignored.
     pub(crate) fn next_heartbeat_announced(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         (sent, period): (Time, Span),
         now: Time,
     ) -> Option<Time> {
-        let slot = self.slot(node_order, pair)?;
-        let counts_from = self.counts_from(pair.observer, sent, now);
+        let slot = self.slot(pair)?;
+        let counts_from = self.common.counts_from(pair.observer, sent, now);
         let WatchedSubject { history, newest_sent, opinion, is_watched, .. } =
             &mut self.subjects[slot];
-        let detector = &self.policy.detector;
+        let detector = &self.common.policy.detector;
         if !*is_watched || *newest_sent != sent || detector.silent_since(history) != counts_from {
             return None;
         }
@@ -575,8 +438,8 @@ impl<D: Detector> FailureDetector<D> {
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
     fn deadline(&self, pair: IndexPair, slot: usize, history: &D::History) -> Time {
-        if self.clocks.are_plain() && self.channels.is_none() {
-            return self.policy.detector.deadline(history);
+        if self.common.clocks.are_plain() && self.channels.is_none() {
+            return self.common.policy.detector.deadline(history);
         }
         self.adjusted_deadline(pair.observer, slot, history)
     }
@@ -585,7 +448,7 @@ impl<D: Detector> FailureDetector<D> {
     /// `history`.
     #[cold]
     fn adjusted_deadline(&self, observer: NodeIndex, slot: usize, history: &D::History) -> Time {
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let detector = self.common.clocks.adjusted(&self.common.policy.detector, observer);
         match &self.channels {
             Some(channels) => channels.deadline(&detector, slot),
             None => detector.deadline(history),

@@ -51,6 +51,10 @@ impl NodeOrder {
         NodeOrder { cluster, indices, nodes, non_member_stream_ids }
     }
 
+    pub(crate) fn cluster(&self) -> Cluster {
+        self.cluster
+    }
+
     /// The position of `node`.
     #[inline]
     pub(crate) fn index_of(&self, node: NodeId) -> NodeIndex {

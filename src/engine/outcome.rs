@@ -21,6 +21,8 @@ pub(crate) mod peak_load;
 mod recent_faults;
 mod restarts;
 pub(crate) mod run_outcome;
+mod split_brain;
+mod uptime;
 mod votes;
 mod wrong_opinions;
 
@@ -30,15 +32,17 @@ use std::rc::Rc;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::followed::FollowedMembers;
 use super::protocol::node_map::NodeMap;
-use super::protocol::{Authority, ElectionRole, Properties, Watches};
+use super::protocol::{Authority, ElectionRole, Properties};
 use crate::base::units::time::{Span, Time};
-use availability::SplitBrain;
 use crashes::OpenCrash;
 use history::{History, Status};
 pub(crate) use leadership::Leaders;
 use opinions::{LastOpinion, Opinions, RowOf};
 use recent_faults::RecentFaults;
+use restarts::RestartLog;
 use run_outcome::{Leadership, MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
+use split_brain::SplitBrain;
+use uptime::Uptime;
 use votes::Votes;
 use wrong_opinions::{Details, Reason};
 
@@ -104,43 +108,22 @@ pub(crate) struct Scorer {
     subjects: NodeMap<Box<SubjectOpinions>>,
     /// All observers that have ever considered a node dead.
     declaring_observers: NodeMap<()>,
-    /// Which nodes are down.
-    down: Vec<bool>,
+    /// Which nodes are up, and which are watched.
+    pub uptime: Uptime,
     /// The nodes whose protocol hangs with their application. They are up, but notice nothing.
     frozen: BTreeSet<NodeId>,
     /// When nodes that had crashed last restarted.
     restarted: BTreeMap<NodeId, Time>,
-    subjects_up: u32,
-    /// The number of pairs of an observer and a subject that are both up.
-    pairs_up: u64,
-    /// Whether these are the pairs in which the observer currently watches the subject.
-    pairs_are_watched: bool,
-    /// How many observers that are up watch each subject; empty if the topology does not use
-    /// detectors.
-    observer_counts: Vec<u32>,
-    /// The number of subjects without an observer.
-    unwatched: u64,
-    /// How many of them are up.
-    unwatched_up: u32,
-    elects_leader: bool,
     /// Pairs of nodes that have marked each other down.
     split_brain: SplitBrain,
-    /// Until when node time and pair time have been added up.
-    counted_until: Time,
     /// Crashes and hangs that have not ended, by node.
     open_crashes: NodeMap<Box<OpenCrash>>,
-    /// The nodes that have been marked down and wait for their restart to be scheduled.
-    new_verdicts: Vec<NodeId>,
-    /// The nodes that an action has killed, and since when they are down.
-    killed: BTreeMap<NodeId, Time>,
-    /// Whether the last verdict that has killed a node was a false positive.
-    false_verdicts: BTreeMap<NodeId, bool>,
+    /// The nodes that actions restart.
+    pub restarts: RestartLog,
     /// The nodes that have begun a planned leave, or have not joined yet.
     absent: BTreeSet<NodeId>,
     /// Those whose application has not finished its start.
     starting: BTreeSet<NodeId>,
-    /// Those for whose start an observer has waited in vain, until an action kills them.
-    too_slow: BTreeSet<NodeId>,
     /// Those that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
     /// See [`Properties::time_to_spread`].
@@ -176,15 +159,9 @@ impl Scorer {
         followed: Rc<FollowedMembers>,
         count_from: Time,
     ) -> Scorer {
-        let (counted_nodes, pairs) =
-            (properties.subjects(cluster), properties.counted_pairs(cluster));
-        // Whether observers watch individual nodes with a detector.
-        let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
+        let counted_nodes = properties.subjects(cluster);
         let has_tables = properties.has_tables();
-        let can_split = cluster.members == cluster.nodes();
         let outcome = Outcome {
-            unmonitored_nanos: watched.then_some(0),
-            split_brain_nanos: can_split.then_some(0),
             silent_regions: (cluster.globals > 0).then(Default::default),
             ..Outcome::default()
         };
@@ -205,25 +182,14 @@ impl Scorer {
             votes,
             subjects,
             declaring_observers: NodeMap::default(),
-            down: vec![false; cluster.nodes() as usize],
+            uptime: Uptime::new(cluster, properties, count_from),
             frozen: BTreeSet::new(),
             restarted: BTreeMap::new(),
-            subjects_up: counted_nodes,
-            pairs_up: pairs.unwrap_or(0),
-            pairs_are_watched: pairs.is_none(),
-            observer_counts: if watched { vec![0; counted_nodes as usize] } else { Vec::new() },
-            unwatched: if watched { u64::from(counted_nodes) } else { 0 },
-            unwatched_up: if watched { counted_nodes } else { 0 },
-            elects_leader: properties.elects_leader,
-            split_brain: SplitBrain::default(),
-            counted_until: Time::ZERO,
+            split_brain: SplitBrain::new(cluster, count_from),
             open_crashes: if has_tables { NodeMap::table() } else { NodeMap::default() },
-            new_verdicts: Vec::new(),
-            killed: BTreeMap::new(),
-            false_verdicts: BTreeMap::new(),
+            restarts: RestartLog::new(count_from),
             absent: BTreeSet::new(),
             starting: BTreeSet::new(),
-            too_slow: BTreeSet::new(),
             joining: BTreeMap::new(),
             time_to_spread: properties.time_to_spread(cluster),
             recent_faults: has_tables.then(|| RecentFaults::new(cluster, properties)),
@@ -246,12 +212,7 @@ impl Scorer {
     /// right.
     #[inline]
     pub(crate) fn has_failed(&self, node: NodeId) -> bool {
-        self.down[node.index()] || self.open_crashes.contains(node)
-    }
-
-    /// Whether the process of a node is gone.
-    pub(crate) fn is_down(&self, node: NodeId) -> bool {
-        self.down[node.index()]
+        self.uptime.is_down(node) || self.open_crashes.contains(node)
     }
 
     /// A status of a node begins or ends.
@@ -311,41 +272,10 @@ impl Scorer {
         if self.declaring_observers.contains(observer) { self.subjects.nodes() } else { Vec::new() }
     }
 
-    /// An observer starts to watch a subject.
-    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
-        let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
-        self.add_time_until(now);
-        self.observer_counts[subject.index()] = observers + 1;
-        self.unwatched -= u64::from(observers == 0);
-        self.unwatched_up -= u32::from(observers == 0 && !self.down[subject.index()]);
-        self.pairs_up += u64::from(self.pairs_are_watched && !self.down[subject.index()]);
-    }
-
-    /// An observer stops watching a subject.
-    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
-        let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
-        self.add_time_until(now);
-        self.observer_counts[subject.index()] = observers - 1;
-        self.unwatched += u64::from(observers == 1);
-        self.unwatched_up += u32::from(observers == 1 && !self.down[subject.index()]);
-        self.pairs_up -= u64::from(self.pairs_are_watched && !self.down[subject.index()]);
-    }
-
-    /// Whether `node` should have an observer, but has none.
-    fn is_unwatched(&self, node: NodeId) -> bool {
-        self.observer_counts.get(node.index()) == Some(&0)
-    }
-
-    /// How many observers watch `node`, if these pairs count.
-    fn watched_pairs_of(&self, node: NodeId) -> u64 {
-        let observers = self.observer_counts.get(node.index()).filter(|_| self.pairs_are_watched);
-        observers.map_or(0, |observers| u64::from(*observers))
-    }
-
     /// A node changes its role. When a node becomes the leader, verdicts by crashed nodes end.
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
-            assert!(!self.down[node.index()], "a node that is down becomes the leader: {node:?}");
+            assert!(!self.uptime.is_down(node), "a node that is down becomes the leader: {node:?}");
             self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
             self.drop_verdicts_of_crashed(now);
         }
@@ -355,7 +285,7 @@ impl Scorer {
     /// The run ends. `observers_by_node` lists, for each node that is down, the observers that
     /// count.
     pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
-        self.add_time_until(end);
+        self.uptime.finish(end, &mut self.outcome);
         for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
             if let Some(crash) = self.open_crashes.remove(node) {
                 self.close_crash(*crash, observers, end);
@@ -368,10 +298,8 @@ impl Scorer {
             self.count_if_stuck_down(subject, end);
             self.cut_off_false_downtime(subject, end);
         }
-        while let Some(node) = self.killed.keys().next().copied() {
-            self.end_restart(node, end);
-        }
-        self.add_split_brain_time(end);
+        self.outcome.restarts = self.restarts.finish(end);
+        self.outcome.split_brain_nanos = self.split_brain.finish(end);
         self.outcome.sample = self.followed.is_sample().then(|| self.sample_of_members());
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
@@ -406,28 +334,6 @@ impl Scorer {
             false_positive_variance: variance(|subject| subject.false_positives),
             wrong_opinion_variance: variance(|subject| subject.wrong_opinion_count),
         }
-    }
-
-    /// Adds up the time until `now` during which nodes and pairs were up.
-    fn add_time_until(&mut self, now: Time) {
-        let nanos = u128::from(self.counted_span(self.counted_until, now).nanos());
-        self.counted_until = now;
-        self.outcome.node_nanos += nanos * u128::from(self.subjects_up);
-        // Followers watch their leader without a detector.
-        if !self.elects_leader {
-            self.outcome.unwatched_node_nanos += nanos * u128::from(self.unwatched_up);
-        }
-        self.outcome.pair_nanos += nanos * u128::from(self.pairs_up);
-        if let Some(unmonitored_nanos) = &mut self.outcome.unmonitored_nanos {
-            *unmonitored_nanos += nanos * u128::from(self.unwatched);
-        }
-    }
-
-    /// The part of the time from `start` to `end` that is after the warm-up.
-    #[inline]
-    fn counted_span(&self, start: Time, end: Time) -> Span {
-        let start = start.max(self.count_from);
-        if end > start { end - start } else { Span::ZERO }
     }
 }
 

@@ -43,7 +43,7 @@ mod timers;
 mod waiting_probes;
 
 use super::control::{Reported, RunControl};
-use super::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification};
+use super::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use super::node_order::NodeIndex;
 use super::protocol::cluster::Pair;
 use super::protocol::{Detector, FullTopology, Properties};
@@ -85,7 +85,7 @@ pub(crate) fn simulate_run<T: FullTopology, D: Detector>(
         detectors.push(failure_detector(setup, &properties, &facts, id, policy));
     }
     if properties.has_tables() {
-        FailureDetector::share_messages(&mut detectors);
+        Tables::share_messages(&mut detectors);
     }
 
     let state =
@@ -230,7 +230,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         let generation = state.node_states[node_index.as_usize()].generation();
         for detector in &mut state.detectors {
-            detector.observer_started(&state.node_order, node_index, generation, state.now);
+            detector.observer_started(node_index, generation, state.now);
         }
         self.topology.start(&mut NodeContext::new(state, &mut self.tcp, node_index))
     }
@@ -285,7 +285,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[inline]
     fn notify_observers(&mut self) {
         let has_news = |detector: &FailureDetector<D>| {
-            !detector.notifications.is_empty() || detector.scorer.has_new_verdicts()
+            !detector.common.notifications.is_empty()
+                || detector.common.scorer.restarts.has_new_verdicts()
         };
         if self.state.savings.can_have_notifications && self.state.detectors.iter().any(has_news) {
             for detector in 0..self.state.detectors.len() {
@@ -299,7 +300,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         // A node that reacts can cause further notifications, so the list may grow in this loop.
         let mut handled = 0;
         while let Some(notification) =
-            self.state.detectors[detector].notifications.get(handled).copied()
+            self.state.detectors[detector].common.notifications.get(handled).copied()
         {
             handled += 1;
             match notification {
@@ -315,7 +316,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 }
             }
         }
-        self.state.detectors[detector].notifications.clear();
+        self.state.detectors[detector].common.notifications.clear();
 
         if let Some(restarts) = &mut self.restarts {
             restarts.follow_verdicts(&mut self.state);
@@ -327,11 +328,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     fn declare_deaths(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         let state = &mut self.state;
         if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
-            state.detectors[detector_id.index()].declare_deaths(
-                &state.node_order,
-                observer,
-                state.now,
-            );
+            state.detectors[detector_id.index()].declare_deaths(observer, state.now);
             self.notify_observers();
         }
     }

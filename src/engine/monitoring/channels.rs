@@ -4,9 +4,10 @@
 //! latencies. The histories are stored apart from the pairs, so that the usual run with one channel
 //! pays nothing for them.
 
+use super::{FailureDetector, IndexPair};
 use crate::base::units::time::Time;
 use crate::engine::network::Network;
-use crate::engine::protocol::{Detector, HeartbeatArrival};
+use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// The history of each channel of each pair.
 pub(super) struct Channels<M> {
@@ -99,6 +100,44 @@ impl<M> Channels<M> {
         }
         times.sort_unstable();
         times[self.count - self.required]
+    }
+}
+
+impl<D: Detector> FailureDetector<D> {
+    /// A heartbeat has arrived on one of several channels.
+    #[cold]
+    pub(super) fn heartbeat_received_on_channel(
+        &mut self,
+        pair: IndexPair,
+        (slot, channel): (usize, u8),
+        (exchange_started, sent): (Time, Time),
+        now: Time,
+    ) -> Option<Time> {
+        let counts_from = self.common.counts_from(pair.observer, sent, now);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let policy = &self.common.policy;
+        let last_started = self.common.scorer.last_started(self.node_order.node_at(pair.subject));
+        if !self.channels.as_mut()?.heartbeat_received(
+            &policy.detector,
+            (slot, channel),
+            last_started,
+            arrival,
+        ) {
+            return None;
+        }
+
+        // Another channel may have delivered a newer heartbeat already.
+        let subject = &mut self.subjects[slot];
+        subject.newest_sent =
+            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
+        subject.has_heartbeat = true;
+
+        let opinion = subject.opinion;
+        self.log_deadline(pair, slot, now);
+        match opinion {
+            Opinion::Trusted => self.schedule_check(pair, slot, now),
+            _ => self.heartbeat_from_untrusted(pair, slot, (sent, now)),
+        }
     }
 }
 

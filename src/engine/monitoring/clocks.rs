@@ -7,7 +7,7 @@
 
 use super::{AtDeadline, FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
-use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// The clocks of all nodes.
@@ -73,14 +73,13 @@ impl<D: Detector> FailureDetector<D> {
     /// Changes the speed of an observer's clock. Returns new check times for its subjects.
     pub(crate) fn set_clock_rate(
         &mut self,
-        node_order: &NodeOrder,
         observer: NodeIndex,
         rate: f64,
         now: Time,
     ) -> Vec<(IndexPair, Time)> {
-        self.clocks.set_rate(observer, rate, self.cluster.nodes());
+        self.common.clocks.set_rate(observer, rate, self.common.cluster.nodes());
         let slots: Vec<(usize, NodeIndex)> =
-            self.watched_pairs.slots_of(node_order, observer).collect();
+            self.watched_pairs.slots_of(&self.node_order, observer).collect();
         let mut checks = Vec::new();
         for (slot, subject) in slots {
             let pair = IndexPair { observer, subject };

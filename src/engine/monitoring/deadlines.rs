@@ -1,20 +1,16 @@
 //! Checks deadlines, and suspects or declares a subject dead when its deadline has passed.
 
-use super::{CheckSchedule, FailureDetector, IndexPair, WatchedSubject, grid_at_or_after};
+use super::{CheckSchedule, FailureDetector, IndexPair, WatchedSubject};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
-use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::{Detector, Opinion};
 
 impl<D: Detector> FailureDetector<D> {
     /// Runs a check that was scheduled for now. Returns the time of the next one.
-    pub(crate) fn check_deadline(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        now: Time,
-    ) -> Option<Time> {
-        let slot = self.slot(node_order, pair)?;
+    pub(crate) fn check_deadline(&mut self, pair: IndexPair, now: Time) -> Option<Time> {
+        let slot = self.slot(pair)?;
         let subject = &mut self.subjects[slot];
         if subject.next_check > now {
             // Checks are never removed from the queue. This one is outdated.
@@ -27,8 +23,10 @@ impl<D: Detector> FailureDetector<D> {
         let deadline = self.deadline(pair, slot, &subject.history);
         let is_closed = opinion == Opinion::Trusted
             && self.closed_connections.is_closed(pair, subject.newest_sent);
-        let is_overdue = match self.policy.check {
-            CheckSchedule::Grid(_) => now >= self.first_check_after(pair.observer, deadline),
+        let is_overdue = match self.common.policy.check {
+            CheckSchedule::Grid(_) => {
+                now >= self.common.check_times.first_check_after(pair.observer, deadline)
+            }
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
         };
         // The only check of a suspected subject is the one that confirms the suspicion.
@@ -37,7 +35,7 @@ impl<D: Detector> FailureDetector<D> {
         // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
         if is_due
             && opinion != Opinion::Dead
-            && let Some(until) = self.pause_guards.active_until(pair.observer, now)
+            && let Some(until) = self.common.pause_guards.active_until(pair.observer, now)
         {
             self.subjects[slot].next_check = until;
             return Some(until);
@@ -45,16 +43,16 @@ impl<D: Detector> FailureDetector<D> {
 
         match opinion {
             Opinion::Suspected => {
-                self.declare_or_enqueue(node_order, pair, slot, now);
+                self.declare_or_enqueue(pair, slot, now);
                 None
             }
             // A heartbeat has moved the deadline since this check was scheduled.
             _ if !is_due => self.schedule_check(pair, slot, now),
-            Opinion::Trusted => self.suspect(node_order, pair, slot, now),
+            Opinion::Trusted => self.suspect(pair, slot, now),
             Opinion::Dead => {
                 // It has fallen silent during its recovery, or has not started in time.
                 self.reset_recovery(slot);
-                self.dead_subject_expired(pair, pair.ids(node_order));
+                self.common.dead_subject_expired(pair, pair.ids(&self.node_order));
                 None
             }
         }
@@ -65,19 +63,18 @@ impl<D: Detector> FailureDetector<D> {
     /// table.
     pub(crate) fn missed_checks(
         &mut self,
-        node_order: &NodeOrder,
         observer: NodeIndex,
         paused_since: Time,
         now: Time,
     ) -> Vec<NodeIndex> {
-        let missed_scan = matches!(self.policy.check, CheckSchedule::Scan { .. })
-            && self.scan_at_or_after(observer, paused_since) <= now;
-        if missed_scan && let Some(table) = self.tables.get_mut(observer.as_usize()) {
-            table.check_now(now);
+        let missed_scan = matches!(self.common.policy.check, CheckSchedule::Scan { .. })
+            && self.common.check_times.scan_at_or_after(observer, paused_since) <= now;
+        if missed_scan {
+            self.tables.make_check_due(observer, now);
         }
 
         let mut due = Vec::new();
-        for (slot, subject) in self.watched_pairs.slots_of(node_order, observer) {
+        for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
             let pair = IndexPair { observer, subject };
             let watched = &self.subjects[slot];
             // A suspicion is confirmed by a timer, not by a scan.
@@ -93,26 +90,20 @@ impl<D: Detector> FailureDetector<D> {
             }
         }
 
-        due.sort_by_key(|subject| node_order.node_at(*subject));
+        due.sort_by_key(|subject| self.node_order.node_at(*subject));
         due
     }
 
     /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
-    pub(super) fn suspect(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        slot: usize,
-        now: Time,
-    ) -> Option<Time> {
-        let evidence = self.evidence_of_silence(node_order, pair, slot);
-        self.report_suspicion(pair.observer, pair.ids(node_order), &evidence, now);
-        self.log_reason_for_suspicion(node_order, pair, slot, now);
+    pub(super) fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
+        let evidence = self.evidence_of_silence(pair, slot);
+        self.common.report_suspicion(pair.observer, pair.ids(&self.node_order), &evidence, now);
+        self.log_reason_for_suspicion(pair, slot, now);
         self.subjects[slot].opinion = Opinion::Suspected;
 
-        let confirm_after = self.policy.verdict.confirm_after;
+        let confirm_after = self.common.policy.verdict.confirm_after;
         if confirm_after == Span::ZERO {
-            self.declare_or_enqueue(node_order, pair, slot, now);
+            self.declare_or_enqueue(pair, slot, now);
             return None;
         }
         let check = now + confirm_after;
@@ -123,40 +114,30 @@ impl<D: Detector> FailureDetector<D> {
     /// Records a suspicion and its reason, if this run records events: a long silence or a closed
     /// connection.
     #[inline]
-    fn log_reason_for_suspicion(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        slot: usize,
-        now: Time,
-    ) {
-        if !self.facts.records_events() {
+    fn log_reason_for_suspicion(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if !self.common.facts.records_events() {
             return;
         }
 
-        let ids = pair.ids(node_order);
+        let ids = pair.ids(&self.node_order);
         let newest_sent = self.subjects[slot].newest_sent;
         let silence = if self.closed_connections.is_closed(pair, newest_sent) {
-            self.facts.log(now, Event::ConnectionClosed(ids));
+            self.common.facts.log(now, Event::ConnectionClosed(ids));
             None
         } else {
             Some(self.silence(pair, slot))
         };
-        self.log_suspicion(ids, silence, now);
+        self.common.log_suspicion(ids, silence, now);
     }
 
     /// Records the deadline after a heartbeat, if this run records events.
     #[inline(always)]
-    pub(super) fn log_deadline(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        slot: usize,
-        now: Time,
-    ) {
-        if self.facts.records_events() {
+    pub(super) fn log_deadline(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if self.common.facts.records_events() {
             let silence = self.silence(pair, slot);
-            self.facts.log(now, Event::DeadlineSet { pair: pair.ids(node_order), silence });
+            self.common
+                .facts
+                .log(now, Event::DeadlineSet { pair: pair.ids(&self.node_order), silence });
         }
     }
 
@@ -166,7 +147,7 @@ impl<D: Detector> FailureDetector<D> {
         let WatchedSubject { history, .. } = &self.subjects[slot];
         let since = self
             .channels_silent_from(slot)
-            .unwrap_or_else(|| self.policy.detector.silent_since(history));
+            .unwrap_or_else(|| self.common.policy.detector.silent_since(history));
         Silence { since, deadline: self.deadline(pair, slot, history) }
     }
 
@@ -174,15 +155,14 @@ impl<D: Detector> FailureDetector<D> {
     /// before its deadline. Returns when to check it again.
     pub(crate) fn connection_closed(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         crashed: Time,
         now: Time,
     ) -> Option<Time> {
-        let slot = self.slot(node_order, pair)?;
+        let slot = self.slot(pair)?;
         // After a restart, the closed connection belongs to an earlier process of the observer.
         let observer_restarted =
-            self.scorer.last_started(node_order.node_at(pair.observer)) > crashed;
+            self.common.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
         let subject = &mut self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
@@ -195,7 +175,7 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         // Heartbeats from before the crash may still arrive. They do not count any more.
-        let guarded_until = self.pause_guards.active_until(pair.observer, now);
+        let guarded_until = self.common.pause_guards.active_until(pair.observer, now);
         (subject.newest_sent, subject.has_heartbeat) = (crashed, true);
         subject.next_check = guarded_until.unwrap_or(Time::NEVER);
         self.closed_connections.insert(pair, crashed);
@@ -204,38 +184,61 @@ impl<D: Detector> FailureDetector<D> {
             // The check at the end of the guard will find the closed connection.
             return guarded_until;
         }
-        self.suspect(node_order, pair, slot, now)
+        self.suspect(pair, slot, now)
     }
 
     /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
-    fn declare_or_enqueue(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        slot: usize,
-        now: Time,
-    ) {
-        if self.verdict_queues.is_some() {
-            self.enqueue_death(pair.observer, pair.ids(node_order), now);
+    fn declare_or_enqueue(&mut self, pair: IndexPair, slot: usize, now: Time) {
+        if self.common.verdict_queues.is_some() {
+            self.common.enqueue_death(pair.observer, pair.ids(&self.node_order), now);
         } else {
-            self.declare_in_slot(node_order, pair, slot, now);
+            self.declare_in_slot(pair, slot, now);
         }
+    }
+
+    /// Declares as many queued deaths as the rate limit permits now. The call was requested by a
+    /// [`Notification`](super::Notification).
+    pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
+        if self
+            .common
+            .verdict_queues
+            .as_ref()
+            .is_none_or(|queues| queues.next_verdict(observer) > now)
+        {
+            return; // Replaced by another call.
+        }
+        let is_guarded = self.common.pause_guards.active_until(observer, now).is_some();
+        while let Some(queues) = &mut self.common.verdict_queues
+            && let Some(subject) = queues.take_next(observer, is_guarded, now)
+        {
+            self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
+        }
+
+        if let Some(queues) = &self.common.verdict_queues
+            && self.common.facts.records_events()
+        {
+            for subject in queues.queued_since(observer, now) {
+                let pair = Pair { observer: self.node_order.node_at(observer), subject };
+                self.common.facts.log(now, Event::VerdictDelayed(pair));
+            }
+        }
+        self.common.schedule_verdicts(observer, now);
     }
 
     /// An observer declares a subject dead, whether that has a slot or is in a table.
-    pub(super) fn declare(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        if let Some(slot) = self.slot(node_order, pair) {
-            self.declare_in_slot(node_order, pair, slot, now);
-        } else if let Some(entry) = self.entry_of(node_order, pair) {
-            self.declare_in_table(node_order, entry, now);
+    pub(super) fn declare(&mut self, pair: IndexPair, now: Time) {
+        if let Some(slot) = self.slot(pair) {
+            self.declare_in_slot(pair, slot, now);
+        } else if let Some(entry) = self.tables.entry_of(&self.common, pair) {
+            self.tables.declare(&mut self.common, entry, now);
         }
     }
 
-    fn declare_in_slot(&mut self, node_order: &NodeOrder, pair: IndexPair, slot: usize, now: Time) {
+    fn declare_in_slot(&mut self, pair: IndexPair, slot: usize, now: Time) {
         self.subjects[slot].opinion = Opinion::Dead;
         self.reset_recovery(slot);
-        let evidence = self.evidence_of_silence(node_order, pair, slot);
-        self.report_death(pair.ids(node_order), &evidence, now);
+        let evidence = self.evidence_of_silence(pair, slot);
+        self.common.report_death(pair.ids(&self.node_order), &evidence, now);
     }
 
     /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
@@ -263,7 +266,7 @@ impl<D: Detector> FailureDetector<D> {
         slot: usize,
         now: Time,
     ) -> Option<Time> {
-        let check = self.first_check_after(pair.observer, deadline).max(now);
+        let check = self.common.check_times.first_check_after(pair.observer, deadline).max(now);
         let subject = &mut self.subjects[slot];
         if check >= subject.next_check {
             // With scans, an earlier deadline can still fall on the pending check.
@@ -271,21 +274,5 @@ impl<D: Detector> FailureDetector<D> {
         }
         subject.next_check = check;
         Some(check)
-    }
-
-    /// When the observer first notices that `deadline` has passed.
-    pub(super) fn first_check_after(&self, observer: NodeIndex, deadline: Time) -> Time {
-        match self.policy.check {
-            CheckSchedule::Timer => deadline.just_after(),
-            CheckSchedule::Scan { .. } => self.scan_at_or_after(observer, deadline.just_after()),
-            CheckSchedule::Grid(width) => {
-                grid_at_or_after(Span::ZERO, width, deadline.just_after())
-            }
-        }
-    }
-
-    pub(super) fn scan_at_or_after(&self, observer: NodeIndex, time: Time) -> Time {
-        let CheckSchedule::Scan { interval, .. } = self.policy.check else { return time };
-        grid_at_or_after(self.scan_phases[observer.as_usize()], interval, time)
     }
 }

@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
-use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::cluster::Pair;
+use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{Detector, Opinion};
 
 /// What an observer must check.
@@ -20,8 +19,11 @@ pub(crate) enum Check {
 }
 
 /// The subjects that have left, or have started again.
-#[derive(Default)]
-pub(super) struct Returns(BTreeMap<NodeIndex, Return>);
+pub(crate) struct Returns {
+    /// How long observers ignore a new process.
+    initial_delay: Span,
+    by_subject: BTreeMap<NodeIndex, Return>,
+}
 
 struct Return {
     /// Heartbeats that were sent earlier do not count.
@@ -31,133 +33,129 @@ struct Return {
 }
 
 impl Returns {
-    fn expect(&mut self, subject: NodeIndex, first_check: Time) {
-        self.0.insert(subject, Return { first_check, timed_by: BTreeSet::new() });
+    pub(super) fn new(initial_delay: Span) -> Returns {
+        Returns { initial_delay, by_subject: BTreeMap::new() }
     }
 
-    #[inline]
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    pub(super) fn is_timed(&self, pair: IndexPair) -> bool {
-        self.0.get(&pair.subject).is_some_and(|awaited| awaited.timed_by.contains(&pair.observer))
-    }
-
-    /// Returns whether the timeout for a start was running.
-    #[inline]
-    pub(super) fn stop_timeout(&mut self, pair: IndexPair) -> bool {
-        self.0.get_mut(&pair.subject).is_some_and(|awaited| awaited.timed_by.remove(&pair.observer))
-    }
-}
-
-impl<D: Detector> FailureDetector<D> {
     pub(crate) fn has_initial_delay(&self) -> bool {
-        self.policy.verdict.initial_delay > Span::ZERO
+        self.initial_delay > Span::ZERO
     }
 
     /// Whether a subject is away as planned at this time, or within the initial delay.
     #[inline]
     pub(crate) fn is_awaited(&self, subject: NodeIndex, time: Time) -> bool {
-        self.returns.0.get(&subject).is_some_and(|awaited| time < awaited.first_check)
+        self.by_subject.get(&subject).is_some_and(|awaited| time < awaited.first_check)
     }
 
     /// A subject begins to leave.
     pub(crate) fn await_return(&mut self, subject: NodeIndex) {
-        self.returns.expect(subject, Time::NEVER);
+        self.expect(subject, Time::NEVER);
     }
 
     /// A subject should be back, but is down.
     pub(crate) fn stop_awaiting(&mut self, subject: NodeIndex) {
-        self.returns.0.remove(&subject);
-    }
-
-    /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
-    pub(crate) fn subject_left(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
-        let Some(opinion @ (Opinion::Trusted | Opinion::Suspected)) =
-            self.opinion(node_order, pair)
-        else {
-            return;
-        };
-        if let Some(slot) = self.slot(node_order, pair) {
-            self.subjects[slot].next_check = Time::NEVER;
-        }
-        if let Some(queues) = &mut self.verdict_queues {
-            if opinion == Opinion::Suspected {
-                queues.trusted(pair.observer, node_order.node_at(pair.subject));
-            }
-            queues.suspected(pair.observer);
-        }
-        self.declare(node_order, pair, now);
-    }
-
-    /// What an observer thinks of a subject, if it watches it.
-    fn opinion(&self, node_order: &NodeOrder, pair: IndexPair) -> Option<Opinion> {
-        match self.slot(node_order, pair) {
-            Some(slot) => self.subjects[slot].is_watched.then_some(self.subjects[slot].opinion),
-            None => Some(self.opinion_in_table(self.entry_of(node_order, pair)?)),
-        }
+        self.by_subject.remove(&subject);
     }
 
     /// A new process of a subject runs. Returns when the initial delay is over.
     pub(crate) fn subject_started(&mut self, subject: NodeIndex, now: Time) -> Time {
-        let first_check = now + self.policy.verdict.initial_delay;
-        if self.has_initial_delay() || self.returns.0.contains_key(&subject) {
-            self.returns.expect(subject, first_check);
+        let first_check = now + self.initial_delay;
+        if self.has_initial_delay() || self.by_subject.contains_key(&subject) {
+            self.expect(subject, first_check);
         }
         first_check
     }
 
+    fn expect(&mut self, subject: NodeIndex, first_check: Time) {
+        self.by_subject.insert(subject, Return { first_check, timed_by: BTreeSet::new() });
+    }
+
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_subject.is_empty()
+    }
+
+    pub(super) fn is_timed(&self, pair: IndexPair) -> bool {
+        self.by_subject
+            .get(&pair.subject)
+            .is_some_and(|awaited| awaited.timed_by.contains(&pair.observer))
+    }
+
+    /// Returns whether the timeout for a start was running.
+    #[inline]
+    pub(super) fn stop_timeout(&mut self, pair: IndexPair) -> bool {
+        self.by_subject
+            .get_mut(&pair.subject)
+            .is_some_and(|awaited| awaited.timed_by.remove(&pair.observer))
+    }
+}
+
+impl<D: Detector> FailureDetector<D> {
+    /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
+    pub(crate) fn subject_left(&mut self, pair: IndexPair, now: Time) {
+        let Some(opinion @ (Opinion::Trusted | Opinion::Suspected)) = self.opinion(pair) else {
+            return;
+        };
+        if let Some(slot) = self.slot(pair) {
+            self.subjects[slot].next_check = Time::NEVER;
+        }
+        if let Some(queues) = &mut self.common.verdict_queues {
+            if opinion == Opinion::Suspected {
+                queues.trusted(pair.observer, self.node_order.node_at(pair.subject));
+            }
+            queues.suspected(pair.observer);
+        }
+        self.declare(pair, now);
+    }
+
+    /// What an observer thinks of a subject, if it watches it.
+    fn opinion(&self, pair: IndexPair) -> Option<Opinion> {
+        match self.slot(pair) {
+            Some(slot) => self.subjects[slot].is_watched.then_some(self.subjects[slot].opinion),
+            None => Some(self.tables.opinion(self.tables.entry_of(&self.common, pair)?)),
+        }
+    }
+
     /// The initial delay is over. Observers that consider the subject dead give it one timeout to
     /// answer. Returns their checks.
-    pub(crate) fn restart_timeouts(
-        &mut self,
-        node_order: &NodeOrder,
-        subject: NodeIndex,
-        now: Time,
-    ) -> Vec<(Check, Time)> {
-        if self.is_awaited(subject, now) {
+    pub(crate) fn restart_timeouts(&mut self, subject: NodeIndex, now: Time) -> Vec<(Check, Time)> {
+        if self.common.returns.is_awaited(subject, now) {
             return Vec::new(); // It has left or started again in the meantime.
         }
         let (mut timed_by, mut checks) = (BTreeSet::new(), Vec::new());
-        for observer in (0..self.cluster.nodes()).map(NodeIndex) {
+        for observer in (0..self.common.cluster.nodes()).map(NodeIndex) {
             let pair = IndexPair { observer, subject };
-            if self.opinion(node_order, pair) == Some(Opinion::Dead)
-                && !self.scorer.is_down(node_order.node_at(observer))
+            if self.opinion(pair) == Some(Opinion::Dead)
+                && !self.common.scorer.uptime.is_down(self.node_order.node_at(observer))
             {
                 timed_by.insert(observer);
-                checks.extend(self.restart_timeout(node_order, pair, now));
+                checks.extend(self.restart_timeout(pair, now));
             }
         }
-        let first_check =
-            self.returns.0.get(&subject).map_or(Time::ZERO, |awaited| awaited.first_check);
-        self.returns.0.insert(subject, Return { first_check, timed_by });
+        let first_check = self
+            .common
+            .returns
+            .by_subject
+            .get(&subject)
+            .map_or(Time::ZERO, |awaited| awaited.first_check);
+        self.common.returns.by_subject.insert(subject, Return { first_check, timed_by });
         checks
     }
 
     /// One observer does that. Returns its check, if that is earlier than the pending one.
-    fn restart_timeout(
-        &mut self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        now: Time,
-    ) -> Option<(Check, Time)> {
-        let Some(slot) = self.slot(node_order, pair) else {
-            let time = self.restart_timeout_in_table(self.entry_of(node_order, pair)?, now)?;
+    fn restart_timeout(&mut self, pair: IndexPair, now: Time) -> Option<(Check, Time)> {
+        let Some(slot) = self.slot(pair) else {
+            let time = self.tables.restart_timeout(
+                &self.common,
+                self.tables.entry_of(&self.common, pair)?,
+                now,
+            )?;
             return Some((Check::Table(pair.observer), time));
         };
-        self.subjects[slot].history = self.policy.detector.start(now);
+        self.subjects[slot].history = self.common.policy.detector.start(now);
         if let Some(channels) = &mut self.channels {
-            channels.start(&self.policy.detector, slot, now);
+            channels.start(&self.common.policy.detector, slot, now);
         }
         Some((Check::Pair(pair), self.schedule_check(pair, slot, now)?))
-    }
-
-    /// The deadline of a dead subject has passed. That matters if the observer waited for its
-    /// start.
-    pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {
-        if self.returns.stop_timeout(indices) {
-            self.scorer.start_timed_out(pair.subject);
-        }
     }
 }

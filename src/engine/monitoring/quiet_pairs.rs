@@ -3,7 +3,6 @@
 
 use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
-use crate::engine::node_order::NodeOrder;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// A pair and its slot, which is the same for all detectors.
@@ -18,16 +17,10 @@ impl<D: Detector> FailureDetector<D> {
     /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted,
     /// and a heartbeat only moves its deadline. Or it is down, and the observer no longer waits for
     /// it.
-    pub(crate) fn quiet_pair(
-        &self,
-        node_order: &NodeOrder,
-        pair: IndexPair,
-        is_up: bool,
-        now: Time,
-    ) -> Option<QuietPair> {
-        let slot = self.slot(node_order, pair)?;
+    pub(crate) fn quiet_pair(&self, pair: IndexPair, is_up: bool, now: Time) -> Option<QuietPair> {
+        let slot = self.slot(pair)?;
         let subject = &self.subjects[slot];
-        let last_started = self.scorer.last_started(node_order.node_at(pair.subject));
+        let last_started = self.common.scorer.last_started(self.node_order.node_at(pair.subject));
         let is_settled = match subject.opinion {
             _ if !subject.is_watched => !is_up,
             Opinion::Dead => !is_up,
@@ -37,7 +30,7 @@ impl<D: Detector> FailureDetector<D> {
                     && subject.has_heartbeat
                     && (last_started..now).contains(&subject.newest_sent)
                     && !self.closed_connections.is_closed(pair, subject.newest_sent)
-                    && self.pause_guards.active_until(pair.observer, now).is_none()
+                    && self.common.pause_guards.active_until(pair.observer, now).is_none()
             }
         };
         is_settled.then_some(QuietPair { pair, slot })
@@ -45,25 +38,29 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
     pub(crate) fn fixed_timeout(&self) -> Option<Span> {
-        let detector = &self.policy.detector;
+        let detector = &self.common.policy.detector;
         detector.has_fixed_timeout().then(|| {
-            let deadline =
-                self.policy.at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
+            let deadline = self
+                .common
+                .policy
+                .at_deadline
+                .deadline(detector.deadline(&detector.start(Time::ZERO)));
             deadline.since_start().min(Span::LONGEST)
         })
     }
 
     /// Heartbeats that travel longer than this are ignored.
     pub(crate) fn max_latency(&self) -> Span {
-        self.policy.max_latency
+        self.common.policy.max_latency
     }
 
     /// The last moment at which the next heartbeat is in time.
     #[inline]
     pub(crate) fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
-        self.policy
+        self.common
+            .policy
             .at_deadline
-            .deadline(self.policy.detector.deadline(&self.subjects[slot].history))
+            .deadline(self.common.policy.detector.deadline(&self.subjects[slot].history))
     }
 
     /// A heartbeat will arrive in time. It may announce when the next one follows.
@@ -74,8 +71,8 @@ impl<D: Detector> FailureDetector<D> {
         arrival: HeartbeatArrival,
         announced: Option<Span>,
     ) {
-        let counts_from = self.counts_from(pair.observer, arrival.sent, arrival.arrived);
-        let (detector, subject) = (&self.policy.detector, &mut self.subjects[slot]);
+        let counts_from = self.common.counts_from(pair.observer, arrival.sent, arrival.arrived);
+        let (detector, subject) = (&self.common.policy.detector, &mut self.subjects[slot]);
         subject.newest_sent = arrival.sent;
         detector
             .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
@@ -93,7 +90,7 @@ impl<D: Detector> FailureDetector<D> {
         probes: impl Iterator<Item = MissedReply>,
     ) {
         let history = &mut self.subjects[slot].history;
-        probes.for_each(|missed| self.policy.detector.reply_missed(history, missed));
+        probes.for_each(|missed| self.common.policy.detector.reply_missed(history, missed));
         self.reset_recovery(slot);
     }
 

@@ -7,12 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{FailureDetector, IndexPair, Notification, VerdictLimit};
+use super::VerdictLimit;
 use crate::base::units::time::Time;
-use crate::engine::event_log::Event;
-use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::Detector;
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::cluster::NodeId;
 
 /// The queues of all observers.
 pub(super) struct VerdictQueues {
@@ -30,7 +28,7 @@ struct VerdictQueue {
     /// When the burst is fully available again.
     allowance_full_at: Time,
     last_declared: Option<Time>,
-    /// The next scheduled call of [`FailureDetector::declare_deaths`].
+    /// The next scheduled call of `FailureDetector::declare_deaths`.
     next_verdict: Time,
     /// Ordered by the time of queueing, then by id.
     waiting: BTreeSet<(Time, NodeId)>,
@@ -68,6 +66,55 @@ impl VerdictQueues {
         }
     }
 
+    /// A suspicion is confirmed, and the death waits for the limit.
+    pub(super) fn enqueue(&mut self, observer: NodeIndex, subject: NodeId, now: Time) {
+        let queue = &mut self.by_observer[observer.as_usize()];
+        let since = *queue.waiting_since.entry(subject).or_insert(now);
+        queue.waiting.insert((since, subject));
+    }
+
+    /// When an observer declares deaths next.
+    pub(super) fn next_verdict(&self, observer: NodeIndex) -> Time {
+        self.by_observer[observer.as_usize()].next_verdict
+    }
+
+    /// Plans the next verdict of an observer, at `earliest` or later. Returns its time, unless the
+    /// queue is empty or an earlier one is planned.
+    pub(super) fn plan_verdict(&mut self, observer: NodeIndex, earliest: Time) -> Option<Time> {
+        let queue = &mut self.by_observer[observer.as_usize()];
+        let time = queue.earliest_verdict(&self.limit).max(earliest);
+        if queue.waiting.is_empty() || time >= queue.next_verdict.min(Time::AFTER_ANY_RUN) {
+            return None;
+        }
+        queue.next_verdict = time;
+        Some(time)
+    }
+
+    /// The planned time has come. Removes the next subject to declare dead, if the limit permits
+    /// that now. An observer whose pause guard is active declares none.
+    pub(super) fn take_next(
+        &mut self,
+        observer: NodeIndex,
+        is_guarded: bool,
+        now: Time,
+    ) -> Option<NodeId> {
+        let queue = &mut self.by_observer[observer.as_usize()];
+        queue.next_verdict = Time::NEVER;
+        if is_guarded { None } else { queue.take_next(&self.limit, now) }
+    }
+
+    /// The subjects that were queued at this time or later, and still wait.
+    pub(super) fn queued_since(
+        &self,
+        observer: NodeIndex,
+        time: Time,
+    ) -> impl Iterator<Item = NodeId> {
+        self.by_observer[observer.as_usize()]
+            .waiting
+            .range((time, NodeId(0))..)
+            .map(|(_, subject)| *subject)
+    }
+
     /// An observer suspects a subject.
     pub(super) fn suspected(&mut self, observer: NodeIndex) {
         self.by_observer[observer.as_usize()].untrusted += 1;
@@ -97,11 +144,6 @@ impl VerdictQueue {
         if let Some(since) = self.waiting_since.remove(&subject) {
             self.waiting.remove(&(since, subject));
         }
-    }
-
-    fn enqueue(&mut self, subject: NodeId, now: Time) {
-        let since = *self.waiting_since.entry(subject).or_insert(now);
-        self.waiting.insert((since, subject));
     }
 
     /// When the limit permits the next death.
@@ -136,83 +178,6 @@ impl VerdictQueue {
                 self.allowance_full_at.max(now).saturating_add(steady.interval());
         }
         Some(subject)
-    }
-}
-
-impl<D: Detector> FailureDetector<D> {
-    /// A suspicion is confirmed, and the death waits for the limit.
-    pub(super) fn enqueue_death(&mut self, observer: NodeIndex, pair: Pair, now: Time) {
-        let Some(queues) = &mut self.verdict_queues else { return };
-        queues.by_observer[observer.as_usize()].enqueue(pair.subject, now);
-        self.schedule_verdicts(observer, now);
-        if self.next_verdict(observer) > Some(now) {
-            self.facts.log(now, Event::VerdictDelayed(pair));
-        }
-    }
-
-    /// Records the deaths that were queued now and could not be declared.
-    fn log_delayed_verdicts(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
-        if !self.facts.records_events() {
-            return;
-        }
-        let Some(queues) = self.verdict_queues.as_deref() else {
-            return;
-        };
-        let queued_now = queues.by_observer[observer.as_usize()].waiting.range((now, NodeId(0))..);
-        let subjects: Vec<NodeId> = queued_now.map(|(_, subject)| *subject).collect();
-        for subject in subjects {
-            self.facts.log(now, Event::VerdictDelayed(Pair { observer: node, subject }));
-        }
-    }
-
-    /// When deaths are declared next, if there is a limit.
-    fn next_verdict(&self, observer: NodeIndex) -> Option<Time> {
-        self.verdict_queues
-            .as_deref()
-            .map(|queues| queues.by_observer[observer.as_usize()].next_verdict)
-    }
-
-    /// Schedules the next verdict of an observer, unless its queue is empty.
-    pub(super) fn schedule_verdicts(&mut self, observer: NodeIndex, now: Time) {
-        let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut() else {
-            return;
-        };
-        let queue = &mut by_observer[observer.as_usize()];
-        let guarded_until = self.pause_guards.active_until(observer, now).unwrap_or(now);
-        let time = queue.earliest_verdict(limit).max(guarded_until);
-        if !queue.waiting.is_empty() && time < queue.next_verdict.min(Time::AFTER_ANY_RUN) {
-            queue.next_verdict = time;
-            self.notifications.push(Notification::DeclareDeaths { observer, time });
-        }
-    }
-
-    /// Declares as many queued deaths as the limit permits now. The call was requested by a
-    /// [`Notification`].
-    pub(crate) fn declare_deaths(
-        &mut self,
-        node_order: &NodeOrder,
-        observer: NodeIndex,
-        now: Time,
-    ) {
-        if self.next_verdict(observer).is_none_or(|time| time > now) {
-            return; // Replaced by another call.
-        }
-        let is_guarded = self.pause_guards.active_until(observer, now).is_some();
-        loop {
-            let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut()
-            else {
-                return;
-            };
-            let queue = &mut by_observer[observer.as_usize()];
-            queue.next_verdict = Time::NEVER;
-            let Some(subject) = (!is_guarded).then(|| queue.take_next(limit, now)).flatten() else {
-                break;
-            };
-            let pair = IndexPair { observer, subject: node_order.index_of(subject) };
-            self.declare(node_order, pair, now);
-        }
-        self.log_delayed_verdicts(node_order.node_at(observer), observer, now);
-        self.schedule_verdicts(observer, now);
     }
 }
 

@@ -3,8 +3,6 @@
 use super::{FailureDetector, IndexPair, VerdictPolicy};
 use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
-use crate::engine::node_order::NodeOrder;
-use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::{Detector, Opinion};
 
 /// The heartbeats received from a dead subject so far.
@@ -30,49 +28,36 @@ impl<D: Detector> FailureDetector<D> {
     /// check.
     pub(super) fn heartbeat_from_untrusted(
         &mut self,
-        node_order: &NodeOrder,
         pair: IndexPair,
         slot: usize,
         (sent, now): (Time, Time),
     ) -> Option<Time> {
         let opinion = self.subjects[slot].opinion;
-        let ids = pair.ids(node_order);
-        if opinion == Opinion::Dead && !self.accepts_heartbeat_from_dead(pair, ids, sent, now) {
+        let ids = pair.ids(&self.node_order);
+        if opinion == Opinion::Dead
+            && !self.common.accepts_heartbeat_from_dead(pair, ids, sent, now)
+        {
             return None;
         }
         if now > self.deadline(pair, slot, &self.subjects[slot].history) {
             return None; // The heartbeat is so old that its deadline has passed.
         }
-        self.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        self.common.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
         if opinion == Opinion::Dead
             && let Some(recovery) = self.recovery_progress.get_mut(slot)
-            && !recovery.count_heartbeat(&self.policy.verdict, now)
+            && !recovery.count_heartbeat(&self.common.policy.verdict, now)
         {
             return self.schedule_check(pair, slot, now);
         }
         let subject = &mut self.subjects[slot];
         subject.opinion = Opinion::Trusted;
-        self.policy.detector.trusted_again(&mut subject.history);
+        self.common.policy.detector.trusted_again(&mut subject.history);
         // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a
         // normal one.
         subject.next_check = Time::NEVER;
         self.reset_recovery(slot);
-        self.report_trust(pair, ids, opinion, now);
+        self.common.report_trust(pair, ids, opinion, now);
         self.schedule_check(pair, slot, now)
-    }
-
-    /// A heartbeat from a dead subject has arrived. Returns false if it does not count, because
-    /// the subject is away as planned or within its initial delay.
-    #[inline]
-    pub(super) fn accepts_heartbeat_from_dead(
-        &mut self,
-        indices: IndexPair,
-        pair: Pair,
-        sent: Time,
-        now: Time,
-    ) -> bool {
-        self.scorer.heartbeat_from_dead(pair, sent, now);
-        !self.is_awaited(indices.subject, sent)
     }
 
     pub(super) fn reset_recovery(&mut self, slot: usize) {

@@ -14,22 +14,31 @@ mod last_messages;
 
 use std::collections::BTreeMap;
 
+use super::common::Common;
 use super::recovery::{NOT_RECOVERING, Recovery};
-use super::{FailureDetector, IndexPair};
+use super::{FailureDetector, IndexPair, MonitoringPolicy};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
-use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::SilenceEvidence;
 use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::entry_set::SetBits;
 use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
 use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival, Opinion};
-pub(super) use deadlines::Deadlines;
+use deadlines::Deadlines;
 use last_messages::LastMessages;
 
+/// The tables of all observers. There are none unless all members watch each other.
+pub(crate) struct Tables<D: Detector> {
+    by_observer: Vec<Table>,
+    deadlines: Deadlines<D::History>,
+    /// The most heartbeats that a subject can have in this run.
+    pub max_heartbeats: Option<u64>,
+}
+
 /// What one observer thinks of all other members. Each followed member has an entry.
-pub(super) struct Table {
+struct Table {
     /// The other subjects are dead, unless they wait for that.
     trusted: EntrySet,
     waiting: BTreeMap<usize, Waiting>,
@@ -66,7 +75,7 @@ pub(super) struct TableEntry {
 
 impl Table {
     /// The table of an observer that has not started yet.
-    pub(super) fn empty() -> Table {
+    fn empty() -> Table {
         Table {
             trusted: EntrySet::default(),
             waiting: BTreeMap::new(),
@@ -104,20 +113,31 @@ impl Table {
             }
         }
     }
-
-    /// Makes the check of the deadlines due.
-    pub(super) fn check_now(&mut self, now: Time) {
-        self.next_check = now;
-    }
-
-    /// The observer has crashed.
-    pub(super) fn cancel_checks(&mut self) {
-        self.next_check = Time::NEVER;
-        self.next_confirmation = Time::NEVER;
-    }
 }
 
-impl<D: Detector> FailureDetector<D> {
+impl<D: Detector> Tables<D> {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, count: usize) -> Tables<D> {
+        Tables {
+            by_observer: (0..count).map(|_| Table::empty()).collect(),
+            deadlines: Deadlines::new(policy, count),
+            max_heartbeats: None,
+        }
+    }
+
+    /// An observer has missed a scan, which runs now.
+    pub(super) fn make_check_due(&mut self, observer: NodeIndex, now: Time) {
+        if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
+            table.next_check = now;
+        }
+    }
+
+    /// An observer has crashed.
+    pub(super) fn cancel_checks(&mut self, observer: NodeIndex) {
+        if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
+            (table.next_check, table.next_confirmation) = (Time::NEVER, Time::NEVER);
+        }
+    }
+
     /// Bytes for each entry of a table.
     pub(crate) fn bytes_per_entry(detector: &D) -> usize {
         Deadlines::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
@@ -125,23 +145,23 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Lets all detectors with a fixed timeout that ignore no message remember the messages
     /// together. No observer may have started.
-    pub(crate) fn share_messages(detectors: &mut [Self]) {
-        let is_plain = |one: &&mut Self| {
-            matches!(one.deadlines, Deadlines::ByMessage(_))
-                && one.policy.max_latency == Span::LONGEST
+    pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
+        let is_plain = |one: &&mut FailureDetector<D>| {
+            matches!(one.tables.deadlines, Deadlines::ByMessage(_))
+                && one.common.policy.max_latency == Span::LONGEST
         };
         let mut plain = Vec::from_iter(detectors.iter_mut().filter(is_plain));
         for group in plain.chunks_mut(LastMessages::MAX_DETECTORS) {
-            let views = LastMessages::shared_by(group.len(), group[0].tables.len());
+            let views = LastMessages::shared_by(group.len(), group[0].tables.by_observer.len());
             for (detector, view) in group.iter_mut().zip(views) {
-                detector.deadlines = Deadlines::ByMessage(view);
+                detector.tables.deadlines = Deadlines::ByMessage(view);
             }
         }
     }
 
     #[inline(always)]
-    pub(crate) fn prefetch_table(&self, observer: NodeIndex) {
-        if let Some(table) = self.tables.get(observer.as_usize()) {
+    pub(crate) fn prefetch(&self, observer: NodeIndex) {
+        if let Some(table) = self.by_observer.get(observer.as_usize()) {
             prefetch(&table.trusted);
             prefetch(&table.next_check);
             if let Deadlines::ByMessage(messages) = &self.deadlines {
@@ -154,7 +174,7 @@ impl<D: Detector> FailureDetector<D> {
     #[inline(always)]
     pub(crate) fn prefetch_deadlines(&self, observer: NodeIndex) {
         if let Deadlines::ByMessage(messages) = &self.deadlines
-            && observer.as_usize() < self.tables.len()
+            && observer.as_usize() < self.by_observer.len()
         {
             messages.prefetch_next(observer);
         }
@@ -163,17 +183,17 @@ impl<D: Detector> FailureDetector<D> {
     /// A member starts to watch all others. Returns when to check its table.
     pub(crate) fn watch_all(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let (members, followed) = (self.cluster.members, &self.facts.followed);
+        let (members, followed) = (common.cluster.members, &common.facts.followed);
         let (entries, me) =
-            (followed.count(members), followed.entry_of(node_order.node_at(observer)));
+            (followed.count(members), followed.entry_of(common.facts.node_order.node_at(observer)));
         let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
 
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
-        let table = self.tables.get_mut(observer.as_usize())?;
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let table = self.by_observer.get_mut(observer.as_usize())?;
         let earliest = self.deadlines.start(
             (observer, &detector),
             (&others, entries),
@@ -182,10 +202,10 @@ impl<D: Detector> FailureDetector<D> {
         );
         *table = Table { trusted: others, started: now, ..Table::empty() };
 
-        if let Some(queues) = &mut self.verdict_queues {
+        if let Some(queues) = &mut common.verdict_queues {
             queues.reset(observer, members - 1);
         }
-        self.schedule_table_check(observer, earliest, now)
+        self.schedule_check(common, observer, earliest, now)
     }
 
     /// An observer has received the heartbeats of several subjects in one message. Returns the time
@@ -193,24 +213,24 @@ impl<D: Detector> FailureDetector<D> {
     #[inline]
     pub(crate) fn heartbeats_received(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         subjects: &EntrySet,
         (sent, now): (Time, Time),
     ) -> Option<Time> {
-        if now > sent.saturating_add(self.policy.max_latency) {
+        if now > sent.saturating_add(common.policy.max_latency) {
             return None;
         }
-        let counts_from = self.counts_from(observer, sent, now);
+        let counts_from = common.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
 
         if detector.resets_after_restart()
             && let Some(row) = self.deadlines.row(observer)
         {
             // The downtime before the first heartbeat of a new process is no interval.
-            for (node, restarted) in self.scorer.restarted_nodes() {
-                let entry = self.facts.followed.entry_of(node);
+            for (node, restarted) in common.scorer.restarted_nodes() {
+                let entry = common.facts.followed.entry_of(node);
                 row.update(&detector, entry.filter(|entry| subjects.contains(*entry)), |history| {
                     if detector.silent_since(history) < restarted {
                         *history = detector.start(counts_from);
@@ -221,29 +241,13 @@ impl<D: Detector> FailureDetector<D> {
 
         let mut earliest =
             self.deadlines.heartbeats_received((observer, &detector), subjects, arrival);
-        let trusted = &self.tables[observer.as_usize()].trusted;
+        let trusted = &self.by_observer[observer.as_usize()].trusted;
         if !trusted.contains_all(subjects) {
             let untrusted = &mut subjects.without(trusted);
             earliest =
-                self.heartbeats_from_untrusted(node_order, observer, untrusted, arrival, earliest);
+                self.heartbeats_from_untrusted(common, observer, untrusted, arrival, earliest);
         }
-        self.schedule_table_check(observer, earliest, now)
-    }
-
-    /// Whether a deadline that has passed means death and a heartbeat means trust, and only the
-    /// scorer needs to know. Then all subjects of a message can be handled at once.
-    #[inline]
-    fn has_plain_opinions(&self) -> bool {
-        self.policy.verdict.confirm_after == Span::ZERO
-            && !self.policy.verdict.requires_recovery()
-            && self.returns.is_empty()
-            && !self.can_notify()
-            && !self.wants_silences()
-    }
-
-    #[inline]
-    fn wants_silences(&self) -> bool {
-        self.scorer.wants_evidence() || self.facts.records_events()
+        self.schedule_check(common, observer, earliest, now)
     }
 
     /// Trusts these subjects again if their heartbeats are enough for that. `earliest` is the
@@ -251,26 +255,31 @@ impl<D: Detector> FailureDetector<D> {
     #[inline(never)]
     fn heartbeats_from_untrusted(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         subjects: &mut EntrySet,
         HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
         earliest: Time,
     ) -> Time {
-        if self.has_plain_opinions() && earliest >= now {
-            self.scorer.trust_all(node_order.node_at(observer), subjects, now);
+        if common.has_plain_opinions() && earliest >= now {
+            common.scorer.trust_all(common.facts.node_order.node_at(observer), subjects, now);
         } else {
             for number in Vec::from_iter(subjects.iter()) {
-                let entry = self.entry(node_order, observer, number);
+                let entry = self.entry(common, observer, number);
                 let deadline = self.deadlines.row(observer).map(|row| row.deadline(number));
-                if !self.trust_if_recovered(entry, (sent, now), deadline.unwrap_or(earliest)) {
+                if !self.trust_if_recovered(
+                    common,
+                    entry,
+                    (sent, now),
+                    deadline.unwrap_or(earliest),
+                ) {
                     subjects.remove(number);
                 }
             }
         }
-        self.tables[observer.as_usize()].trusted.insert_all(subjects);
+        self.by_observer[observer.as_usize()].trusted.insert_all(subjects);
 
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
         let Some(row) = self.deadlines.row(observer) else { return earliest };
         earliest.min(row.update(&detector, subjects.iter(), |one| detector.trusted_again(one)))
     }
@@ -279,64 +288,67 @@ impl<D: Detector> FailureDetector<D> {
     /// that has changed.
     fn trust_if_recovered(
         &mut self,
+        common: &mut Common<D>,
         TableEntry { indices, ids, number }: TableEntry,
         (sent, now): (Time, Time),
         deadline: Time,
     ) -> bool {
-        let opinion = self.tables[indices.observer.as_usize()].opinion(number);
-        if opinion == Opinion::Dead && !self.accepts_heartbeat_from_dead(indices, ids, sent, now) {
+        let opinion = self.by_observer[indices.observer.as_usize()].opinion(number);
+        if opinion == Opinion::Dead && !common.accepts_heartbeat_from_dead(indices, ids, sent, now)
+        {
             return false;
         }
         if now > deadline {
             return false; // The heartbeat is too old.
         }
-        self.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        common.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
 
-        let table = &mut self.tables[indices.observer.as_usize()];
+        let table = &mut self.by_observer[indices.observer.as_usize()];
         if opinion == Opinion::Dead
-            && self.policy.verdict.requires_recovery()
+            && common.policy.verdict.requires_recovery()
             && let Waiting::Recovery(recovery) =
                 table.waiting.entry(number).or_insert(Waiting::Recovery(NOT_RECOVERING))
-            && !recovery.count_heartbeat(&self.policy.verdict, now)
+            && !recovery.count_heartbeat(&common.policy.verdict, now)
         {
             return false;
         }
 
         table.waiting.remove(&number);
-        self.report_trust(indices, ids, opinion, now);
+        common.report_trust(indices, ids, opinion, now);
         true
     }
 
     /// Runs a check of a table that was scheduled for now. Returns the time of the next one.
-    pub(crate) fn check_table(
+    pub(crate) fn check(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let Table { next_check, next_confirmation, .. } = *self.tables.get(observer.as_usize())?;
+        let Table { next_check, next_confirmation, .. } =
+            *self.by_observer.get(observer.as_usize())?;
         if next_check.min(next_confirmation) > now {
             return None;
         }
 
         if next_check <= now {
-            self.check_deadlines_in_table(node_order, observer, now);
+            self.check_deadlines(common, observer, now);
         }
         if next_confirmation <= now {
-            self.confirm_suspicions(node_order, observer, now);
+            self.confirm_suspicions(common, observer, now);
         }
 
-        let table = &self.tables[observer.as_usize()];
+        let table = &self.by_observer[observer.as_usize()];
         Some(table.next_check.min(table.next_confirmation))
     }
 
     /// Acts on the deadlines that have passed, and plans the next check.
-    fn check_deadlines_in_table(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+    fn check_deadlines(&mut self, common: &mut Common<D>, observer: NodeIndex, now: Time) {
         // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
-        let guarded_until = self.pause_guards.active_until(observer, now);
-        let wants_silences = self.wants_silences();
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
-        let table = &mut self.tables[observer.as_usize()];
+        let guarded_until = common.pause_guards.active_until(observer, now);
+        let wants_silences = common.wants_silences();
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let table = &mut self.by_observer[observer.as_usize()];
 
         let mut overdue = EntrySet::with_words(table.trusted.words().len());
         let found = |words: &[u64], silence: Silence| {
@@ -346,7 +358,7 @@ impl<D: Detector> FailureDetector<D> {
             }
             if wants_silences {
                 for entry in SetBits::of(words) {
-                    table.silences.insert(self.facts.followed.member_at(entry), silence);
+                    table.silences.insert(common.facts.followed.member_at(entry), silence);
                 }
             }
         };
@@ -357,27 +369,27 @@ impl<D: Detector> FailureDetector<D> {
         if !table.trusted.contains_all(&overdue) {
             let untrusted = overdue.without(&table.trusted);
             overdue.remove_all(&untrusted);
-            self.untrusted_subjects_expired(node_order, observer, &untrusted);
+            self.untrusted_subjects_expired(common, observer, &untrusted);
         }
-        self.schedule_table_check(observer, earliest, now);
+        self.schedule_check(common, observer, earliest, now);
         if guarded_until.is_none() && !overdue.is_empty() {
-            self.suspect_all(node_order, observer, &overdue, now);
+            self.suspect_all(common, observer, &overdue, now);
         }
     }
 
     /// Dead subjects have fallen silent during their recovery, or have not started in time.
     fn untrusted_subjects_expired(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         subjects: &EntrySet,
     ) {
         for number in subjects.iter() {
-            let TableEntry { indices, ids, .. } = self.entry(node_order, observer, number);
-            let table = &mut self.tables[observer.as_usize()];
+            let TableEntry { indices, ids, .. } = self.entry(common, observer, number);
+            let table = &mut self.by_observer[observer.as_usize()];
             if table.opinion(number) == Opinion::Dead {
                 table.waiting.remove(&number);
-                self.dead_subject_expired(indices, ids);
+                common.dead_subject_expired(indices, ids);
             }
         }
     }
@@ -385,42 +397,42 @@ impl<D: Detector> FailureDetector<D> {
     /// Suspects subjects that were trusted so far.
     fn suspect_all(
         &mut self,
-        node_order: &NodeOrder,
+        common: &mut Common<D>,
         observer: NodeIndex,
         silent: &EntrySet,
         now: Time,
     ) {
-        let has_plain_opinions = self.has_plain_opinions();
-        let table = &mut self.tables[observer.as_usize()];
+        let has_plain_opinions = common.has_plain_opinions();
+        let table = &mut self.by_observer[observer.as_usize()];
         table.trusted.remove_all(silent);
 
         if has_plain_opinions {
-            let observer = node_order.node_at(observer);
+            let observer = common.facts.node_order.node_at(observer);
             let Some(never_heard) = &table.never_heard else {
-                return self.scorer.declare_all(observer, silent, false, now);
+                return common.scorer.declare_all(observer, silent, false, now);
             };
             // The two kinds only mix if the detector learns, or the observer was paused.
             let heard = silent.without(never_heard);
             if heard.is_empty() || heard == *silent {
-                return self.scorer.declare_all(observer, silent, heard != *silent, now);
+                return common.scorer.declare_all(observer, silent, heard != *silent, now);
             }
         }
 
-        let confirm_after = self.policy.verdict.confirm_after;
+        let confirm_after = common.policy.verdict.confirm_after;
         for number in silent.iter() {
-            let entry = self.entry(node_order, observer, number);
-            let evidence = self.evidence_in_table(node_order, entry, now);
-            self.report_suspicion(observer, entry.ids, &evidence, now);
-            if self.facts.records_events() {
+            let entry = self.entry(common, observer, number);
+            let evidence = self.evidence(common, entry, now);
+            common.report_suspicion(observer, entry.ids, &evidence, now);
+            if common.facts.records_events() {
                 let silence =
-                    self.tables[observer.as_usize()].silences.get(entry.ids.subject).copied();
-                self.log_suspicion(entry.ids, silence, now);
+                    self.by_observer[observer.as_usize()].silences.get(entry.ids.subject).copied();
+                common.log_suspicion(entry.ids, silence, now);
             }
 
             if confirm_after == Span::ZERO {
-                self.confirm_suspicion(entry, &evidence, now);
+                self.confirm_suspicion(common, entry, &evidence, now);
             } else {
-                let table = &mut self.tables[observer.as_usize()];
+                let table = &mut self.by_observer[observer.as_usize()];
                 table.waiting.insert(number, Waiting::Confirmation(now + confirm_after));
                 table.next_confirmation = table.next_confirmation.min(now + confirm_after);
             }
@@ -428,9 +440,9 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Confirms the suspicions that have lasted long enough, and plans the next confirmation.
-    fn confirm_suspicions(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
-        let table = &mut self.tables[observer.as_usize()];
-        if let Some(until) = self.pause_guards.active_until(observer, now) {
+    fn confirm_suspicions(&mut self, common: &mut Common<D>, observer: NodeIndex, now: Time) {
+        let table = &mut self.by_observer[observer.as_usize()];
+        if let Some(until) = common.pause_guards.active_until(observer, now) {
             table.next_confirmation = until;
             return;
         }
@@ -450,51 +462,55 @@ impl<D: Detector> FailureDetector<D> {
         });
 
         for number in due {
-            let entry = self.entry(node_order, observer, number);
-            self.confirm_suspicion(entry, &self.evidence_in_table(node_order, entry, now), now);
+            let entry = self.entry(common, observer, number);
+            let evidence = self.evidence(common, entry, now);
+            self.confirm_suspicion(common, entry, &evidence, now);
         }
     }
 
     /// Declares a suspected subject dead, or queues it if there is a rate limit.
     #[inline(always)]
-    fn confirm_suspicion(&mut self, entry: TableEntry, evidence: &SilenceEvidence, now: Time) {
+    fn confirm_suspicion(
+        &mut self,
+        common: &mut Common<D>,
+        entry: TableEntry,
+        evidence: &SilenceEvidence,
+        now: Time,
+    ) {
         let observer = entry.indices.observer;
-        if self.verdict_queues.is_some() {
-            self.tables[observer.as_usize()].waiting.insert(entry.number, Waiting::RateLimit);
-            self.enqueue_death(observer, entry.ids, now);
+        if common.verdict_queues.is_some() {
+            self.by_observer[observer.as_usize()].waiting.insert(entry.number, Waiting::RateLimit);
+            common.enqueue_death(observer, entry.ids, now);
         } else {
-            self.report_death(entry.ids, evidence, now);
+            common.report_death(entry.ids, evidence, now);
         }
     }
 
     /// An observer declares a subject dead, whatever it has thought of it so far.
-    pub(super) fn declare_in_table(
-        &mut self,
-        node_order: &NodeOrder,
-        entry: TableEntry,
-        now: Time,
-    ) {
-        let table = &mut self.tables[entry.indices.observer.as_usize()];
+    pub(super) fn declare(&mut self, common: &mut Common<D>, entry: TableEntry, now: Time) {
+        let table = &mut self.by_observer[entry.indices.observer.as_usize()];
         table.trusted.remove(entry.number);
         table.waiting.remove(&entry.number);
-        self.report_death(entry.ids, &self.evidence_in_table(node_order, entry, now), now);
+        let evidence = self.evidence(common, entry, now);
+        common.report_death(entry.ids, &evidence, now);
     }
 
     /// An observer gives a dead subject one timeout from now on. Returns the time of the next check
     /// if it is earlier than the pending one.
-    pub(super) fn restart_timeout_in_table(
+    pub(super) fn restart_timeout(
         &mut self,
+        common: &Common<D>,
         entry: TableEntry,
         now: Time,
     ) -> Option<Time> {
         let observer = entry.indices.observer;
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
         let deadline = match self.deadlines.row(observer) {
             Some(row) => row.update(&detector, [entry.number], |one| *one = detector.start(now)),
             // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
             // because a run with restarts has only one.
             None => {
-                let entries = self.facts.followed.count(self.cluster.members);
+                let entries = common.facts.followed.count(common.cluster.members);
                 let subject = EntrySet::of(entries, [entry.number]);
                 let arrival = HeartbeatArrival {
                     sent: now,
@@ -505,89 +521,91 @@ impl<D: Detector> FailureDetector<D> {
                 self.deadlines.heartbeats_received((observer, &detector), &subject, arrival)
             }
         };
-        self.schedule_table_check(observer, deadline, now)
+        self.schedule_check(common, observer, deadline, now)
     }
 
-    pub(super) fn opinion_in_table(&self, entry: TableEntry) -> Opinion {
-        self.tables[entry.indices.observer.as_usize()].opinion(entry.number)
+    pub(super) fn opinion(&self, entry: TableEntry) -> Opinion {
+        self.by_observer[entry.indices.observer.as_usize()].opinion(entry.number)
     }
 
     /// The entry of a pair, if the observer has a table and the subject is in it.
-    pub(super) fn entry_of(&self, node_order: &NodeOrder, pair: IndexPair) -> Option<TableEntry> {
-        self.tables.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
-        let number = self.facts.followed.entry_of(node_order.node_at(pair.subject))?;
-        Some(self.entry(node_order, pair.observer, number))
+    pub(super) fn entry_of(&self, common: &Common<D>, pair: IndexPair) -> Option<TableEntry> {
+        self.by_observer.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
+        let number =
+            common.facts.followed.entry_of(common.facts.node_order.node_at(pair.subject))?;
+        Some(self.entry(common, pair.observer, number))
     }
 
     #[inline(always)]
-    fn entry(&self, node_order: &NodeOrder, observer: NodeIndex, number: usize) -> TableEntry {
-        let subject = self.facts.followed.member_at(number);
+    fn entry(&self, common: &Common<D>, observer: NodeIndex, number: usize) -> TableEntry {
+        let subject = common.facts.followed.member_at(number);
         TableEntry {
-            indices: IndexPair { observer, subject: node_order.index_of(subject) },
-            ids: Pair { observer: node_order.node_at(observer), subject },
+            indices: IndexPair { observer, subject: common.facts.node_order.index_of(subject) },
+            ids: Pair { observer: common.facts.node_order.node_at(observer), subject },
             number,
         }
     }
 
     /// What an observer knows of a silence. That is little, unless the details are wanted.
     #[inline(always)]
-    fn evidence_in_table(
+    fn evidence(
         &self,
-        node_order: &NodeOrder,
+        common: &Common<D>,
         TableEntry { indices, ids, number }: TableEntry,
         now: Time,
     ) -> SilenceEvidence {
-        let table = &self.tables[indices.observer.as_usize()];
+        let table = &self.by_observer[indices.observer.as_usize()];
         let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
-        let silence = table.silences.get(ids.subject).filter(|_| self.scorer.wants_evidence());
+        let silence = table.silences.get(ids.subject).filter(|_| common.scorer.wants_evidence());
         let Some(&Silence { since, .. }) = silence else {
             return SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
         };
 
         // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
-        let matters_from = since.min(self.scorer.spreading_since(now));
+        let matters_from = since.min(common.scorer.spreading_since(now));
         let last_heartbeat = (since > table.started).then_some(since);
-        let evidence =
-            self.evidence_from(node_order, indices, None, (last_heartbeat, matters_from));
+        let evidence = common.evidence_from(indices, None, (last_heartbeat, matters_from));
         SilenceEvidence { is_since_start, ..evidence }
     }
 
     /// The speed of an observer's clock has changed. Returns when to check its table, if it has
     /// one.
-    pub(crate) fn reschedule_table_check(
+    pub(crate) fn reschedule_check(
         &mut self,
+        common: &Common<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let detector = self.clocks.adjusted(&self.policy.detector, observer);
-        self.tables.get(observer.as_usize())?;
+        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        self.by_observer.get(observer.as_usize())?;
         if let Some(row) = self.deadlines.row(observer) {
             row.update(&detector, row.pending(), |_| ());
         }
         // No deadline lies before the start of the run.
         let earliest =
             self.deadlines.find_overdue((observer, &detector), Time::ZERO, false, |_, _| ());
-        self.schedule_table_check(observer, earliest, now)
+        self.schedule_check(common, observer, earliest, now)
     }
 
     /// Schedules a check for when `deadline` has passed. Returns its time if it is earlier than the
     /// pending one.
     #[inline]
-    fn schedule_table_check(
+    fn schedule_check(
         &mut self,
+        common: &Common<D>,
         observer: NodeIndex,
         deadline: Time,
         now: Time,
     ) -> Option<Time> {
-        let pending = self.tables[observer.as_usize()].next_check;
+        let pending = self.by_observer[observer.as_usize()].next_check;
         if deadline >= Time::AFTER_ANY_RUN || deadline.just_after() >= pending {
             return None;
         }
-        let check = self.first_check_after(observer, deadline).max(now);
+        let check = common.check_times.first_check_after(observer, deadline).max(now);
         if check >= pending {
             return None;
         }
-        self.tables[observer.as_usize()].next_check = check;
+        self.by_observer[observer.as_usize()].next_check = check;
         Some(check)
     }
 }

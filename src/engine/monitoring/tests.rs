@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
+use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{EntrySet, Watches};
 
 /// Each heartbeat sets the deadline itself.
@@ -66,7 +67,7 @@ fn failure_detector<D: Detector>(
     let scorer = Scorer::new(cluster, &properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,
-        cluster,
+        RunFacts::new(NodeOrder::new(cluster, |_| 0)),
         &properties,
         (channels, 1),
         RandomStreams::new(1, 0),
@@ -77,7 +78,6 @@ fn failure_detector<D: Detector>(
 /// A detector and its pending checks, as the event queue would hold them.
 struct DetectorTest {
     detector: FailureDetector<RequestedDeadline>,
-    node_order: NodeOrder,
     pending: Vec<Time>,
     checks: u32,
 }
@@ -85,14 +85,9 @@ struct DetectorTest {
 impl DetectorTest {
     fn new(policy: &MonitoringPolicy<RequestedDeadline>) -> DetectorTest {
         let detector = failure_detector(policy, ONE, Watches::group(1..2, 0..1), 1);
-        let mut test = DetectorTest {
-            detector,
-            node_order: NodeOrder::new(ONE, |_| 0),
-            pending: Vec::new(),
-            checks: 0,
-        };
-        test.detector.observer_started(&test.node_order, PAIR.observer, 0, Time::ZERO);
-        let check = test.detector.watch(&test.node_order, PAIR, Time::ZERO);
+        let mut test = DetectorTest { detector, pending: Vec::new(), checks: 0 };
+        test.detector.observer_started(PAIR.observer, 0, Time::ZERO);
+        let check = test.detector.watch(PAIR, Time::ZERO);
         test.pending.extend(check);
         test
     }
@@ -105,7 +100,7 @@ impl DetectorTest {
         {
             let due = self.pending.swap_remove(slot);
             self.checks += 1;
-            let check = self.detector.check_deadline(&self.node_order, PAIR, due);
+            let check = self.detector.check_deadline(PAIR, due);
             self.pending.extend(check);
         }
     }
@@ -113,13 +108,7 @@ impl DetectorTest {
     /// At `now`, a heartbeat arrives that moves the deadline to `deadline`.
     fn heartbeat_received(&mut self, now: u64, deadline: u64) {
         self.run_until(at(now));
-        let check = self.detector.heartbeat_received(
-            &self.node_order,
-            PAIR,
-            0,
-            (at(deadline), at(now)),
-            at(now),
-        );
+        let check = self.detector.heartbeat_received(PAIR, 0, (at(deadline), at(now)), at(now));
         self.pending.extend(check);
     }
 
@@ -129,7 +118,7 @@ impl DetectorTest {
 
     fn finish(mut self, end: u64) -> Outcome {
         self.run_until(at(end));
-        self.detector.scorer.finish(at(end), &[])
+        self.detector.common.scorer.finish(at(end), &[])
     }
 }
 
@@ -185,24 +174,28 @@ fn a_detector_can_reset_its_history_after_a_restart() {
             verdict: VerdictPolicy::IMMEDIATE,
         };
         let cluster = Cluster::of_peers(3);
-        let node_order = NodeOrder::new(cluster, |_| 0);
         let mut detector = failure_detector(&policy, cluster, watches.clone(), channels);
         let is_table = watches == Watches::AllMembers;
         let mut check = if is_table {
-            detector.watch_all(&node_order, PAIR.observer, at(0))
+            detector.tables.watch_all(&mut detector.common, PAIR.observer, at(0))
         } else {
-            detector.watch(&node_order, PAIR, at(0))
+            detector.watch(PAIR, at(0))
         };
         for (sent, now) in [(1, 1), (2, 2), (3, 3), (4, 4), (5, 8), (9, 9), (10, 10)] {
             if now == 8 {
-                detector.scorer.node_crashed(NodeId(0), 0, at(6));
-                detector.scorer.node_restarted(NodeId(0), 0, &[], at(7));
+                detector.common.scorer.node_crashed(NodeId(0), 0, at(6));
+                detector.common.scorer.node_restarted(NodeId(0), 0, &[], at(7));
             }
             let again = if is_table {
                 let n0 = EntrySet::of(3, [0]);
-                detector.heartbeats_received(&node_order, PAIR.observer, &n0, (at(sent), at(now)))
+                detector.tables.heartbeats_received(
+                    &mut detector.common,
+                    PAIR.observer,
+                    &n0,
+                    (at(sent), at(now)),
+                )
             } else {
-                detector.heartbeat_received(&node_order, PAIR, 0, (at(sent), at(sent)), at(now))
+                detector.heartbeat_received(PAIR, 0, (at(sent), at(sent)), at(now))
             };
             check = again.or(check);
         }
@@ -218,11 +211,12 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         let mut suspected = None;
         while let (Some(now), None) = (check, suspected) {
             check = if is_table {
-                detector.check_table(&node_order, PAIR.observer, now)
+                detector.tables.check(&mut detector.common, PAIR.observer, now)
             } else {
-                detector.check_deadline(&node_order, PAIR, now)
+                detector.check_deadline(PAIR, now)
             };
             suspected = detector
+                .common
                 .notifications
                 .iter()
                 .any(|notification| match notification {
@@ -345,12 +339,7 @@ fn a_missed_reply_restarts_the_recovery() {
     policy.verdict.successes = 2;
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(30, 100);
-    test.detector.reply_missed(
-        &test.node_order,
-        PAIR,
-        MissedReply { requested_at: at(30), since: at(31) },
-        at(31),
-    );
+    test.detector.reply_missed(PAIR, MissedReply { requested_at: at(30), since: at(31) }, at(31));
     test.heartbeat_received(32, 100);
     assert_eq!(test.opinion(), Opinion::Dead);
     test.heartbeat_received(33, 100);
@@ -363,7 +352,6 @@ fn a_missed_reply_can_cause_suspicion_immediately() {
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(1, 100);
     test.pending.extend(test.detector.reply_missed(
-        &test.node_order,
         PAIR,
         MissedReply { requested_at: at(4), since: at(5) },
         at(6),
@@ -440,17 +428,16 @@ fn an_exclusive_deadline_works_with_clock_drift() {
         let policy =
             MonitoringPolicy { detector, check, at_deadline, timestamp, max_latency, verdict };
         let mut detector = failure_detector(&policy, ONE, Watches::group(1..2, 0..1), 1);
-        let node_order = NodeOrder::new(ONE, |_| 0);
-        detector.set_clock_rate(&node_order, PAIR.observer, 2.0, at(0));
-        let mut check = detector.watch(&node_order, PAIR, at(0));
+        detector.set_clock_rate(PAIR.observer, 2.0, at(0));
+        let mut check = detector.watch(PAIR, at(0));
         for second in 1..=4 {
             check = detector
-                .heartbeat_received(&node_order, PAIR, 0, (at(second), at(second)), at(second))
+                .heartbeat_received(PAIR, 0, (at(second), at(second)), at(second))
                 .or(check);
         }
         let mut last = None;
         while let Some(now) = check {
-            (last, check) = (Some(now), detector.check_deadline(&node_order, PAIR, now));
+            (last, check) = (Some(now), detector.check_deadline(PAIR, now));
         }
         assert_eq!(last, Some(expected), "{at_deadline:?}");
     }
@@ -469,7 +456,7 @@ fn the_pause_guard_delays_suspicion_after_a_long_pause() {
         let mut policy = policy();
         policy.verdict.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
         let mut test = DetectorTest::new(&policy);
-        test.detector.observer_resumed(PAIR.observer, at(12 - paused), at(12));
+        test.detector.common.pause_guards.observer_resumed(PAIR.observer, at(12 - paused), at(12));
         let overdue = std::mem::take(&mut test.pending);
         test.pending.extend(overdue.into_iter().map(|_| at(12)));
         let outcome = test.finish(60);
@@ -486,7 +473,10 @@ fn a_heartbeat_can_count_from_the_next_scan() {
     let policy = MonitoringPolicy { check, timestamp: HeartbeatTimestamp::NextScan, ..policy() };
     let test = DetectorTest::new(&policy);
     for (arrival, noticed) in [(0, 1), (1, 1), (2, 5), (5, 5), (6, 9)] {
-        assert_eq!(test.detector.scan_at_or_after(PAIR.observer, at(arrival)), at(noticed));
+        assert_eq!(
+            test.detector.common.check_times.scan_at_or_after(PAIR.observer, at(arrival)),
+            at(noticed)
+        );
     }
 }
 
@@ -495,8 +485,7 @@ fn a_heartbeat_that_was_overtaken_is_ignored() {
     let mut test = DetectorTest::new(&policy());
     test.heartbeat_received(2, 100);
     let (sent, deadline) = (at(1), at(50));
-    let check =
-        test.detector.heartbeat_received(&test.node_order, PAIR, 0, (deadline, sent), at(3));
+    let check = test.detector.heartbeat_received(PAIR, 0, (deadline, sent), at(3));
     test.pending.extend(check);
     test.run_until(at(60));
     assert_eq!(test.opinion(), Opinion::Trusted);
@@ -508,8 +497,8 @@ fn a_restarted_observer_trusts_all_subjects() {
     let mut test = DetectorTest::new(&policy);
     test.run_until(at(11));
     assert_eq!(test.opinion(), Opinion::Dead);
-    test.detector.observer_crashed(&test.node_order, NodeIndex(1), at(15));
-    let check = test.detector.watch(&test.node_order, PAIR, at(20));
+    test.detector.observer_crashed(NodeIndex(1), at(15));
+    let check = test.detector.watch(PAIR, at(20));
     test.pending.extend(check);
     assert_eq!((test.opinion(), check), (Opinion::Trusted, Some(at(30).just_after())));
 }

@@ -2,18 +2,11 @@
 
 use super::Scorer;
 use super::history::Status;
+use super::uptime::counted_span;
 use super::wrong_opinions::Reason;
 use crate::base::units::time::Time;
 use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
-
-/// A split brain: nodes that are up have marked each other down.
-#[derive(Debug, Default)]
-pub(super) struct SplitBrain {
-    /// The number of such pairs.
-    pub pairs: u64,
-    counted_until: Time,
-}
 
 impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all
@@ -28,7 +21,7 @@ impl Scorer {
     #[inline(always)]
     pub(super) fn add_vote(&mut self, pair: Pair, now: Time) {
         if self.votes.insert(pair) && self.is_mutual(pair) {
-            self.set_split_pairs(self.split_brain.pairs + 1, now);
+            self.split_brain.set_pairs(self.split_brain.pairs() + 1, now);
         }
         self.follow_verdicts(pair.subject, now);
     }
@@ -37,7 +30,8 @@ impl Scorer {
     #[inline]
     pub(super) fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
-        let mut voters = self.subjects_up.saturating_sub((!self.down[subject.index()]).into());
+        let mut voters =
+            self.uptime.subjects_up.saturating_sub((!self.uptime.is_down(subject)).into());
         if self.authority == Authority::Majority && !self.frozen.is_empty() {
             let cannot_vote = |observer: &&NodeId| {
                 **observer != subject
@@ -64,7 +58,7 @@ impl Scorer {
     /// The same for all subjects that are up, unless it differs because some members hang.
     #[inline]
     pub(super) fn votes_needed_by_all(&self) -> Option<u32> {
-        self.frozen.is_empty().then(|| self.votes_needed(self.subjects_up - 1))
+        self.frozen.is_empty().then(|| self.votes_needed(self.uptime.subjects_up - 1))
     }
 
     /// The whole protocol of a node hangs, or works again.
@@ -99,14 +93,14 @@ impl Scorer {
         let had_declared = self.votes.remove(pair);
         self.follow_verdicts(pair.subject, now);
         if had_declared && self.is_mutual(pair) {
-            self.set_split_pairs(self.split_brain.pairs - 1, now);
+            self.split_brain.set_pairs(self.split_brain.pairs() - 1, now);
         }
     }
 
     /// Whether both nodes are up and the subject has also marked the observer down.
     #[inline(always)]
     fn is_mutual(&self, pair: Pair) -> bool {
-        let both_up = !self.down[pair.observer.index()] && !self.down[pair.subject.index()];
+        let both_up = !self.uptime.is_down(pair.observer) && !self.uptime.is_down(pair.subject);
         both_up && pair.observer != pair.subject && self.votes.contains(pair.reversed())
     }
 
@@ -115,26 +109,7 @@ impl Scorer {
         let is_mutual =
             |observer: &NodeId| self.is_mutual(Pair { observer: *observer, subject: node });
         let pairs = self.votes.voters(node).into_iter().filter(is_mutual).count() as u64;
-        self.set_split_pairs(self.split_brain.pairs - pairs, now);
-    }
-
-    #[inline]
-    pub(super) fn set_split_pairs(&mut self, pairs: u64, now: Time) {
-        if (pairs == 0) != (self.split_brain.pairs == 0) {
-            self.add_split_brain_time(now);
-        }
-        self.split_brain.pairs = pairs;
-    }
-
-    /// Adds up the time with a split brain until `now`.
-    pub(super) fn add_split_brain_time(&mut self, now: Time) {
-        let since = std::mem::replace(&mut self.split_brain.counted_until, now);
-        let nanos = u128::from(self.counted_span(since, now).nanos());
-        if let Some(split_brain_nanos) = &mut self.outcome.split_brain_nanos
-            && self.split_brain.pairs > 0
-        {
-            *split_brain_nanos += nanos;
-        }
+        self.split_brain.set_pairs(self.split_brain.pairs() - pairs, now);
     }
 
     /// Verdicts by crashed observers end.
@@ -147,7 +122,7 @@ impl Scorer {
 
     fn drop_votes_of_crashed(&mut self, subject: NodeId) {
         for observer in self.votes.voters(subject) {
-            if self.down[observer.index()] {
+            if self.uptime.is_down(observer) {
                 self.votes.remove(Pair { observer, subject });
             }
         }
@@ -240,7 +215,8 @@ impl Scorer {
     /// longer.
     pub(super) fn count_if_stuck_down(&mut self, subject: NodeId, end: Time) {
         let Some(since) = self.falsely_down_since(subject) else { return };
-        let is_stuck = self.counted_span(since, end).times(2) > self.counted_span(Time::ZERO, end);
+        let is_stuck = counted_span(self.count_from, since, end).times(2)
+            > counted_span(self.count_from, Time::ZERO, end);
         self.outcome.stuck_down += self.followed.weight_of(subject) * u64::from(is_stuck);
     }
 
@@ -263,6 +239,6 @@ impl Scorer {
         };
         let weight = u128::from(self.followed.weight_of(subject));
         self.outcome.false_downtime_nanos +=
-            weight * u128::from(self.counted_span(since, now).nanos());
+            weight * u128::from(counted_span(self.count_from, since, now).nanos());
     }
 }

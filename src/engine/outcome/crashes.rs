@@ -72,38 +72,33 @@ impl Scorer {
     /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
     /// watches the node.
     pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
-        self.add_time_until(now);
         self.leave_split_brain(node, now);
-        self.down[node.index()] = true;
+        self.uptime.node_crashed(node, pairs, now);
         self.frozen.remove(&node);
         if let Some(recent_faults) = &mut self.recent_faults {
             recent_faults.end_all_pauses(node, now);
         }
-        self.subjects_up -= u32::from(self.counts(node));
-        self.pairs_up -= pairs + self.watched_pairs_of(node);
+
         for subject in self.subjects_of(node) {
             let pair = Pair { observer: node, subject };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
             self.keep_detection_by(pair, now);
             // Its correct opinions stay. A wrong one also stays if no other observer is left to
             // correct it.
-            let is_last =
-                self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1);
-            if !self.has_failed(subject) && !is_last {
+            if !self.has_failed(subject) && !self.uptime.has_last_observer(subject) {
                 self.drop_opinion(pair, now);
             }
         }
-        if !self.counts(node) {
-            return;
+
+        if self.counts(node) {
+            self.node_failed(node, now);
+            self.recount_majorities(now);
         }
-        self.unwatched_up -= u32::from(self.is_unwatched(node));
-        self.node_failed(node, now);
-        self.recount_majorities(now);
     }
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
     pub(crate) fn node_failed(&mut self, node: NodeId, now: Time) {
-        let kind = if self.killed.contains_key(&node) {
+        let kind = if self.restarts.is_killed(node) {
             FailureKind::NotCounted
         } else {
             FailureKind::Crash
@@ -146,19 +141,15 @@ impl Scorer {
         observers: &[NodeId],
         now: Time,
     ) {
-        self.add_time_until(now);
-        self.pairs_up += pairs + self.watched_pairs_of(node);
         self.reset_opinions_of(node, now);
-        self.down[node.index()] = false;
+        self.uptime.node_restarted(node, pairs, now);
         self.restarted.insert(node, now);
-        self.end_restart(node, now);
-        if !self.counts(node) {
-            return;
+        self.restarts.node_runs(node, now);
+
+        if self.counts(node) {
+            self.node_recovered(node, observers, now);
+            self.recount_majorities(now);
         }
-        self.subjects_up += 1;
-        self.unwatched_up += u32::from(self.is_unwatched(node));
-        self.node_recovered(node, observers, now);
-        self.recount_majorities(now);
     }
 
     /// A node works again, after a crash or a hang, unless it is leaving or starting.
@@ -172,9 +163,9 @@ impl Scorer {
         if let Some(opinions) = self.subjects.get_mut(node) {
             opinions.watched_since.clear();
         }
-        if !self.is_unwatched(node) {
+        if !self.uptime.is_unwatched(node) {
             for observer in self.opinions.observers_of(node) {
-                if self.down[observer.index()] {
+                if self.uptime.is_down(observer) {
                     self.drop_opinion(Pair { observer, subject: node }, now);
                 }
             }
@@ -247,8 +238,9 @@ impl Scorer {
         let detected = with_opinion
             .map(|observer| detection(&observer))
             .filter(|(_, detection)| detection.at.is_some());
-        let works =
-            |observer: &&NodeId| !self.down[observer.index()] && !self.frozen.contains(observer);
+        let works = |observer: &&NodeId| {
+            !self.uptime.is_down(**observer) && !self.frozen.contains(observer)
+        };
         let up = observers.iter().filter(works).map(detection);
         let mut detections: BTreeMap<_, _> = detected.chain(up).collect();
         detections.extend(&crash.forgotten);

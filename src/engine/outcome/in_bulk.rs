@@ -32,7 +32,7 @@ impl Scorer {
         let evidence = SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
         let entries = self.load_opinions(observer, entries);
         let needed = self.votes_needed_by_all();
-        let (mut wrong, mut flaps, mut split_pairs) = (0, 0, self.split_brain.pairs);
+        let (mut wrong, mut flaps, mut split_pairs) = (0, 0, self.split_brain.pairs());
         let mut unfinished = Vec::new();
 
         let opinions = self.opinions.of_observer(observer);
@@ -61,7 +61,7 @@ impl Scorer {
 
         self.declaring_observers.get_or_default(observer);
         self.note_evidence(&evidence, now);
-        self.set_split_pairs(split_pairs, now);
+        self.split_brain.set_pairs(split_pairs, now);
         if now >= self.count_from {
             self.outcome.false_suspicions_without_cause += wrong;
             self.outcome.flaps += flaps;
@@ -83,7 +83,7 @@ impl Scorer {
     pub(crate) fn trust_all(&mut self, observer: NodeId, entries: &EntrySet, now: Time) {
         let entries = self.load_opinions(observer, entries);
         let needed = self.votes_needed_by_all();
-        let (mut wrong, mut nanos, mut split_pairs) = (0, 0, self.split_brain.pairs);
+        let (mut wrong, mut nanos, mut split_pairs) = (0, 0, self.split_brain.pairs());
         let mut unfinished = Vec::new();
 
         let opinions = self.opinions.of_observer(observer);
@@ -112,7 +112,7 @@ impl Scorer {
             split_pairs -= u64::from(self.votes.contains(pair.reversed()));
         }
 
-        self.set_split_pairs(split_pairs, now);
+        self.split_brain.set_pairs(split_pairs, now);
         self.outcome.add_wrong_opinions(wrong, nanos, WrongOpinionEnd::Corrected);
         self.outcome.wrong_opinions_without_cause += wrong;
         for (subject, left) in unfinished {

@@ -19,7 +19,7 @@ impl Scorer {
     pub(crate) fn absence_started(&mut self, node: NodeId, has_left: bool, now: Time) {
         self.absent.insert(node);
         self.joining.remove(&node);
-        self.too_slow.remove(&node);
+        self.restarts.set_too_slow(node, false);
         self.open_failure(
             node,
             if has_left { FailureKind::Leave } else { FailureKind::NotCounted },
@@ -62,7 +62,7 @@ impl Scorer {
     pub(crate) fn crashes_while_starting(&self, node: NodeId) -> bool {
         self.starting.contains(&node)
             && !self.absent.contains(&node)
-            && !self.killed.contains_key(&node)
+            && !self.restarts.is_killed(node)
     }
 
     /// A node has crashed or begun to hang during its start. That is a failure of its own.
@@ -76,14 +76,22 @@ impl Scorer {
     /// actions follow it.
     pub(crate) fn start_timed_out(&mut self, node: NodeId) {
         if self.is_marked_down(node) {
-            self.too_slow.insert(node);
+            self.restarts.set_too_slow(node, true);
             self.add_verdict(node);
         }
     }
 
-    /// The next restart of this node is part of a loop.
-    pub(crate) fn startup_probes_failed(&mut self, node: NodeId) {
-        self.too_slow.insert(node);
+    /// A node is marked down, so an action may restart it. One that is away as planned is spared.
+    pub(super) fn add_verdict(&mut self, node: NodeId) {
+        if !self.absent.contains(&node) {
+            self.restarts.add_verdict(node, self.starting.contains(&node));
+        }
+    }
+
+    /// An action is about to kill a node. Killing one that is still starting repeats a restart.
+    pub(crate) fn node_killed(&mut self, node: NodeId, is_repeated: bool, now: Time) {
+        let is_repeated = is_repeated || self.starting.contains(&node);
+        self.restarts.node_killed(node, is_repeated, self.has_failed(node), now);
     }
 
     pub(super) fn count_leave(&mut self, leave: &CrashRecord) {

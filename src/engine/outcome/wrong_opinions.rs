@@ -5,6 +5,7 @@
 
 use super::opinions::{Belief, LastOpinion};
 use super::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
+use super::uptime::counted_span;
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{NodeId, Pair};
@@ -72,7 +73,10 @@ impl Scorer {
 
     #[inline]
     fn assert_can_have_opinion(&self, pair: Pair) {
-        assert!(!self.down[pair.observer.index()], "a node that is down has an opinion: {pair:?}");
+        assert!(
+            !self.uptime.is_down(pair.observer),
+            "a node that is down has an opinion: {pair:?}"
+        );
     }
 
     /// An observer considers a subject dead.
@@ -248,7 +252,8 @@ impl Scorer {
         }
 
         let weight = self.followed.weight_of(pair.subject);
-        let nanos = u128::from(weight) * u128::from(self.counted_span(start, end).nanos());
+        let nanos =
+            u128::from(weight) * u128::from(counted_span(self.count_from, start, end).nanos());
         if is_from_warm_up {
             self.outcome.wrong_opinion_nanos += nanos;
             self.outcome.wrong_opinion_ends += weight * u64::from(ending.is_known());

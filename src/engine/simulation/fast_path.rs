@@ -214,7 +214,7 @@ impl<'a> FastPath<'a> {
                 break;
             }
         }
-        let (detectors, _, mut scheduler) = run.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
         for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
             for detector in &mut *detectors {
                 scheduler.check_deadline(
@@ -311,12 +311,8 @@ impl<'a> FastPath<'a> {
         let mut pair = None;
         if is_up || sender_observes {
             for detector in &state.detectors {
-                pair = Some(detector.quiet_pair(
-                    &state.node_order,
-                    IndexPair { observer, subject },
-                    is_up,
-                    state.now,
-                )?);
+                pair =
+                    Some(detector.quiet_pair(IndexPair { observer, subject }, is_up, state.now)?);
             }
         }
         let outward = stable_link(state, sender, receiver, exchange.kind, position)?;

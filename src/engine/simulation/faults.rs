@@ -6,7 +6,7 @@ use super::EventLoop;
 use super::events::{ConnectionClose, RestartStep};
 use super::node_state::NodeFlag;
 use super::restarts::RestartAction;
-use super::state::SimulationState;
+use super::state::{SimulationState, scorers};
 use crate::base::units::time::Span;
 use crate::engine::event_log::{ActiveFault, Event};
 use crate::engine::node_order::NodeIndex;
@@ -86,8 +86,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 self.node_crashed(node, node_index, *refuses_connections)
             }
             (FaultEffect::Hang, Some((node, _))) => {
-                for detector in &mut state.detectors {
-                    detector.scorer.node_failed(node, state.now);
+                for scorer in scorers(&mut state.detectors) {
+                    scorer.node_failed(node, state.now);
                 }
                 state.set_frozen(node, true);
             }
@@ -163,11 +163,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Hang, Some((node, node_index))) => {
                 let observers = state.observers_of(node);
-                for detector in &mut state.detectors {
-                    detector.scorer.node_recovered(node, &observers, state.now);
+                for scorer in scorers(&mut state.detectors) {
+                    scorer.node_recovered(node, &observers, state.now);
                     // During the hang, a pause of the application may have begun or ended without
                     // any effect.
-                    detector.scorer.record(
+                    scorer.record(
                         node,
                         Status::Paused(PauseScope::Application),
                         paused_node.is_none(),
@@ -237,14 +237,14 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
         let pairs = state.counted_pairs_of(node);
         for number in 0..state.detectors.len() {
-            if state.detectors[number].scorer.crashes_while_starting(node) {
+            if state.detectors[number].common.scorer.crashes_while_starting(node) {
                 let observers = state.observers_of(node);
-                state.detectors[number].scorer.start_failed(node, &observers, state.now);
+                state.detectors[number].common.scorer.start_failed(node, &observers, state.now);
             }
         }
         for detector in &mut state.detectors {
-            detector.scorer.node_crashed(node, pairs, state.now);
-            detector.observer_crashed(&state.node_order, node_index, state.now);
+            detector.common.scorer.node_crashed(node, pairs, state.now);
+            detector.observer_crashed(node_index, state.now);
         }
 
         // Whatever waited in the process is lost with it, and its pauses and hangs are over.
@@ -270,9 +270,9 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let is_member = state.setup.cluster.is_member(node);
         for detector in &mut state.detectors {
             if is_member && state.setup.startup > Span::ZERO {
-                detector.scorer.startup_began(node, state.now);
+                detector.common.scorer.startup_began(node, state.now);
             }
-            detector.scorer.node_restarted(node, pairs, &observers, state.now);
+            detector.common.scorer.node_restarted(node, pairs, &observers, state.now);
         }
 
         // The new process remembers nothing of the old one.
@@ -292,13 +292,15 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             return;
         }
 
-        for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
+        for scorer in scorers(&mut self.detectors) {
             match (effect, node) {
                 (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
                     let reason = match self.faults.absences.of(node) {
                         Some(absence) if absence.has_left => StopReason::Left,
                         Some(_) => StopReason::NotJoined,
-                        None if scorer.is_killed_by_mistake(node) => StopReason::FalsePositive,
+                        None if scorer.restarts.is_killed_by_mistake(node) => {
+                            StopReason::FalsePositive
+                        }
                         None => StopReason::Failure,
                     };
                     scorer.record(
@@ -347,8 +349,8 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         if let Some(leaders) = &mut self.leaders {
             leaders.set_frozen(node, is_frozen, self.now);
         }
-        for detector in &mut self.detectors {
-            detector.scorer.set_frozen(node, is_frozen, self.now);
+        for scorer in scorers(&mut self.detectors) {
+            scorer.set_frozen(node, is_frozen, self.now);
         }
     }
 
@@ -360,9 +362,9 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
         // Deadlines follow the clock of their observer, so a check can be due earlier now.
         let (now, is_up) = (self.now, self.node_states[node_index.as_usize()].is_up());
-        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {
-            for (indices, time) in detector.set_clock_rate(node_order, node_index, rate, now) {
+            for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
                 scheduler.check_deadline(detector.id, indices, Some(time));
             }
             // A node that is down keeps its table, but must not check it.
@@ -370,7 +372,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
                 scheduler.check_table(
                     detector.id,
                     node_index,
-                    detector.reschedule_table_check(node_index, now),
+                    detector.tables.reschedule_check(&detector.common, node_index, now),
                 );
             }
         }

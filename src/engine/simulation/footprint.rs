@@ -5,7 +5,7 @@ use super::events::EventOf;
 use super::fast_path::FastPath;
 use super::node_state::NodeState;
 use super::periodic_timers::PeriodicTimers;
-use crate::engine::monitoring::FailureDetector;
+use crate::engine::monitoring::{FailureDetector, Tables};
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::protocol::{Detector, FullTopology};
@@ -19,7 +19,7 @@ pub(crate) fn footprint<T: FullTopology, D: Detector>(detector: &D) -> Footprint
             + NodeOrder::BYTES_PER_NODE
             + Scorer::BYTES_PER_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
-        table_entry: FailureDetector::bytes_per_entry(detector),
+        table_entry: Tables::bytes_per_entry(detector),
         opinion: Scorer::BYTES_PER_OPINION,
         event: Queue::<EventOf<T>>::BYTES_PER_EVENT,
         periodic_timer: PeriodicTimers::<T::Timer>::BYTES_PER_TIMER,

@@ -7,7 +7,7 @@
 use super::EventLoop;
 use super::absences::Absence;
 use super::events::{MembershipStep, ScheduledEvent};
-use super::state::only;
+use super::state::{only, scorers};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::Check;
 use crate::engine::node_order::NodeIndex;
@@ -28,8 +28,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             restarts.cancel(node);
         }
         for detector in &mut state.detectors {
-            detector.scorer.absence_started(node, has_left, state.now);
-            detector.await_return(node_index);
+            detector.common.scorer.absence_started(node, has_left, state.now);
+            detector.common.returns.await_return(node_index);
         }
         if has_left {
             self.announce_leave(node, node_index);
@@ -49,8 +49,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         self.stop(node);
         let state = &mut self.state;
         state.faults.absences.end(node);
-        for detector in &mut state.detectors {
-            detector.scorer.absence_ended(node, state.now);
+        for scorer in scorers(&mut state.detectors) {
+            scorer.absence_ended(node, state.now);
         }
         self.end_fault(FaultId::Action(node));
         self.end_fault(FaultId::Stop(node));
@@ -59,8 +59,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         if !state.node_states[node_index.as_usize()].is_up() {
             let observers = state.observers_of(node);
             for detector in &mut state.detectors {
-                detector.stop_awaiting(node_index);
-                detector.scorer.join_failed(node, &observers, state.now);
+                detector.common.returns.stop_awaiting(node_index);
+                detector.common.scorer.join_failed(node, &observers, state.now);
             }
             self.notify_observers();
         }
@@ -84,18 +84,18 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         for number in 0..state.detectors.len() {
             let detector = &mut state.detectors[number];
             let step = MembershipStep::FirstCheck(detector.id);
-            let first_check = detector.subject_started(node_index, state.now);
+            let first_check = detector.common.returns.subject_started(node_index, state.now);
             if state.faults.absences.contains(node) {
                 // It has crashed and restarted while it was draining.
-                detector.await_return(node_index);
+                detector.common.returns.await_return(node_index);
             }
             if state.setup.restart.is_some() && (startup > Span::ZERO || first_check > state.now) {
                 state.schedule(first_check, ScheduledEvent::Membership(node, step));
             }
         }
         if startup > Span::ZERO {
-            for detector in &mut state.detectors {
-                detector.scorer.record(node, Status::Starting, true, state.now);
+            for scorer in scorers(&mut state.detectors) {
+                scorer.record(node, Status::Starting, true, state.now);
             }
             state.faults.ready_times.insert(node, state.now + startup);
             let limit = state.setup.restart.as_ref().and_then(|policy| policy.start_within);
@@ -125,14 +125,14 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             MembershipStep::Ready
                 if has_started && state.node_states[node_index.as_usize()].is_up() =>
             {
-                for detector in &mut state.detectors {
-                    detector.scorer.startup_ended(node, now);
+                for scorer in scorers(&mut state.detectors) {
+                    scorer.startup_ended(node, now);
                 }
                 self.end_fault(FaultId::Startup(node));
                 if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
                     let observers = self.state.observers_of(node);
-                    for detector in &mut self.state.detectors {
-                        detector.scorer.start_failed(node, &observers, now);
+                    for scorer in scorers(&mut self.state.detectors) {
+                        scorer.start_failed(node, &observers, now);
                     }
                     self.notify_observers();
                 }
@@ -144,15 +144,13 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                     && !state.faults.absences.contains(node)
                     && let Some(restarts) = &mut self.restarts
                 {
-                    only(&mut state.detectors).scorer.startup_probes_failed(node);
+                    only(&mut state.detectors).common.scorer.restarts.set_too_slow(node, true);
                     restarts.plan(state, node);
                 }
             }
             MembershipStep::FirstCheck(id) => {
-                let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
-                for (check, time) in
-                    detectors[id.index()].restart_timeouts(node_order, node_index, now)
-                {
+                let (detectors, mut scheduler) = state.detectors_and_scheduler();
+                for (check, time) in detectors[id.index()].restart_timeouts(node_index, now) {
                     match check {
                         Check::Pair(pair) => scheduler.check_deadline(id, pair, Some(time)),
                         Check::Table(observer) => scheduler.check_table(id, observer, Some(time)),

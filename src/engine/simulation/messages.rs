@@ -111,7 +111,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn report_missing(&mut self, in_flight: &InFlight<T::Message>, reason: DropReason) {
         let InFlight { from, to, sent, .. } = *in_flight;
         for detector in &mut self.detectors {
-            detector.message_missing(&self.node_order, from, to, reason, sent.0);
+            detector.message_missing(from, to, reason, sent.0);
         }
     }
 

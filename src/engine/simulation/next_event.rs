@@ -59,16 +59,16 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// time before, so that their pairs can be loaded.
     #[inline(always)]
     fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        let SimulationState { agenda, detectors, node_order, savings, .. } = &mut self.state;
+        let SimulationState { agenda, detectors, savings, .. } = &mut self.state;
         agenda.queue.pop_before(limit, |event| match *event {
             _ if !savings.prefetches_pairs => (),
             ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
                 for detector in &*detectors {
-                    detector.prefetch(node_order, IndexPair { observer: to, subject: from });
+                    detector.prefetch(IndexPair { observer: to, subject: from });
                 }
             }
             ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                detectors[detector_id.index()].prefetch(node_order, indices)
+                detectors[detector_id.index()].prefetch(indices)
             }
             _ => (),
         })
@@ -84,11 +84,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 prefetch(&node_states[to.as_usize()]);
                 prefetch(&self.nodes[to.as_usize()]);
                 for detector in detectors {
-                    detector.prefetch_table(*to);
+                    detector.tables.prefetch(*to);
                 }
             }
             Some(ScheduledEvent::CheckTable(id, observer)) => {
-                detectors[id.index()].prefetch_table(*observer)
+                detectors[id.index()].tables.prefetch(*observer)
             }
             _ => (),
         }
@@ -98,11 +98,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 if let Some(payload_id) = T::payload_of(&in_flight.message) {
                     let payload = payloads.get(payload_id);
                     T::prefetch(&self.nodes[in_flight.to.as_usize()], payload);
-                    detectors[0].prefetch_deadlines(in_flight.to);
+                    detectors[0].tables.prefetch_deadlines(in_flight.to);
                 }
             }
             Some(ScheduledEvent::CheckTable(_, observer)) => {
-                detectors[0].prefetch_deadlines(*observer)
+                detectors[0].tables.prefetch_deadlines(*observer)
             }
             _ => (),
         }

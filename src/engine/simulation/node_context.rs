@@ -4,7 +4,7 @@ use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::periodic_timers::PeriodicTimer;
 use super::sending;
-use super::state::SimulationState;
+use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
@@ -66,11 +66,11 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
     #[inline(always)]
     fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
         let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in
             detectors.iter_mut().filter(|detector| !is_late || detector.counts_late_replies())
         {
-            let check = detector.heartbeat_received(node_order, indices, channel, times, now);
+            let check = detector.heartbeat_received(indices, channel, times, now);
             scheduler.check_deadline(detector.id, indices, check);
         }
     }
@@ -96,7 +96,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         let is_report = reason == Some(SuspicionReason::ReportedByOther);
         let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
         for detector in &self.state.detectors {
-            detector.log_opinion(self.pair(subject), opinion, reported_by, self.state.now);
+            detector.common.log_opinion(self.pair(subject), opinion, reported_by, self.state.now);
         }
     }
 }
@@ -200,21 +200,16 @@ impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
 impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn watch(&mut self, subject: NodeId) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            scheduler.check_deadline(
-                detector.id,
-                indices,
-                detector.watch(node_order, indices, now),
-            );
+            scheduler.check_deadline(detector.id, indices, detector.watch(indices, now));
         }
     }
 
     fn unwatch(&mut self, subject: NodeId) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            detector.unwatch(node_order, indices, now);
+        for detector in &mut self.state.detectors {
+            detector.unwatch(indices, now);
         }
     }
 
@@ -226,9 +221,8 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn subject_left(&mut self, subject: NodeId, sent: Time) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         if self.state.faults.absences.contains(subject) {
-            let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-            for detector in detectors {
-                detector.subject_left(node_order, indices, now);
+            for detector in &mut self.state.detectors {
+                detector.subject_left(indices, now);
             }
         } else {
             self.state.suspect_at_once(indices, sent);
@@ -237,9 +231,9 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.next_heartbeat_announced(node_order, indices, (sent, period), now);
+            let check = detector.next_heartbeat_announced(indices, (sent, period), now);
             scheduler.check_deadline(detector.id, indices, check);
         }
     }
@@ -256,9 +250,9 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.reply_missed(node_order, indices, missed, now);
+            let check = detector.reply_missed(indices, missed, now);
             scheduler.check_deadline(detector.id, indices, check);
         }
     }
@@ -269,12 +263,12 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
     fn watch_all(&mut self) {
         let (node_index, now) = (self.node_index, self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
             scheduler.check_table(
                 detector.id,
                 node_index,
-                detector.watch_all(node_order, node_index, now),
+                detector.tables.watch_all(&mut detector.common, node_index, now),
             );
         }
     }
@@ -282,9 +276,14 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     #[inline]
     fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
         let (node_index, now) = (self.node_index, self.state.now);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.heartbeats_received(node_order, node_index, entries, (sent, now));
+            let check = detector.tables.heartbeats_received(
+                &mut detector.common,
+                node_index,
+                entries,
+                (sent, now),
+            );
             scheduler.check_table(detector.id, node_index, check);
         }
     }
@@ -294,42 +293,40 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
         self.log_opinion(subject, Opinion::Suspected, Some(reason));
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            detector.suspect_by_protocol(node_order, indices, reason, now);
+        for detector in &mut self.state.detectors {
+            detector.suspect_by_protocol(indices, reason, now);
         }
     }
 
     fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason) {
         self.log_opinion(subject, Opinion::Dead, Some(reason));
         let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, node_order, _) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            detector.declare_by_protocol(node_order, indices, reason, now);
+        for detector in &mut self.state.detectors {
+            detector.declare_by_protocol(indices, reason, now);
         }
     }
 
     fn trust(&mut self, subject: NodeId) {
         self.log_opinion(subject, Opinion::Trusted, None);
         let pair = self.pair(subject);
-        for detector in &mut self.state.detectors {
-            detector.scorer.trust(pair, self.state.now);
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.trust(pair, self.state.now);
         }
     }
 
     fn declare_dead(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredDead(pair));
-        for detector in &mut self.state.detectors {
-            detector.scorer.declare_dead(pair, self.state.now);
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.declare_dead(pair, self.state.now);
         }
     }
 
     fn declare_alive(&mut self, subject: NodeId) {
         let pair = self.pair(subject);
         self.state.log(Event::DeclaredAlive(pair));
-        for detector in &mut self.state.detectors {
-            detector.scorer.declare_alive(pair, self.state.now);
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.declare_alive(pair, self.state.now);
         }
     }
 
@@ -338,8 +335,8 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
         if let Some(leaders) = &mut self.state.leaders {
             leaders.set_role(self.me, role, self.state.now);
         }
-        for detector in &mut self.state.detectors {
-            detector.scorer.set_election_role(self.me, role, self.state.now);
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.set_election_role(self.me, role, self.state.now);
         }
     }
 }

@@ -51,7 +51,11 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         self.update_savings();
         if scope == PauseScope::Process {
             for detector in &mut self.detectors {
-                detector.observer_resumed(node_index, paused_node.since, self.now);
+                detector.common.pause_guards.observer_resumed(
+                    node_index,
+                    paused_node.since,
+                    self.now,
+                );
             }
         }
         Some(paused_node)
@@ -63,7 +67,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             return;
         }
         for detector in &mut self.detectors {
-            if let Some(recent_faults) = &mut detector.scorer.recent_faults {
+            if let Some(recent_faults) = &mut detector.common.scorer.recent_faults {
                 recent_faults.set_paused(node, is_paused, self.now);
             }
         }
@@ -117,10 +121,9 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// An observer runs the checks that it has missed while it was paused.
     fn run_missed_checks(&mut self, observer: NodeIndex, paused_since: Time) {
         for number in 0..self.state.detectors.len() {
-            let SimulationState { detectors, node_order, now, .. } = &mut self.state;
+            let SimulationState { detectors, now, .. } = &mut self.state;
             let detector_id = detectors[number].id;
-            let subjects =
-                detectors[number].missed_checks(node_order, observer, paused_since, *now);
+            let subjects = detectors[number].missed_checks(observer, paused_since, *now);
             self.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
             for subject in subjects {
                 let pair = IndexPair { observer, subject };

@@ -175,7 +175,7 @@ pub(super) fn failure_detector<D: Detector>(
     }
     scorer.history = setup.needs_history().then(|| History::new(&facts.followed));
     if setup.restart.is_some() {
-        scorer.count_restarts();
+        scorer.restarts.enable();
     }
     if setup.has_planned_absences() {
         scorer.count_leaves_and_joins();
@@ -183,10 +183,9 @@ pub(super) fn failure_detector<D: Detector>(
 
     let channels = (network.channel_count(), network.required_channels);
     let mut detector =
-        FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
+        FailureDetector::new(settings, facts.clone(), properties, channels, random_streams, scorer);
     detector.id = id;
-    detector.facts = facts.clone();
-    detector.max_heartbeats = max_heartbeats(setup, properties);
+    detector.tables.max_heartbeats = max_heartbeats(setup, properties);
     detector
 }
 /// The most heartbeats of one member in a run, if that is known.

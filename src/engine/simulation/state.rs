@@ -21,9 +21,9 @@ use crate::engine::monitoring::{DetectorId, FailureDetector, IndexPair};
 use crate::engine::network::NetworkState;
 use crate::engine::network::partitions::Partitions;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::outcome::Leaders;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
+use crate::engine::outcome::{Leaders, Scorer};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
 use crate::engine::protocol::{
@@ -127,6 +127,13 @@ pub(super) struct InFlightUntil {
     pub(super) received: Time,
 }
 
+/// The scorer of each detector.
+pub(super) fn scorers<D: Detector>(
+    detectors: &mut [FailureDetector<D>],
+) -> impl Iterator<Item = &mut Scorer> {
+    detectors.iter_mut().map(|detector| &mut detector.common.scorer)
+}
+
 /// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
 pub(super) fn only<D: Detector>(detectors: &mut [FailureDetector<D>]) -> &mut FailureDetector<D> {
     let [detector] = detectors else { panic!("a run with restarts or load has one detector") };
@@ -194,7 +201,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             && allows_fast_path
             && setup.event_filter.is_none()
             && !setup.has_unplanned_changes()
-            && !detectors.iter().any(FailureDetector::has_initial_delay);
+            && !detectors.iter().any(|detector| detector.common.returns.has_initial_delay());
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,
@@ -224,7 +231,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                     .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
                 delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
                 can_have_notifications: setup.restart.is_some()
-                    || detectors.iter().any(FailureDetector::can_notify),
+                    || detectors.iter().any(|detector| detector.common.can_notify()),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
                 prefetches_nodes: properties.heartbeats.are_relayed
                     && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
@@ -243,7 +250,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn current_observers_of(&self, subject: NodeIndex) -> Vec<NodeId> {
         // The topology tells all detectors the same, and each keeps it with the state of the pair.
         // A further copy for the run would need memory for every pair.
-        self.detectors[0].current_observers_of(&self.node_order, subject)
+        self.detectors[0].current_observers_of(subject)
     }
 
     /// The observers that count in the results for a subject.
@@ -330,30 +337,30 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         self.facts.partitions.borrow()
     }
 
-    /// The detectors, with what they need to handle an event.
+    /// The detectors, and a way to schedule their checks.
     #[inline(always)]
     pub(super) fn detectors_and_scheduler(
         &mut self,
-    ) -> (&mut [FailureDetector<D>], &NodeOrder, Scheduler<'_, T>) {
-        let SimulationState { detectors, node_order, agenda, setup, .. } = self;
-        (detectors, node_order, Scheduler { queue: &mut agenda.queue, end: setup.end })
+    ) -> (&mut [FailureDetector<D>], Scheduler<'_, T>) {
+        let SimulationState { detectors, agenda, setup, .. } = self;
+        (detectors, Scheduler { queue: &mut agenda.queue, end: setup.end })
     }
 
     /// A detector checks the deadline of a pair.
     #[inline(always)]
     pub(super) fn check_deadline(&mut self, detector_id: DetectorId, indices: IndexPair) {
         let now = self.now;
-        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
-        let next = detectors[detector_id.index()].check_deadline(node_order, indices, now);
+        let (detectors, mut scheduler) = self.detectors_and_scheduler();
+        let next = detectors[detector_id.index()].check_deadline(indices, now);
         scheduler.check_deadline(detector_id, indices, next);
     }
 
     /// An observer suspects a subject whose connection has ended at `closed_at`.
     pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
         let now = self.now;
-        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
+        let (detectors, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.connection_closed(node_order, pair, closed_at, now);
+            let check = detector.connection_closed(pair, closed_at, now);
             scheduler.check_deadline(detector.id, pair, check);
         }
     }
@@ -364,8 +371,9 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             return;
         }
         let now = self.now;
-        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
-        let next = detectors[detector_id.index()].check_table(node_order, observer, now);
+        let (detectors, mut scheduler) = self.detectors_and_scheduler();
+        let FailureDetector { tables, common, .. } = &mut detectors[detector_id.index()];
+        let next = tables.check(common, observer, now);
         scheduler.check_table(detector_id, observer, next);
     }
 

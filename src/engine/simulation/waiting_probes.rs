@@ -49,7 +49,7 @@ impl<T: FullTopology> WaitingProbes<T> {
             return None;
         }
         let WaitingProbes { backlogs, by_node } = self;
-        let history = only(&mut state.detectors).scorer.history.as_ref()?;
+        let history = only(&mut state.detectors).common.scorer.history.as_ref()?;
         Some((backlogs.work(history, node, state.now), by_node.entry(node_index).or_default()))
     }
 

@@ -8,6 +8,7 @@ use crate::base::units::time::Span;
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
 };
+use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
@@ -16,6 +17,7 @@ use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{
     BlockedDirection, FaultId, HeartbeatArrival, NetworkPartition, Properties, Watches,
 };
+use crate::engine::run_facts::RunFacts;
 
 #[derive(Clone)]
 struct TenSeconds;
@@ -49,7 +51,14 @@ fn failure_detector(
 ) -> FailureDetector<TenSeconds> {
     let cluster = Cluster::of_peers(3);
     let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
-    FailureDetector::new(policy, cluster, properties, channels, RandomStreams::new(1, 0), scorer)
+    FailureDetector::new(
+        policy,
+        RunFacts::new(NodeOrder::new(cluster, |_| 0)),
+        properties,
+        channels,
+        RandomStreams::new(1, 0),
+        scorer,
+    )
 }
 
 /// An event. Times are in seconds.
@@ -109,7 +118,6 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
         verdict,
     };
     let cluster = Cluster::of_peers(3);
-    let node_order = NodeOrder::new(cluster, |_| 0);
     let properties = Properties {
         watches: Watches::group(0..3, 0..3),
         heartbeats: Heartbeats {
@@ -120,24 +128,14 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
         ..Properties::default()
     };
     let mut detector = failure_detector(&policy, &properties, (1, 1));
-    let mut checks: Vec<Time> = detector.watch(&node_order, PAIR, Time::ZERO).into_iter().collect();
+    let mut checks: Vec<Time> = detector.watch(PAIR, Time::ZERO).into_iter().collect();
     for event in events {
         match *event {
-            HeartbeatReceived(sent, now) => checks.extend(detector.heartbeat_received(
-                &node_order,
-                PAIR,
-                0,
-                (at(sent), at(sent)),
-                at(now),
-            )),
+            HeartbeatReceived(sent, now) => {
+                checks.extend(detector.heartbeat_received(PAIR, 0, (at(sent), at(sent)), at(now)))
+            }
             Dropped(from, to, reason, sent) => {
-                detector.message_missing(
-                    &node_order,
-                    NodeIndex(from),
-                    NodeIndex(to),
-                    reason,
-                    at(sent),
-                );
+                detector.message_missing(NodeIndex(from), NodeIndex(to), reason, at(sent));
             }
             NodeIsolated(node, until) => {
                 let partition = Arc::new(NetworkPartition {
@@ -145,24 +143,24 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     sides: Vec::new(),
                     direction: BlockedDirection::Both,
                 });
-                let mut partitions = detector.facts.partitions.borrow_mut();
+                let mut partitions = detector.common.facts.partitions.borrow_mut();
                 partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
                 partitions.end(FaultId::Planned(1), at(until));
             }
             NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
             SubjectRestarted(now) => {
-                detector.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
-                detector.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
+                detector.common.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
+                detector.common.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
             }
             DeadlineChecked(until) => {
                 while let Some(slot) = checks.iter().position(|check| *check <= at(until)) {
                     let now = checks.swap_remove(slot);
-                    checks.extend(detector.check_deadline(&node_order, PAIR, now));
+                    checks.extend(detector.check_deadline(PAIR, now));
                 }
             }
         }
     }
-    detector.scorer.finish(at(100), &[])
+    detector.common.scorer.finish(at(100), &[])
 }
 
 /// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
@@ -381,17 +379,15 @@ fn decisions_of_the_protocol_have_causes_too() {
             max_latency: Span::LONGEST,
             verdict: VerdictPolicy::IMMEDIATE,
         };
-        let cluster = Cluster::of_peers(3);
-        let node_order = NodeOrder::new(cluster, |_| 0);
         let properties = Properties {
             heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
             ..Properties::default()
         };
         let mut detector = failure_detector(&policy, &properties, (1, 1));
-        detector.message_missing(&node_order, PAIR.observer, PAIR.subject, Lost, at(6));
-        detector.suspect_by_protocol(&node_order, PAIR, reason, at(8));
-        detector.declare_by_protocol(&node_order, PAIR, reason, at(9));
-        let outcome = detector.scorer.finish(at(20), &[]);
+        detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
+        detector.suspect_by_protocol(PAIR, reason, at(8));
+        detector.declare_by_protocol(PAIR, reason, at(9));
+        let outcome = detector.common.scorer.finish(at(20), &[]);
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
         assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause);
     }
@@ -451,37 +447,29 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             max_latency: Span::LONGEST,
             verdict: VerdictPolicy::IMMEDIATE,
         };
-        let cluster = Cluster::of_peers(3);
-        let node_order = NodeOrder::new(cluster, |_| 0);
         let properties =
             Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
         let mut detector = failure_detector(&policy, &properties, (2, required_channels));
-        let mut check = detector.watch(&node_order, PAIR, Time::ZERO);
+        let mut check = detector.watch(PAIR, Time::ZERO);
         for second in 1..50 {
             while let Some(now) = check.filter(|check| *check < at(second)) {
-                check = detector.check_deadline(&node_order, PAIR, now);
+                check = detector.check_deadline(PAIR, now);
             }
             if second < 6 {
                 check = detector
-                    .heartbeat_received(&node_order, PAIR, 1, (at(second), at(second)), at(second))
+                    .heartbeat_received(PAIR, 1, (at(second), at(second)), at(second))
                     .or(check);
             } else if second < 9 {
-                detector.message_missing(
-                    &node_order,
-                    PAIR.subject,
-                    PAIR.observer,
-                    Lost,
-                    at(second),
-                );
+                detector.message_missing(PAIR.subject, PAIR.observer, Lost, at(second));
             }
             if second <= received_until {
                 check = detector
-                    .heartbeat_received(&node_order, PAIR, 0, (at(second), at(second)), at(second))
+                    .heartbeat_received(PAIR, 0, (at(second), at(second)), at(second))
                     .or(check);
             }
         }
         assert_eq!(
-            detector.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
+            detector.common.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
             cause,
             "{required_channels}"
         );

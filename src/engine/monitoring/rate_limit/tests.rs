@@ -4,12 +4,15 @@ use super::*;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, PauseGuard, VerdictPolicy,
+    AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, IndexPair, MonitoringPolicy,
+    Notification, PauseGuard, VerdictPolicy,
 };
+use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{Opinion, Properties, Watches};
+use crate::engine::run_facts::RunFacts;
 use crate::model::detectors::timeout::Timeout;
 
 const CLUSTER: Cluster = Cluster::monitored(5, 1);
@@ -24,7 +27,6 @@ enum PendingEvent {
 /// A detector and its pending events, in the order in which they were scheduled.
 struct RateLimitTest {
     detector: FailureDetector<Timeout>,
-    node_order: NodeOrder,
     pending: Vec<(Time, PendingEvent)>,
     deaths: Vec<(u32, u64)>,
 }
@@ -52,17 +54,21 @@ impl RateLimitTest {
         let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
         let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
-        let detector =
-            FailureDetector::new(&policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
-        let node_order = NodeOrder::new(CLUSTER, |_| 0);
-        let mut test =
-            RateLimitTest { detector, node_order, pending: Vec::new(), deaths: Vec::new() };
+        let detector = FailureDetector::new(
+            &policy,
+            RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
+            &properties,
+            (1, 1),
+            random_streams,
+            scorer,
+        );
+        let mut test = RateLimitTest { detector, pending: Vec::new(), deaths: Vec::new() };
         (0..watched).for_each(|subject| test.watch(subject, at(0)));
         test
     }
 
     fn watch(&mut self, subject: u32, now: Time) {
-        let check = self.detector.watch(&self.node_order, index_pair(subject), now);
+        let check = self.detector.watch(index_pair(subject), now);
         self.schedule_check(check, index_pair(subject), now);
     }
 
@@ -75,11 +81,11 @@ impl RateLimitTest {
             let (due, event) = self.pending.remove(slot);
             match event {
                 PendingEvent::CheckDeadline(pair) => {
-                    let check = self.detector.check_deadline(&self.node_order, pair, due);
+                    let check = self.detector.check_deadline(pair, due);
                     self.schedule_check(check, pair, due);
                 }
                 PendingEvent::DeclareDeaths => {
-                    self.detector.declare_deaths(&self.node_order, OBSERVER, due);
+                    self.detector.declare_deaths(OBSERVER, due);
                     self.schedule_check(None, index_pair(0), due);
                 }
             }
@@ -88,19 +94,13 @@ impl RateLimitTest {
 
     fn heartbeat_received(&mut self, subject: u32, now: Time) {
         self.run_until(now);
-        let check = self.detector.heartbeat_received(
-            &self.node_order,
-            index_pair(subject),
-            0,
-            (now, now),
-            now,
-        );
+        let check = self.detector.heartbeat_received(index_pair(subject), 0, (now, now), now);
         self.schedule_check(check, index_pair(subject), now);
     }
 
     fn schedule_check(&mut self, check: Option<Time>, at: IndexPair, now: Time) {
         self.pending.extend(check.map(|check| (check, PendingEvent::CheckDeadline(at))));
-        for notification in self.detector.notifications.drain(..) {
+        for notification in self.detector.common.notifications.drain(..) {
             match notification {
                 Notification::DeclareDeaths { observer, time } => {
                     assert_eq!(observer, OBSERVER);
@@ -203,7 +203,7 @@ fn the_alarm_depends_on_the_number_of_watched_subjects() {
     test.watch(4, at(13));
     test.run_until(at(14));
     assert_eq!(test.deaths, [(0, 13), (1, 13), (2, 13)], "three of five");
-    test.detector.unwatch(&test.node_order, index_pair(4), at(15));
+    test.detector.unwatch(index_pair(4), at(15));
     test.run_until(at(60));
     assert_eq!(test.deaths.len(), 3, "three of four, then four of four");
     // Subjects that are watched again are trusted at first.
@@ -218,7 +218,7 @@ fn a_restarted_observer_has_its_full_burst_and_an_empty_queue() {
     let mut test = RateLimitTest::new(limited(steady("1/m", 1), None), 5);
     test.run_until(at(20));
     assert_eq!(test.deaths, [(0, 10)]);
-    test.detector.observer_crashed(&test.node_order, OBSERVER, at(20));
+    test.detector.observer_crashed(OBSERVER, at(20));
     (0..5).for_each(|subject| test.watch(subject, at(25)));
     test.run_until(at(100));
     assert_eq!(test.deaths[1..], [(0, 35), (1, 95)]);
@@ -233,7 +233,7 @@ fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
     };
     let mut test = RateLimitTest::new(guarded, 5);
     test.run_until(at(12));
-    test.detector.observer_resumed(OBSERVER, at(12), at(15));
+    test.detector.common.pause_guards.observer_resumed(OBSERVER, at(12), at(15));
     test.run_until(at(60));
     assert_eq!(test.deaths, [(0, 10), (1, 35), (2, 45), (3, 55)]);
 }

@@ -8,7 +8,7 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival};
 
 /// The deadlines of all tables. Methods get the detector as it works with the observer's clock.
-pub(in crate::engine::monitoring) enum Deadlines<M> {
+pub(super) enum Deadlines<M> {
     /// For a fixed timeout that counts from the arrival.
     ByMessage(LastMessages),
     /// For all others, such as a detector that learns: a row for each observer.
@@ -17,7 +17,7 @@ pub(in crate::engine::monitoring) enum Deadlines<M> {
 
 /// The history of each subject. Its deadline is stored, too, because that can take long to
 /// calculate. It is [`Time::NEVER`] once it has ended.
-pub(in crate::engine::monitoring) struct Row<M> {
+pub(super) struct Row<M> {
     histories: Vec<M>,
     deadlines: Vec<Time>,
 }
@@ -28,10 +28,7 @@ impl<M> Deadlines<M> {
         if has_fixed_timeout { BYTES_PER_ENTRY } else { size_of::<(M, Time)>() }
     }
 
-    pub(in crate::engine::monitoring) fn new<D: Detector>(
-        policy: &MonitoringPolicy<D>,
-        observers: usize,
-    ) -> Self {
+    pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
         if policy.detector.has_fixed_timeout() && policy.timestamp == HeartbeatTimestamp::Arrival {
             return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
         }

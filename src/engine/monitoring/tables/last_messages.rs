@@ -19,7 +19,7 @@ const MESSAGES_BETWEEN_CLEANUPS: usize = 16;
 pub(super) const BYTES_PER_ENTRY: usize = 6;
 
 /// One detector's view of the last messages of all observers.
-pub(in crate::engine::monitoring) struct LastMessages {
+pub(super) struct LastMessages {
     by_observer: Rc<RefCell<Vec<Messages>>>,
     me: Detectors,
     all: Detectors,

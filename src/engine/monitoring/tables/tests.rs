@@ -6,12 +6,14 @@ use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictLimit,
     VerdictPolicy,
 };
+use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::properties::Heartbeats;
 use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{Properties, Watches};
+use crate::engine::run_facts::RunFacts;
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that
 /// deadlines can move earlier.
@@ -51,7 +53,6 @@ const CLUSTER: Cluster = Cluster::of_peers(4);
 /// A detector and its pending events.
 struct TableTest {
     detector: FailureDetector<VariableTimeout>,
-    node_order: NodeOrder,
     checks: Vec<(Time, IndexPair)>,
     table_checks: Vec<(Time, NodeIndex)>,
     verdicts: Vec<(Time, NodeIndex)>,
@@ -66,22 +67,21 @@ impl TableTest {
         };
         let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
-        let detector =
-            FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
-        let node_order = NodeOrder::new(CLUSTER, |_| 0);
-        TableTest {
-            detector,
-            node_order,
-            checks: Vec::new(),
-            table_checks: Vec::new(),
-            verdicts: Vec::new(),
-        }
+        let detector = FailureDetector::new(
+            policy,
+            RunFacts::new(NodeOrder::new(CLUSTER, |_| 0)),
+            &properties,
+            (1, 1),
+            random_streams,
+            scorer,
+        );
+        TableTest { detector, checks: Vec::new(), table_checks: Vec::new(), verdicts: Vec::new() }
     }
 
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
         loop {
-            self.verdicts.extend(self.detector.notifications.drain(..).filter_map(
+            self.verdicts.extend(self.detector.common.notifications.drain(..).filter_map(
                 |notification| match notification {
                     Notification::DeclareDeaths { observer, time, .. } => Some((time, observer)),
                     Notification::OpinionChanged(..) => None,
@@ -98,14 +98,14 @@ impl TableTest {
             }
             if let Some(slot) = verdict.filter(|_| verdict_at < check_at.min(table_check_at)) {
                 let (due, node_index) = self.verdicts.remove(slot);
-                self.detector.declare_deaths(&self.node_order, node_index, due);
+                self.detector.declare_deaths(node_index, due);
             } else if let Some(slot) = check.filter(|_| check_at <= table_check_at) {
                 let (due, pair) = self.checks.swap_remove(slot);
-                let again = self.detector.check_deadline(&self.node_order, pair, due);
+                let again = self.detector.check_deadline(pair, due);
                 self.checks.extend(again.map(|time| (time, pair)));
             } else if let Some(slot) = table_check {
                 let (due, node_index) = self.table_checks.swap_remove(slot);
-                let again = self.detector.check_table(&self.node_order, node_index, due);
+                let again = self.detector.tables.check(&mut self.detector.common, node_index, due);
                 self.table_checks.extend(again.map(|time| (time, node_index)));
             }
         }
@@ -113,7 +113,7 @@ impl TableTest {
 
     fn finish(mut self, end: Time) -> Outcome {
         self.run_until(end);
-        let mut outcome = self.detector.scorer.finish(end, &[]);
+        let mut outcome = self.detector.common.scorer.finish(end, &[]);
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });
@@ -131,11 +131,12 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
     let mut pairwise =
         TableTest::new(policy, Watches::group(0..CLUSTER.members, 0..CLUSTER.members));
     for observer in (0..CLUSTER.members).map(NodeIndex) {
-        let check = table.detector.watch_all(&table.node_order, observer, Time::ZERO);
+        let check =
+            table.detector.tables.watch_all(&mut table.detector.common, observer, Time::ZERO);
         table.table_checks.extend(check.map(|time| (time, observer)));
         for subject in (0..CLUSTER.members).map(NodeIndex).filter(|subject| *subject != observer) {
             let pair = IndexPair { observer, subject };
-            let check = pairwise.detector.watch(&pairwise.node_order, pair, Time::ZERO);
+            let check = pairwise.detector.watch(pair, Time::ZERO);
             pairwise.checks.extend(check.map(|time| (time, pair)));
         }
     }
@@ -150,19 +151,18 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         let subjects = EntrySet::of(members, (0..members).filter(is_included));
         let sent = Time::from_nanos(now.nanos() - u64::from(random.below(8)).min(now.nanos()));
         table.run_until(now);
-        let TableTest { detector, node_order, table_checks, .. } = &mut table;
-        let again = detector.heartbeats_received(node_order, observer, &subjects, (sent, now));
+        let TableTest { detector, table_checks, .. } = &mut table;
+        let again = detector.tables.heartbeats_received(
+            &mut detector.common,
+            observer,
+            &subjects,
+            (sent, now),
+        );
         table_checks.extend(again.map(|time| (time, observer)));
         pairwise.run_until(now);
         for subject in subjects.iter().map(|entry| NodeIndex(entry as u32)) {
             let pair = IndexPair { observer, subject };
-            let check = pairwise.detector.heartbeat_received(
-                &pairwise.node_order,
-                pair,
-                0,
-                (sent, sent),
-                now,
-            );
+            let check = pairwise.detector.heartbeat_received(pair, 0, (sent, sent), now);
             pairwise.checks.extend(check.map(|time| (time, pair)));
         }
     }
