@@ -56,14 +56,7 @@ impl Advice {
         let options = self.options();
         overview.extend((!options.is_empty()).then(|| Block::Paragraph(options.join(" "))));
         overview.push(Block::Note(self.limits().join(" ")));
-        overview.extend(
-            scenario
-                .conditions
-                .iter()
-                .flat_map(|conditions| &conditions.notes)
-                .cloned()
-                .map(Block::Note),
-        );
+        overview.extend(scenario.conditions_notes().iter().cloned().map(Block::Note));
 
         // The playground has fields for the goals, and shows no footer.
         let mut footer = vec!["To count false positives over a longer time:".to_owned()];

@@ -8,7 +8,7 @@ use crate::base::error::Error;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 

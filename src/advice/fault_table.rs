@@ -12,8 +12,7 @@ use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::history::Status;
-use crate::engine::protocol::FaultTarget;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{FaultTarget, NodeId};
 use crate::engine::simulation::EngineOutput;
 use crate::model::metrics::{DetectedBy, Statistic};
 
@@ -56,7 +55,7 @@ impl<'a> Trials<'a> {
     pub(crate) fn baseline(&mut self) -> Result<Baseline, Error> {
         let length = self.longest_fault().max(self.effort.trials as f64 * self.scale.gap);
         let run = self.next_run(length, &[]);
-        let EngineOutput { outcome, traffic, .. } = self.simulate(&run)?;
+        let EngineOutput { outcome, traffic, .. } = self.simulate_trial(&run)?;
 
         let share = |nanos: u128| nanos as f64 / Span::from_seconds(length).nanos() as f64;
         // One node that is always marked down would hardly show in the average of many.
@@ -107,7 +106,7 @@ impl<'a> Trials<'a> {
         let pilot = self.next_run(LONGER_WAIT * wait, &recurring);
         let has_stale_news = self.scenario.network.has_tcp()
             && self.scenario.topology_properties().heartbeats.are_relayed
-            && self.simulate(&pilot)?.outcome.false_positives > 0;
+            && self.simulate_trial(&pilot)?.outcome.false_positives > 0;
         if has_stale_news {
             wait *= LONGER_WAIT;
             self.warmup += wait;
@@ -172,7 +171,7 @@ impl<'a> Trials<'a> {
         let mut times = Vec::new();
         for length in [wait, longest] {
             run.measured.end = run.measured.start + length;
-            let output = self.simulate(&run)?;
+            let output = self.simulate_trial(&run)?;
             let of_fault = |one: &Injection| {
                 detection_time(&output, one.target, run.time(one.during.start), by)
             };

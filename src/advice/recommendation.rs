@@ -77,7 +77,8 @@ pub(crate) fn tune(
                     <= current.shortfall(kind, goals).map(|own| own.max(1.0))
             })
     };
-    let nearest = faster.iter().chain(&slower).find(is_nearer).unwrap_or(&current);
+    let nearest =
+        faster.as_ref().filter(is_nearer).or(slower.as_ref().filter(is_nearer)).unwrap_or(&current);
     let chosen = reviewer.review(found.as_ref().unwrap_or(&nearest.setting), &NodeFault::ALL)?;
 
     let is_current = chosen.setting.assignments.is_empty();

@@ -10,9 +10,11 @@ use crate::base::statistics::Bounds;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::Network;
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams, mix};
-use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::protocol::rng::mix;
+use crate::engine::protocol::{
+    Cluster, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, Random, RandomPurpose,
+    RandomStreams,
+};
 use crate::engine::simulation::{EngineOutput, RestartPolicy, RunDetails, RunSetup};
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::scenario::{Scenario, TimeScale};
@@ -200,17 +202,17 @@ impl<'a> Trials<'a> {
 
     /// Whether the injected faults add to any of the kinds of `harm` that a run has without them.
     pub(super) fn adds_harm(&self, mut run: Run<'_>, harm: Harm) -> Result<bool, Error> {
-        let with_faults = harm(&self.simulate(&run)?.outcome);
+        let with_faults = harm(&self.simulate_trial(&run)?.outcome);
         if with_faults == [0, 0] {
             return Ok(false);
         }
 
         run.injected.clear();
-        let without = harm(&self.simulate(&run)?.outcome);
+        let without = harm(&self.simulate_trial(&run)?.outcome);
         Ok(with_faults.into_iter().zip(without).any(|(with, without)| with > without))
     }
 
-    pub(super) fn simulate(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
+    pub(super) fn simulate_trial(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
         let scenario = self.scenario;
         let mut faults = run.planned.clone();
         // Planned faults have low numbers.

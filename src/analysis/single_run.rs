@@ -7,8 +7,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{FaultEvent, FullTopology, Properties};
+use crate::engine::protocol::{FaultEvent, FullTopology, Properties, RandomStreams};
 use crate::engine::simulation::{
     EngineOutput, Footprint, RunDetails, RunSetup, footprint, simulate_run,
 };

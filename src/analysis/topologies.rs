@@ -17,7 +17,7 @@ use super::search::Search;
 use crate::analysis::cell::CellResult;
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::engine::protocol::cluster::NodeRole;
+use crate::engine::protocol::NodeRole;
 use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric};
 use crate::model::scenario::Scenario;

@@ -7,12 +7,7 @@ use crate::model::scenario::Scenario;
 
 /// What the logs contain, and what they cannot show.
 pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
-    scenario
-        .conditions
-        .iter()
-        .flat_map(|conditions| &conditions.notes)
-        .cloned()
-        .map(Block::Paragraph)
+    scenario.conditions_notes().iter().cloned().map(Block::Paragraph)
 }
 
 /// What a change of parameters does to the detection time, if there is a formula for it.

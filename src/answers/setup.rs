@@ -8,8 +8,7 @@ use crate::base::units::numbers::{
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::CheckSchedule;
-use crate::engine::protocol::Authority;
-use crate::engine::protocol::cluster::NodeRole;
+use crate::engine::protocol::{Authority, NodeRole};
 use crate::model::detectors::DetectorKind;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::{DetectionModel, TopologyConfig};
@@ -100,6 +99,8 @@ fn rule_text(scenario: &Scenario) -> String {
         |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
     let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
     let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
+
+    // Elections and SWIM have timeouts of their own, so the detector does not matter for them.
     let agreement = match scenario.topology_model().detection {
         DetectionModel::ElectionTimeout { min, max, .. } => {
             return format!("A follower starts an election after {} of silence", range(min, max));
@@ -115,6 +116,22 @@ fn rule_text(scenario: &Scenario) -> String {
         }
         _ => by_majority.to_owned(),
     };
+
+    let when = when_suspected(scenario);
+    match scenario.verdict.policy.map(|policy| policy.confirm_after) {
+        Some(delay) if delay > Span::ZERO => {
+            format!(
+                "A node is suspected {when}, and declared dead {} later{agreement}",
+                span_text(delay)
+            )
+        }
+        _ if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
+        _ => format!("A node is declared dead {when}{agreement}"),
+    }
+}
+
+/// When the detector suspects a node, such as "after 3 missed heartbeats".
+fn when_suspected(scenario: &Scenario) -> String {
     let mut when = match &scenario.detector.kind {
         _ if scenario.detector.is_disabled() => "by the protocol".to_owned(),
         DetectorKind::Timeout(detector) => {
@@ -140,6 +157,8 @@ fn rule_text(scenario: &Scenario) -> String {
         DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),
         other => format!("by the detector \"{}\"", other.kind()),
     };
+
+    // Options that move that moment.
     if let DetectorKind::Misses(detector) = &scenario.detector.kind
         && detector.margin > Span::ZERO
     {
@@ -162,21 +181,7 @@ fn rule_text(scenario: &Scenario) -> String {
             span_text(timeout)
         );
     }
-    match scenario
-        .verdict
-        .policy
-        .map(|policy| policy.confirm_after)
-        .filter(|delay| *delay > Span::ZERO)
-    {
-        Some(delay) => {
-            format!(
-                "A node is suspected {when}, and declared dead {} later{agreement}",
-                span_text(delay)
-            )
-        }
-        None if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
-        None => format!("A node is declared dead {when}{agreement}"),
-    }
+    when
 }
 
 fn span_text(span: Span) -> String {

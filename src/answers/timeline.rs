@@ -23,9 +23,7 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
 use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::Opinion;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::observers::Authority;
+use crate::engine::protocol::{Authority, NodeId, Opinion};
 use crate::model::scenario::Scenario;
 
 /// The maximum number of observers per lane.
@@ -153,6 +151,8 @@ impl<'a> Timeline<'a> {
     pub(super) fn first_partition(&self) -> Chart {
         let partition =
             self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
+
+        // Subjects with the same accusers share a clause of the title.
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
             let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
@@ -161,6 +161,7 @@ impl<'a> Timeline<'a> {
                 subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
             }
         }
+
         let names = |names: Vec<String>, many: &str| {
             if names.len() > 4 { format!("{} {many}", names.len()) } else { list_text(&names) }
         };
@@ -180,6 +181,7 @@ impl<'a> Timeline<'a> {
                 format!("{} of these nodes are declared dead", subjects.values().flatten().count())
             }
         };
+
         let window = self.around(partition);
         let mut lanes = self.lanes(window);
         for lane in &mut lanes {
@@ -205,6 +207,8 @@ impl<'a> Timeline<'a> {
                 terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
             Some((fault, old, new))
         });
+
+        // A fault that has moved the leadership is the story. Without one, the chart shows the whole run.
         let (title, window) = match takeover {
             Some((fault, old, new)) => {
                 let [start, old_end, new_start] =
@@ -231,6 +235,7 @@ impl<'a> Timeline<'a> {
                 TimeRange { from: 0.0, until: self.end },
             ),
         };
+
         let lanes =
             self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
         self.chart(
@@ -365,13 +370,16 @@ impl<'a> Timeline<'a> {
             .chain(opinions)
             .filter(move |(pair, ..)| pair.subject == node)
             .map(|(pair, period, dead)| (self.scenario.node_name(pair.observer), period, dead));
-        let of_majority =
-            self.majority.iter().flat_map(move |history| history.marked_down(node)).map(|period| {
+        let mut of_majority = Vec::new();
+        if let Some(history) = &self.majority {
+            for period in history.marked_down(node) {
                 let (from, until) = (period.start.seconds(), period.end.seconds().min(self.end));
-                ("majority".to_owned(), TimeRange { from, until }, true)
-            });
+                of_majority.push(("majority".to_owned(), TimeRange { from, until }, true));
+            }
+        }
 
         let shown = of_majority
+            .into_iter()
             .chain(of_observers)
             .filter(move |(_, period, _)| period.from < window.until && period.until > window.from);
         shown.map(move |(observer, TimeRange { from, until }, dead)| {

@@ -13,7 +13,7 @@ use crate::base::units::numbers::{
     format_number, percent, precise_number, short_duration, sort_by_number,
 };
 use crate::engine::outcome::digest::Digest;
-use crate::engine::protocol::cluster::NodeRole;
+use crate::engine::protocol::NodeRole;
 use crate::model::metrics::Metric;
 
 /// The name of the row with the scenario itself.

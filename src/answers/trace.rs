@@ -10,8 +10,7 @@ use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::ENGINE_REVISION;
 use crate::engine::event_log::{Event, RecordedEvents, TimedEvent};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{DegradedLinks, FaultEffect};
+use crate::engine::protocol::{DegradedLinks, FaultEffect, NodeId};
 use crate::model::scenario::Scenario;
 
 /// The events of a run, and where they come from.

@@ -24,8 +24,7 @@ use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::{
     Cause, CrashRecord, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
 };
-use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::{DegradedLinks, FaultEffect, Opinion};
+use crate::engine::protocol::{DegradedLinks, FaultEffect, NodeId, Opinion, Pair};
 use crate::model::scenario::Scenario;
 
 /// The wrong opinion or the crash to explain.

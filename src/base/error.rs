@@ -131,7 +131,10 @@ impl Error {
             Some(name) => diagnostic::render_all(name, &self.diagnostics, &renderer),
             None => self.diagnostics[0].render_alone(&renderer),
         };
-        self.context.iter().fold(text, |text, context| format!("{text}\n{context}"))
+        match &self.context {
+            Some(context) => format!("{text}\n{context}"),
+            None => text,
+        }
     }
 
     /// Adds a last line.

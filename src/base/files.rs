@@ -160,7 +160,7 @@ impl OutputFile {
                 "use another name",
             ));
         }
-        let written = handle.iter().try_for_each(File::sync_all);
+        let written = handle.as_ref().map_or(Ok(()), File::sync_all);
         let moved = written.and_then(|()| fs::rename(path, target));
         moved.map_err(|error| file_error("write", shown, &error))
     }

@@ -66,6 +66,8 @@ pub(super) fn side_by_side(
             "standard input can be used only once; write one of the scenarios to a file",
         ));
     }
+
+    // A source is a scenario, a folder of scenarios, or a folder of results whose runs are reused.
     let changes = overrides.read()?;
     let (mut scenarios, mut stored) = (Vec::new(), Vec::new());
     for source in sources {
@@ -81,6 +83,7 @@ pub(super) fn side_by_side(
             }
         }
     }
+
     let job = Job::prepare(Request::Compare { scenarios, sources: sources.to_vec() }, session)?;
     if is_dry_run {
         return options.dry_run(&job, session);
@@ -88,9 +91,10 @@ pub(super) fn side_by_side(
     let folders =
         sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
     options.execute_with(&job, session, folders.collect(), &mut |workspace| {
-        stored
-            .iter_mut()
-            .try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))
+        for (cell, results) in &mut stored {
+            results.copy_runs(*cell, &mut workspace.journal)?;
+        }
+        Ok(())
     })
 }
 

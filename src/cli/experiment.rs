@@ -116,24 +116,34 @@ impl ExperimentOptions {
     ) -> Result<Status, Error> {
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
+
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
         // behind.
         let (report, page, mut workspace) =
             with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session)?);
+
+                // All outputs are opened first, so that a wrong path is found before the long wait.
                 let page = self.output.create_page()?;
                 let table = self.output.create_table(job, &inputs)?;
-                store.iter().try_for_each(|store| store.open(&mut workspace, &inputs))?;
+                if let Some(store) = &store {
+                    store.open(&mut workspace, &inputs)?;
+                }
+
                 add_runs(&mut workspace)?;
                 let report = job.execute(&mut workspace)?;
+
                 if let Some(table) = table {
                     let format = workspace.csv;
                     job.write_data(&report, &mut workspace, format, table.content()?)?;
                     table.finish()?;
                 }
-                store.iter().try_for_each(|store| store.finish(&mut workspace))?;
+                if let Some(store) = &store {
+                    store.finish(&mut workspace)?;
+                }
                 Ok::<_, Error>((report, page, workspace))
             })?;
+
         // The result is printed even if the page could not be written.
         let written = page.map_or(Ok(()), |page| page.write(&report.to_html()));
         let printed = self.output.print(job, &report, &mut workspace);
@@ -154,7 +164,7 @@ impl ExperimentOptions {
         with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
             let mut workspace = self.workspace(session)?;
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
-            job.as_sweep()?.simulate(shard, &mut workspace)?;
+            job.as_sweep()?.simulate_shard(shard, &mut workspace)?;
             Ok(Status::Success)
         })
     }

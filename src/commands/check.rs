@@ -7,7 +7,7 @@ use crate::answers::formats::{Block, DataTable, Report, ReportTable};
 use crate::answers::{TOO_LARGE, impossible_text, message_size_text, predicted_detection};
 use crate::base::error::Error;
 use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 use crate::model::faults::FaultConfig;
 
 /// The cost of a simulation, and why it is too high, if it is.

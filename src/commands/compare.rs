@@ -50,7 +50,7 @@ impl CompareCommand {
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let plan = Plan::of_scenarios(self.scenarios.clone());
-        workspace.simulate(Runner::new(&plan), &mut [])?;
+        workspace.finish_runs(Runner::new(&plan), &mut [])?;
         let results: Vec<CellResult> = (0..plan.cells())
             .map(|cell| workspace.result(&plan, cell))
             .collect::<Result<_, _>>()?;

@@ -58,7 +58,9 @@ fn key_section(places: &[&DeclaredKey]) -> Section {
         let example = format!("{}\n{kind}{}", first.heading, key.example());
         blocks.push(Block::Code(example.trim_start().to_owned()));
     }
-    blocks.extend(table.iter().flat_map(contents));
+    if let Some(table) = &table {
+        blocks.extend(contents(table));
+    }
     Section::new(paths.join(", "), blocks)
 }
 

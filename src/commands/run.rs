@@ -46,7 +46,7 @@ impl RunCommand {
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut chart_data = ChartData::of(&self.scenario);
-        let (result, mut remarks) = self.simulate(workspace, &mut chart_data)?;
+        let (result, mut remarks) = self.simulate_with_details(workspace, &mut chart_data)?;
         let CellResult { scenario, records } = &result;
         let summary = &Summary::of(scenario, records);
         let run = RunReport {
@@ -77,7 +77,7 @@ impl RunCommand {
     }
 
     /// Simulates the runs that are not finished, and writes the details of all.
-    fn simulate(
+    fn simulate_with_details(
         &self,
         workspace: &mut Workspace,
         chart_data: &mut ChartData,
@@ -89,7 +89,7 @@ impl RunCommand {
         let plan = Plan::with_details(self.scenario.clone(), details);
         let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
         let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
-        workspace.simulate(Runner::new(&plan), &mut [&mut files, chart_data])?;
+        workspace.finish_runs(Runner::new(&plan), &mut [&mut files, chart_data])?;
         let left_out = files.as_ref().map_or(0, |files| files.wrong_opinions_left_out);
         files.map_or(Ok(()), RunFiles::finish)?;
         workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);

@@ -62,6 +62,6 @@ pub(super) fn simulate_all(
 ) -> Result<Vec<RunRecord>, Error> {
     let (plan, mut workspace) =
         (Plan::of_scenarios(vec![scenario.clone()]), Workspace::new(session));
-    workspace.simulate(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
+    workspace.finish_runs(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
     Ok(workspace.result(&plan, 0)?.records)
 }

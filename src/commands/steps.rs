@@ -31,7 +31,7 @@ impl Simulator for NumberedSteps<'_> {
         let plan = Plan::of_step(self.count, scenarios);
         self.count += plan.cells();
         let runner = Runner { marks_too_large: self.marks_too_large, ..Runner::new(&plan) };
-        self.workspace.simulate(runner, &mut [])?;
+        self.workspace.finish_runs(runner, &mut [])?;
         (0..plan.cells()).map(|cell| self.workspace.result(&plan, cell)).collect()
     }
 }

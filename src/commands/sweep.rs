@@ -86,8 +86,12 @@ impl SweepCommand {
     }
 
     /// Only simulates the runs of one shard.
-    pub(crate) fn simulate(&self, shard: Shard, workspace: &mut Workspace) -> Result<(), Error> {
-        workspace.simulate(Runner { shard, ..Runner::new(&self.plan) }, &mut [])
+    pub(crate) fn simulate_shard(
+        &self,
+        shard: Shard,
+        workspace: &mut Workspace,
+    ) -> Result<(), Error> {
+        workspace.finish_runs(Runner { shard, ..Runner::new(&self.plan) }, &mut [])
     }
 
     /// The shards, out of `count`, whose runs are not all in the journal.
@@ -101,7 +105,7 @@ impl SweepCommand {
         workspace: &mut Workspace,
         command: &str,
     ) -> Result<Report, Error> {
-        self.simulate(Shard::ALL, workspace)?;
+        self.simulate_shard(Shard::ALL, workspace)?;
         let (report, totals) = self.report(workspace)?;
         let Some(folder) = &workspace.folder else { return Ok(report) };
         // The stored file is unchanged, so the command line with all changes is added as a comment.

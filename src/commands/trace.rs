@@ -13,7 +13,7 @@ use crate::base::units::numbers::exact_seconds;
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::model::scenario::Scenario;
 
 /// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must

@@ -12,7 +12,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::EventFilter;
 use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::{Cause, Outcome};
-use crate::engine::protocol::observers::Authority;
+use crate::engine::protocol::Authority;
 use crate::model::scenario::Scenario;
 
 /// What to explain. Numbers start at 1.

@@ -69,7 +69,7 @@ impl Workspace {
     }
 
     /// Simulates all runs that are not finished yet.
-    pub(super) fn simulate(
+    pub(super) fn finish_runs(
         &mut self,
         mut runner: Runner<'_>,
         sinks: &mut [&mut dyn RunSink],

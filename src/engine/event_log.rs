@@ -12,10 +12,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::protocol::cluster::{NodeId, Pair};
-use super::protocol::fault_effect::FaultEffect;
-use super::protocol::opinion::Opinion;
-use super::protocol::{ElectionRole, FaultId};
+use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair};
 use crate::base::units::time::Time;
 use lasting_events::LastingEvents;
 pub(crate) use lasting_events::Period;

@@ -17,11 +17,11 @@ mod channels;
 mod check_times;
 mod clocks;
 mod closed_connections;
-mod common;
 mod deadlines;
 mod evidence;
 mod membership;
 mod missing_messages;
+mod observers;
 mod pause_guard;
 mod policy;
 mod quiet_pairs;
@@ -36,16 +36,16 @@ use std::rc::Rc;
 use super::event_log::Event;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
-use super::protocol::cluster::{NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::rng::RandomStreams;
-use super::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion, Properties};
+use super::protocol::{
+    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Pair, Properties, RandomStreams,
+};
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
 use closed_connections::ClosedConnections;
-use common::Common;
 pub(crate) use membership::Check;
+use observers::Observers;
 pub(crate) use policy::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after,
 };
@@ -94,7 +94,7 @@ pub(crate) struct FailureDetector<D: Detector> {
     subjects: Vec<WatchedSubject<D::History>>,
     /// Used instead of these where all members watch each other.
     pub tables: Tables<D>,
-    pub common: Common<D>,
+    pub observers: Observers<D>,
 
     // Options that only pairs have.
     /// Empty if one heartbeat is enough to trust a dead subject again.
@@ -166,7 +166,14 @@ impl<D: Detector> FailureDetector<D> {
                 .map(|_| WatchedSubject::unwatched(&policy.detector))
                 .collect(),
             tables: Tables::new(policy, table_count),
-            common: Common::new(policy, properties, pair_count, facts, random_streams, scorer),
+            observers: Observers::new(
+                policy,
+                properties,
+                pair_count,
+                facts,
+                random_streams,
+                scorer,
+            ),
             recovery_progress: vec![NOT_RECOVERING; recovery_count],
             channels: Channels::new(&policy.detector, channels, pair_count),
             closed_connections: ClosedConnections::default(),
@@ -176,8 +183,8 @@ impl<D: Detector> FailureDetector<D> {
 
     /// An observer has started. `generation` counts its restarts.
     pub(crate) fn observer_started(&mut self, observer: NodeIndex, generation: u32, now: Time) {
-        self.common.pause_guards.clear(observer);
-        self.common.check_times.observer_started(&self.node_order, observer, generation, now);
+        self.observers.pause_guards.clear(observer);
+        self.observers.check_times.observer_started(&self.node_order, observer, generation, now);
     }
 
     /// The nodes that watch a subject now.
@@ -199,12 +206,12 @@ impl<D: Detector> FailureDetector<D> {
         for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
             self.subjects[slot].next_check = Time::NEVER;
             if std::mem::take(&mut self.subjects[slot].is_watched) {
-                self.common.scorer.uptime.unwatched(self.node_order.node_at(subject), now);
+                self.observers.scorer.uptime.unwatched(self.node_order.node_at(subject), now);
             }
         }
 
         self.tables.cancel_checks(observer);
-        if let Some(queues) = &mut self.common.verdict_queues {
+        if let Some(queues) = &mut self.observers.verdict_queues {
             queues.reset(observer, 0);
         }
     }
@@ -240,19 +247,19 @@ impl<D: Detector> FailureDetector<D> {
             is_watched,
         )?;
         let ids = pair.ids(&self.node_order);
-        self.common.scorer.reset_opinion(ids, now);
-        self.common.facts.log(now, Event::WatchingStarted(ids));
+        self.observers.scorer.reset_opinion(ids, now);
+        self.observers.facts.log(now, Event::WatchingStarted(ids));
 
         // The rate limit needs the old state of the pair, so it is updated first.
         let was_watched = self.subjects[slot].is_watched;
         self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
-        self.subjects[slot] = WatchedSubject::watched_since(&self.common.policy.detector, now);
+        self.subjects[slot] = WatchedSubject::watched_since(&self.observers.policy.detector, now);
         if let Some(channels) = &mut self.channels {
-            channels.start(&self.common.policy.detector, slot, now);
+            channels.start(&self.observers.policy.detector, slot, now);
         }
 
         if !was_watched {
-            self.common.scorer.uptime.watched(ids.subject, now);
+            self.observers.scorer.uptime.watched(ids.subject, now);
         }
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
@@ -264,14 +271,14 @@ impl<D: Detector> FailureDetector<D> {
             return;
         };
         let ids = pair.ids(&self.node_order);
-        self.common.scorer.reset_opinion(ids, now);
-        self.common.facts.log(now, Event::WatchingEnded(ids));
+        self.observers.scorer.reset_opinion(ids, now);
+        self.observers.facts.log(now, Event::WatchingEnded(ids));
 
         self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
         if self.subjects[slot].is_watched {
-            self.common.scorer.uptime.unwatched(ids.subject, now);
+            self.observers.scorer.uptime.unwatched(ids.subject, now);
         }
-        self.subjects[slot] = WatchedSubject::unwatched(&self.common.policy.detector);
+        self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }
 
     /// Updates the counts of watched and untrusted subjects on which the rate limit depends.
@@ -282,14 +289,14 @@ impl<D: Detector> FailureDetector<D> {
         will_watch: bool,
         now: Time,
     ) {
-        let Some(queues) = &mut self.common.verdict_queues else { return };
+        let Some(queues) = &mut self.observers.verdict_queues else { return };
         let WatchedSubject { is_watched, opinion, .. } = self.subjects[slot];
         queues.watch_changed(
             (observer, subject),
             (is_watched, will_watch),
             is_watched && opinion != Opinion::Trusted,
         );
-        self.common.schedule_verdicts(observer, now);
+        self.observers.schedule_verdicts(observer, now);
     }
 
     /// An observer has received a heartbeat. Returns the time of the next check if it is earlier
@@ -304,7 +311,7 @@ impl<D: Detector> FailureDetector<D> {
     ) -> Option<Time> {
         let slot = self.slot(pair)?;
         if !self.subjects[slot].is_watched
-            || now > sent.saturating_add(self.common.policy.max_latency)
+            || now > sent.saturating_add(self.observers.policy.max_latency)
         {
             return None;
         }
@@ -340,11 +347,11 @@ impl<D: Detector> FailureDetector<D> {
         (exchange_started, sent): (Time, Time),
         now: Time,
     ) -> Option<Time> {
-        let counts_from = self.common.counts_from(pair.observer, sent, now);
-        let detector = &self.common.policy.detector;
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
+        let detector = &self.observers.policy.detector;
         // The lookup takes time, so it is only made for detectors that need it.
         let last_started = if detector.resets_after_restart() {
-            self.common.scorer.last_started(self.node_order.node_at(pair.subject))
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject))
         } else {
             Time::ZERO
         };
@@ -376,7 +383,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Whether a reply counts even after it was reported as missed.
     pub(crate) fn counts_late_replies(&self) -> bool {
-        self.common.policy.detector.counts_late_replies()
+        self.observers.policy.detector.counts_late_replies()
     }
 
     /// A subject has not answered a request in time. Returns the time of the next check if it is
@@ -392,7 +399,7 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
 
-        self.common.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
+        self.observers.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
             // The check that confirms the suspicion is pending already.
@@ -401,7 +408,7 @@ impl<D: Detector> FailureDetector<D> {
                 // A recovery needs replies without a gap.
                 self.reset_recovery(slot);
                 // A dead subject only needs a check while the observer waits for its start.
-                if self.common.returns.is_timed(pair) {
+                if self.observers.returns.is_timed(pair) {
                     self.schedule_check(pair, slot, now)
                 } else {
                     None
@@ -420,10 +427,10 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) -> Option<Time> {
         let slot = self.slot(pair)?;
-        let counts_from = self.common.counts_from(pair.observer, sent, now);
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
         let WatchedSubject { history, newest_sent, opinion, is_watched, .. } =
             &mut self.subjects[slot];
-        let detector = &self.common.policy.detector;
+        let detector = &self.observers.policy.detector;
         if !*is_watched || *newest_sent != sent || detector.silent_since(history) != counts_from {
             return None;
         }
@@ -438,8 +445,8 @@ impl<D: Detector> FailureDetector<D> {
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
     fn deadline(&self, pair: IndexPair, slot: usize, history: &D::History) -> Time {
-        if self.common.clocks.are_plain() && self.channels.is_none() {
-            return self.common.policy.detector.deadline(history);
+        if self.observers.clocks.are_plain() && self.channels.is_none() {
+            return self.observers.policy.detector.deadline(history);
         }
         self.adjusted_deadline(pair.observer, slot, history)
     }
@@ -448,7 +455,7 @@ impl<D: Detector> FailureDetector<D> {
     /// `history`.
     #[cold]
     fn adjusted_deadline(&self, observer: NodeIndex, slot: usize, history: &D::History) -> Time {
-        let detector = self.common.clocks.adjusted(&self.common.policy.detector, observer);
+        let detector = self.observers.clocks.adjusted(&self.observers.policy.detector, observer);
         match &self.channels {
             Some(channels) => channels.deadline(&detector, slot),
             None => detector.deadline(history),

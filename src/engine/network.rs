@@ -21,9 +21,9 @@ pub(crate) mod tcp;
 
 use std::ops::Range;
 
-use super::protocol::Latency;
-use super::protocol::cluster::{NodeId, Region};
+use super::protocol::cluster::Region;
 use super::protocol::rng::mix;
+use super::protocol::{Latency, NodeId};
 use crate::base::config::{TableReader, default, required};
 use crate::base::units::time::{Span, Time};
 pub(crate) use delivery::{NetworkState, SendAttempt};

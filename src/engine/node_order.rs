@@ -7,7 +7,9 @@
 //! loading the data of its node from memory. Members are therefore stored in the order in which
 //! they send their heartbeats, so that the next event finds its data next to that of the last one.
 
-use super::protocol::cluster::{Cluster, NodeId};
+use std::ops::{Index, IndexMut};
+
+use super::protocol::{Cluster, NodeId};
 
 /// The position of a node in the engine's arrays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,6 +20,22 @@ impl NodeIndex {
     #[inline]
     pub(crate) const fn as_usize(self) -> usize {
         self.0 as usize
+    }
+}
+
+impl<T> Index<NodeIndex> for Vec<T> {
+    type Output = T;
+
+    #[inline(always)]
+    fn index(&self, node_index: NodeIndex) -> &T {
+        &self[node_index.as_usize()]
+    }
+}
+
+impl<T> IndexMut<NodeIndex> for Vec<T> {
+    #[inline(always)]
+    fn index_mut(&mut self, node_index: NodeIndex) -> &mut T {
+        &mut self[node_index.as_usize()]
     }
 }
 

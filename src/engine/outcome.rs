@@ -29,10 +29,9 @@ mod wrong_opinions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::protocol::cluster::{Cluster, NodeId, Pair};
-use super::protocol::followed::FollowedMembers;
-use super::protocol::node_map::NodeMap;
-use super::protocol::{Authority, ElectionRole, Properties};
+use super::protocol::{
+    Authority, Cluster, ElectionRole, FollowedMembers, NodeId, NodeMap, Pair, Properties,
+};
 use crate::base::units::time::{Span, Time};
 use crashes::OpenCrash;
 use history::{History, Status};

@@ -24,20 +24,25 @@ pub(crate) mod properties;
 pub(crate) mod rng;
 mod topology;
 
+pub(crate) use cluster::{Cluster, NodeId, NodeRole, Pair};
 pub(crate) use context::{Context, Deciding, ElectionRole, MissedTimers, Surroundings, Watching};
 pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use entry_set::EntrySet;
+pub(crate) use exchange::{ClusterView, Exchange, RoundTimes};
 pub(crate) use fault::{Fault, FaultContext};
 pub(crate) use fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultId, FaultTarget,
     NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
 };
+pub(crate) use followed::FollowedMembers;
 pub use latency::Latency;
 pub(crate) use latency::Sampler;
+pub(crate) use node_map::NodeMap;
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
 pub(crate) use properties::{Capacity, Properties};
+pub(crate) use rng::{Random, RandomPurpose, RandomStreams};
 pub(crate) use topology::{
     DisconnectPolicy, FullTopology, MessageRole, Shortcuts, Topology, Traffic,
 };

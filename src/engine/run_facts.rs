@@ -6,7 +6,7 @@ use std::rc::Rc;
 use super::event_log::{Event, EventLog};
 use super::network::partitions::Partitions;
 use super::node_order::NodeOrder;
-use super::protocol::followed::FollowedMembers;
+use super::protocol::FollowedMembers;
 use crate::base::units::time::Time;
 
 /// What both the event loop and the detectors need. It exists once in a run: all clones share it.

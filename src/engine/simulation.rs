@@ -45,8 +45,7 @@ mod waiting_probes;
 use super::control::{Reported, RunControl};
 use super::monitoring::{DetectorId, FailureDetector, MonitoringPolicy, Notification, Tables};
 use super::node_order::NodeIndex;
-use super::protocol::cluster::Pair;
-use super::protocol::{Detector, FullTopology, Properties};
+use super::protocol::{Detector, FullTopology, Pair, Properties};
 use agenda::NextEvent;
 use events::{EventOf, InFlight, PackedTime, ScheduledEvent};
 use fast_path::FastPath;
@@ -171,7 +170,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 self.message_arrived(channel, in_flight)
             }
             ScheduledEvent::Timer { node_index, generation, timer } => {
-                if self.state.node_states[node_index.as_usize()].is_unimpaired_in(generation) {
+                if self.state.node_states[node_index].is_unimpaired_in(generation) {
                     self.timer_expired(node_index, timer);
                 } else {
                     self.timer_expired_with_faults(node_index, generation, timer);
@@ -222,13 +221,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         handler: impl FnOnce(&T, &mut T::Node, &mut NodeContext<'_, 'a, T, D>),
     ) {
         let mut context = NodeContext::new(&mut self.state, &mut self.tcp, node_index);
-        handler(self.topology, &mut self.nodes[node_index.as_usize()], &mut context);
+        handler(self.topology, &mut self.nodes[node_index], &mut context);
     }
 
     /// A node starts, at the beginning of the run or after a crash. Returns its memory.
     fn start_node(&mut self, node_index: NodeIndex) -> T::Node {
         let state = &mut self.state;
-        let generation = state.node_states[node_index.as_usize()].generation();
+        let generation = state.node_states[node_index].generation();
         for detector in &mut state.detectors {
             detector.observer_started(node_index, generation, state.now);
         }
@@ -247,7 +246,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
     #[inline(always)]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
-        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired()
+        if self.state.node_states[in_flight.to].is_unimpaired()
             && self.state.savings.delivers_directly
         {
             self.process_message(channel, in_flight);
@@ -285,8 +284,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[inline]
     fn notify_observers(&mut self) {
         let has_news = |detector: &FailureDetector<D>| {
-            !detector.common.notifications.is_empty()
-                || detector.common.scorer.restarts.has_new_verdicts()
+            !detector.observers.notifications.is_empty()
+                || detector.observers.scorer.restarts.has_new_verdicts()
         };
         if self.state.savings.can_have_notifications && self.state.detectors.iter().any(has_news) {
             for detector in 0..self.state.detectors.len() {
@@ -300,7 +299,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         // A node that reacts can cause further notifications, so the list may grow in this loop.
         let mut handled = 0;
         while let Some(notification) =
-            self.state.detectors[detector].common.notifications.get(handled).copied()
+            self.state.detectors[detector].observers.notifications.get(handled).copied()
         {
             handled += 1;
             match notification {
@@ -316,7 +315,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 }
             }
         }
-        self.state.detectors[detector].common.notifications.clear();
+        self.state.detectors[detector].observers.notifications.clear();
 
         if let Some(restarts) = &mut self.restarts {
             restarts.follow_verdicts(&mut self.state);

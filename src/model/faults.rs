@@ -22,9 +22,8 @@ use std::ops::Range;
 
 use crate::base::config::{FileLoader, TableReader};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, Region};
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
+use crate::engine::protocol::cluster::Region;
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEvent, RandomStreams};
 use crate::model::logs::ReplayKind;
 use channel::Channel;
 pub(crate) use crash::CrashProfile;

@@ -15,7 +15,7 @@ use std::fmt::{self, Display};
 
 use crate::base::config::FileLoader;
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 mod distribution;
 #[cfg(test)]

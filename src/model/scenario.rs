@@ -14,6 +14,7 @@ mod message_size;
 mod network;
 mod node_selection;
 mod parameters;
+mod reading;
 mod regions;
 mod schema;
 mod short_names;
@@ -36,13 +37,12 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::VerdictPolicy;
-use crate::engine::protocol::Properties;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::protocol::{Cluster, NodeId, NodeRole, Properties};
 use crate::engine::simulation::{Load, RestartPolicy};
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
-use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};
+use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming};
 use crate::model::faults::{FaultConfig, FaultReadContext};
-use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel, TopologyReadContext};
+use crate::model::topologies::{NodePart, TopologyConfig, TopologyModel};
 use cluster::ClusterConfig;
 pub(crate) use cluster_size::NODES_KEY;
 pub(crate) use conditions::{Conditions, use_conditions_file};
@@ -53,6 +53,7 @@ pub(crate) use kinds::{
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 use parameters::NotSimulated;
 pub(crate) use parameters::{Parameter, ParameterRole, Rule};
+use reading::{Protocol, World};
 pub(crate) use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::{full_path, main_key, set_key, with_kind};
 pub(crate) use time_scale::TimeScale;
@@ -290,6 +291,7 @@ impl Scenario {
             .with("sweep", "Values to try.", ValueType::Settings, none)
     }
 
+    /// Reads all tables. If one is invalid, the others are still read, to find all errors at once.
     fn read_from(
         table: &mut TableReader<'_>,
         document: &Document,
@@ -299,114 +301,20 @@ impl Scenario {
             .file_stem()
             .map(|stem| printable(&stem.to_string_lossy()));
         let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
+        let duration = keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration);
+
+        // The protocol comes first, because faults and links can name the nodes that it adds.
         let mut members = table
             .required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
-        let count = members.as_ref().map(ClusterConfig::node_count);
-        let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
-            let context =
-                members.as_ref().map_or(TopologyReadContext::of(None), ClusterConfig::for_topology);
-            let timeout = document.text_at("detector.timeout").and_then(|text| text.parse().ok());
-            let (has_leaves, protocol) = (has_leaves(document), own_protocol(document));
-            table.added_kinds = document.added_kinds.iter().map(|kind| kind.name).collect();
-            TopologyConfig::read_for(
-                table,
-                TopologyReadContext { has_leaves, timeout, protocol, ..context },
-            )
-        });
-        if let (Some(members), Some(TopologyConfig::Hierarchical(hierarchy))) =
-            (&mut members, &topology)
-        {
-            members.groups.clone_from(&hierarchy.named_groups);
-        }
-        let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
-        let unknown = Cluster {
-            monitors: UNKNOWN_NODE_COUNT,
-            coordinators: UNKNOWN_NODE_COUNT,
-            globals: UNKNOWN_NODE_COUNT,
-            members: members_or_unknown,
-        };
-        // If one table is invalid, the others are read with plausible values, to find all errors.
-        let cluster =
-            topology.as_ref().map_or(unknown, |topology| topology.cluster(members_or_unknown));
-        let properties = topology.as_ref().map(|topology| topology.properties(cluster));
-        let heartbeats = topology.as_ref().map_or(HeartbeatTiming::DEFAULT, |topology| {
-            heartbeat_timing_of(&topology.model(cluster))
-        });
-        let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
-        let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
-        let mut protocol_timeout = None;
-        let detector = match &topology {
-            Some(topology) if topology.own_timeout().is_some() => {
-                if table.entry("detector").is_some() {
-                    let reason = format!("{} has its own failure detector", topology.kind());
-                    table.report_unused("detector", reason, "delete [detector]");
-                }
-                Some(DetectorConfig::disabled())
-            }
-            Some(topology) if !has_detector => {
-                protocol_timeout = table.optional_table("detector", |table| {
-                    read_only_timeout(table, document, topology.kind())
-                });
-                Some(DetectorConfig::disabled())
-            }
-            None if table.has("topology") => table.optional_table("detector", read_detector),
-            _ => table.required_table("detector", "kind = \"misses\"", read_detector),
-        };
-        let verdict =
-            table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
-        if properties.as_ref().is_some_and(|properties| properties.speed.follows_sample)
-            && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
-        {
-            let reason =
-                "a `limit` counts all suspected nodes, but only a sample of them is followed";
-            table.report("verdict", reason, "set topology.follow to \"all\", or delete the limit");
-        }
-        let known = if topology.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
-        let regions = members.as_ref().map(|members| members.place(known));
-        let context = FaultReadContext {
-            cluster,
-            regions: regions.as_deref(),
-            groups: members.as_ref().map_or(&[], |members| &members.groups),
-            channels: None,
-            has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
-            allows_leaves: properties
-                .as_ref()
-                .is_none_or(|properties| properties.process.leave_takes.is_some()),
-            has_one_host: members.as_ref().is_some_and(|members| members.one_host),
-            duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
-            loader,
-        };
-        let (actions, clients) = read_actions_and_clients(table, &context, properties.as_ref());
-        let conditions = table.entry("conditions").and_then(|entry| {
-            let context = FaultReadContext { allows_leaves: false, channels: Some(&[]), ..context };
-            Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
-        });
-        let conditions =
-            if context.has_one_host { conditions.map(Conditions::within_host) } else { conditions };
-        let delivery =
-            conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
-        let network = table.table_or_defaults("network", |table| {
-            NetworkConfig::read_for(
-                table,
-                &context,
-                topology.as_ref().zip(properties.as_ref()),
-                &delivery,
-            )
-        });
-        let channels = network.as_ref().map(NetworkConfig::channel_names);
-        let context = FaultReadContext { channels: channels.as_deref(), ..context };
-        let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
-        faults.extend(
-            conditions
-                .iter()
-                .flat_map(|conditions| &conditions.faults)
-                .map(|named| named.fault.clone()),
-        );
+        let protocol = Protocol::read(table, document, &mut members);
+        let world = World::read(table, members.as_ref(), &protocol, duration, loader);
+
         let expectations = table.tables("expect", |table| Expectation::read(table, &()));
         let (parameters, rules) = parameters::read_tables(table, document);
         let not_simulated = NotSimulated::read_all(table);
         // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
+
         let ScenarioKeys {
             name,
             about,
@@ -429,15 +337,15 @@ impl Scenario {
             warmup,
             replications,
             members: members?,
-            topology: topology?,
-            detector: detector?,
-            protocol_timeout,
-            verdict: verdict?,
-            actions,
-            clients,
-            network: network?,
-            conditions,
-            faults,
+            topology: protocol.topology?,
+            detector: protocol.detector?,
+            protocol_timeout: protocol.protocol_timeout,
+            verdict: protocol.verdict?,
+            actions: world.actions,
+            clients: world.clients,
+            network: world.network?,
+            conditions: world.conditions,
+            faults: world.faults,
             expectations,
             parameters,
             rules,
@@ -446,6 +354,10 @@ impl Scenario {
             replaced: document.notes.clone(),
             left_out: document.left_out.clone(),
         })
+    }
+    /// What the logs of the conditions contain, and what they cannot show.
+    pub(crate) fn conditions_notes(&self) -> &[String] {
+        self.conditions.as_ref().map_or(&[], |conditions| &conditions.notes)
     }
 
     /// All nodes: members, monitors and coordinators.
@@ -463,7 +375,7 @@ impl Scenario {
         properties.process.capacity = capacity;
         properties.heartbeats.interval = self.heartbeat_timing().interval;
         // In a queue, heartbeats delay each other.
-        properties.speed.has_exchanges = properties.speed.has_exchanges && capacity.is_none();
+        properties.speed.has_exchanges &= capacity.is_none();
         properties
     }
 
@@ -574,61 +486,6 @@ impl Scenario {
     }
 }
 
-/// The protocol of the user's program that a document names.
-fn own_protocol(document: &Document) -> Option<&AddedKind> {
-    document.added_kinds.iter().find(|kind| Some(kind.name) == document.text_at(TOPOLOGY_KIND))
-}
-
-/// The topology must know this, but faults can only be read after it.
-fn has_leaves(document: &Document) -> bool {
-    let is_planned = |fault: &Value| {
-        let kind = fault.get(&["kind".to_owned()]).map(|kind| &kind.kind);
-        matches!(kind, Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join")
-    };
-    let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
-    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
-}
-
-fn read_actions_and_clients(
-    table: &mut TableReader<'_>,
-    context: &FaultReadContext<'_>,
-    properties: Option<&Properties>,
-) -> (Option<Actions>, Option<Clients>) {
-    let actions = table.optional_table("actions", |table| Actions::read(table, &()));
-    let FaultReadContext { cluster, has_leader, .. } = *context;
-    let is_elected_by_majority = has_leader && cluster.non_members() == 0;
-    let context = ClientsReadContext {
-        members: cluster.members,
-        has_leader,
-        is_elected_by_majority,
-        actions,
-    };
-    let clients = table.optional_table("clients", |table| Clients::read(table, &context));
-    if let Some(action) =
-        actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
-    {
-        let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
-        table.report_unused(
-            &format!("actions.{action}"),
-            format!("`{action}` has no effect without clients"),
-            help,
-        );
-    }
-    if properties.is_some_and(|properties| properties.speed.follows_sample) {
-        for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
-            let reason = format!(
-                "[{name}] needs the verdicts on all nodes, but only a sample of them is followed"
-            );
-            table.report(
-                name,
-                reason,
-                format!("set topology.follow to \"all\", or delete [{name}]"),
-            );
-        }
-    }
-    (actions, clients)
-}
-
 /// Lets `--set 'detector={}'` remove that table. These tables are of no use without keys.
 pub(crate) fn remove_empty_tables(document: &mut Document) {
     for table in ["sweep", "detector", "actions", "clients"] {
@@ -653,6 +510,10 @@ fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
     diagnostics.add(&origin, reason, Some(help));
 }
 
+/// The protocol of the user's program that a document names.
+fn own_protocol(document: &Document) -> Option<&AddedKind> {
+    document.added_kinds.iter().find(|kind| Some(kind.name) == document.text_at(TOPOLOGY_KIND))
+}
 fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
     HeartbeatTiming {
         interval: topology.heartbeat_schedule.interval,
@@ -660,31 +521,6 @@ fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
         announced: topology.announced_interval,
     }
 }
-
-/// Reads `[detector]` beside a topology that detects failures itself.
-fn read_only_timeout(
-    table: &mut TableReader<'_>,
-    document: &Document,
-    topology: &str,
-) -> Option<DetectorKind> {
-    if table.entry("kind").is_some() && document.text_at("detector.kind") != Some("timeout") {
-        let reason = format!(
-            "topology kind \"{topology}\" has its own failure detector, which only takes a timeout"
-        );
-        table.report(
-            "kind",
-            reason,
-            "write kind = \"timeout\", or delete [detector]; sweep other \
-            detectors without this topology",
-        );
-        table.ignore_unknown_keys();
-        return None;
-    }
-    Timeout::read(table, &()).map(DetectorKind::Timeout)
-}
-
-/// Placeholder for an invalid number of nodes.
-const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;
 
 /// A text of limited length, without control characters.
 #[derive(Clone, Debug, Default, Serialize)]

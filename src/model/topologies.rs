@@ -12,8 +12,7 @@ use std::ops::Range;
 
 use crate::base::config::{AddedKind, Table, TableDeclaration, TableReader, defaults};
 use crate::base::units::time::Span;
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Capacity, FullTopology, Properties};
+use crate::engine::protocol::{Capacity, Cluster, FullTopology, Properties};
 pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,
     WaitsFor,

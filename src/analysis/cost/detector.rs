@@ -7,7 +7,7 @@ use crate::analysis::single_run::footprint_of;
 use crate::base::units::time::Time;
 use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::model::detectors::SilenceStart;
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;

@@ -114,7 +114,7 @@ impl Runner<'_> {
         let mut current_group = None;
         loop {
             let Some(unit) = lock(state).units.next() else { return };
-            let simulated = self.simulate(unit, &mut current_group, control);
+            let simulated = self.simulate_unit(unit, &mut current_group, control);
             let mut state = lock(state);
             if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
                 // Keep the first error; later ones follow from it.
@@ -125,19 +125,23 @@ impl Runner<'_> {
         }
     }
 
-    fn simulate(
+    fn simulate_unit(
         &self,
         unit: WorkUnit,
         current_group: &mut Option<(u32, Vec<Scenario>)>,
         control: &RunControl,
     ) -> Result<Vec<RunRecord>, Error> {
-        if current_group.as_ref().is_none_or(|(group, _)| *group != unit.group) {
-            let cells = self.plan.cells_in_group(unit.group).iter();
-            let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>();
-            *current_group = Some((unit.group, read?));
-        }
-        let scenarios: Vec<&Scenario> =
-            current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
+        // Units of one group follow each other, so their scenarios are read only once.
+        let scenarios = match current_group {
+            Some((group, scenarios)) if *group == unit.group => scenarios,
+            _ => {
+                let cells = self.plan.cells_in_group(unit.group).iter();
+                let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>()?;
+                &mut current_group.insert((unit.group, read)).1
+            }
+        };
+        let scenarios = Vec::from_iter(&*scenarios);
+
         let control = control.with_work(self.work(unit.group));
         let records =
             run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);

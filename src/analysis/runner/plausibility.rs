@@ -4,7 +4,7 @@
 use crate::base::units::time::Time;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, LeavesAndJoins, Outcome, WrongOpinion};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::model::clients::ClientOutcome;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::Scenario;

@@ -59,6 +59,8 @@ impl RunReport<'_> {
             let times: Vec<_> =
                 self.detection_times(observers).into_iter().map(|time| (time, 1)).collect();
             let points = cumulative_steps(&times);
+
+            // With one observer, all four curves are the same, and only the first is drawn.
             if !points.is_empty() && curves.iter().all(|other| other.points != points) {
                 let samples =
                     PooledSamples::new(CrashDuration::Detection(observers).samples(self.records));
@@ -76,6 +78,8 @@ impl RunReport<'_> {
                 });
             }
         }
+
+        // The chart is only shown if it says more than the detection time does.
         let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
         let time = |metric| self.value(metric).map(short_duration);
         let title = if detected > 0.0 && undetected > 0.0 {
@@ -92,6 +96,7 @@ impl RunReport<'_> {
         } else {
             return None;
         };
+
         if let [only] = &mut curves[..] {
             only.name = "detected".to_owned();
         }
@@ -196,6 +201,8 @@ impl RunReport<'_> {
             }
         };
         let bars: Vec<StackedBar> = self.chart_data.bins().map(bar).collect();
+
+        // A constant rate needs no chart.
         let rates = || bars.iter().map(|bar| bar.heights.iter().sum::<f64>());
         let (min, max) = (rates().reduce(f64::min)?, rates().reduce(f64::max)?);
         differ(min, max).then(|| Chart {

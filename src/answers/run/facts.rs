@@ -15,25 +15,35 @@ use crate::model::metrics::Metric;
 impl RunReport<'_> {
     /// The figures that apply to this scenario, with their names.
     pub(super) fn facts(&self) -> Vec<(String, String)> {
-        let if_any = |metric: Metric, text: &dyn Fn(f64) -> String| {
-            Some(self.total(metric)).filter(|value| *value > 0.0).map(text)
-        };
-        let per_run = |total: f64| short_number(total / self.runs());
         let scenario = self.scenario;
-        let duration = short_duration(scenario.duration.seconds());
+        let if_any = |metric| Some(self.total(metric)).filter(|total| *total > 0.0);
+        let per_run = |metric| if_any(metric).map(|total| short_number(total / self.runs()));
+        let dropped = if_any(Metric::MessagesDropped)
+            .map(|total| percent(total / self.total(Metric::MessagesSent)));
+
+        // Without a false positive, a living node is only marked down between its restart and its first
+        // heartbeat.
         let has_restarts = self.total(Metric::Crashes) > 0.0 || self.has_leaves_or_joins();
         let reason = if self.total(Metric::FalsePositives) == 0.0 && has_restarts {
             ", until restarted nodes are marked up"
         } else {
             ""
         };
+
+        // With elections, the headline already tells of two leaders.
+        let split_brain =
+            if_any(Metric::SplitBrain).filter(|_| !scenario.topology_properties().elects_leader);
+        let at_least = if self.is_sample() { "at least " } else { "" };
+        let (runs, duration) =
+            (counted(self.runs(), "run"), short_duration(scenario.duration.seconds()));
+
         let facts = [
             ("collapse", self.collapse_fact()),
             ("detection time", Some(self.detection_fact())),
-            ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
+            ("undetected", if_any(Metric::Undetected).map(|count| self.undetected_fact(count))),
             (
                 "already down",
-                if_any(Metric::AlreadyDead, &|count| {
+                if_any(Metric::AlreadyDead).map(|count| {
                     format!("{} of a node that was marked down before", counted(count, "crash"))
                 }),
             ),
@@ -47,53 +57,26 @@ impl RunReport<'_> {
             ("calculated", self.calculated_fact()),
             (
                 "false downtime",
-                if_any(Metric::FalseDowntime, &|total| {
-                    format!("{} node-seconds per run{reason}", per_run(total))
-                }),
+                per_run(Metric::FalseDowntime)
+                    .map(|time| format!("{time} node-seconds per run{reason}")),
             ),
             (
                 "split brain",
-                if_any(Metric::SplitBrain, &|_| {
-                    format!(
-                        "{}{}",
-                        if self.is_sample() { "at least " } else { "" },
-                        self.time_per_fault(self.total(Metric::SplitBrain))
-                    )
-                })
-                .filter(|_| !scenario.topology_properties().elects_leader),
+                split_brain.map(|total| format!("{at_least}{}", self.time_per_fault(total))),
             ),
-            (
-                "elections",
-                if_any(Metric::Elections, &|total| format!("{} per run", per_run(total))),
-            ),
+            ("elections", per_run(Metric::Elections).map(|count| format!("{count} per run"))),
             (
                 "unmonitored",
-                if_any(Metric::Unmonitored, &|total| {
-                    format!("{} node-seconds per run without an observer", per_run(total))
-                }),
+                per_run(Metric::Unmonitored)
+                    .map(|time| format!("{time} node-seconds per run without an observer")),
             ),
             ("silent regions", self.silence_fact()),
             ("flaps", self.flaps_fact()),
-            (
-                "overload",
-                if_any(Metric::MessagesDropped, &|total| {
-                    format!(
-                        "full queues drop {} of the messages",
-                        percent(total / self.total(Metric::MessagesSent))
-                    )
-                }),
-            ),
+            ("overload", dropped.map(|share| format!("full queues drop {share} of the messages"))),
             ("cost", self.cost_fact()),
             ("message size", message_size_text(scenario)),
             ("between regions", self.regions_fact()),
-            (
-                "simulated",
-                Some(format!(
-                    "{} of {duration} {}",
-                    counted(self.runs(), "run"),
-                    conditions_text(scenario)
-                )),
-            ),
+            ("simulated", Some(format!("{runs} of {duration} {}", conditions_text(scenario)))),
             ("followed", self.followed_fact()),
             ("changed", self.changes()),
         ];

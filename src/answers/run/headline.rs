@@ -10,9 +10,9 @@ use crate::base::units::numbers::{
 };
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{Authority, FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::protocol::{
+    Authority, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, RandomStreams,
+};
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::topologies::hierarchical::SilentRegion;

@@ -8,8 +8,9 @@ use crate::base::units::numbers::format_number;
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
-use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::{Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope};
+use crate::engine::protocol::{
+    Degradation, DegradedLinks, ElectionRole, FaultEffect, NodeId, Pair, PauseScope,
+};
 
 /// A period of time in which a value applied.
 #[derive(Clone, Debug, PartialEq)]

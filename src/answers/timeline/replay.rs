@@ -15,8 +15,7 @@ use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents, TimedEvent};
 use crate::engine::outcome::history::History;
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::{Opinion, Watches};
+use crate::engine::protocol::{NodeId, NodeRole, Opinion, Watches};
 use crate::engine::simulation::Load;
 use crate::model::clients::Routing;
 use crate::model::metrics::{Metric, RunRecord};
@@ -153,6 +152,8 @@ impl<'a> Replay<'a> {
     pub(crate) fn report(&self, log: &RecordedEvents, history: &History) -> Report {
         let scenario = self.scenario;
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
+
+        // If the log was full, the recording ends with its last event.
         let last_event = log.events.last().filter(|_| log.omitted > 0);
         let until = last_event.map_or(self.selection.window.until, |last| last.at);
         let window = TimeRange { until, ..self.selection.window };
@@ -162,6 +163,7 @@ impl<'a> Replay<'a> {
                 summary.estimates.value(*metric).filter(|value| value.is_finite())?,
             ))
         };
+
         let mut recording = Recording {
             seed: scenario.seed,
             digest: summary.digest.to_string(),
@@ -184,7 +186,10 @@ impl<'a> Replay<'a> {
             rumours: Vec::new(),
             wrong_opinions: self.wrong_opinions(window),
         };
-        log.events.iter().for_each(|event| recording.add(event, scenario));
+        for event in &log.events {
+            recording.add(event, scenario);
+        }
+
         Report { title: scenario.name.clone(), answer: results_text(&summary), ..Report::default() }
             .with_object(&recording)
     }

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter};
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::protocol::{
+    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NodeId, RandomStreams,
+};
 use crate::model::faults::plan_all;
 use crate::model::scenario::Scenario;
 

@@ -13,9 +13,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::observers::Authority;
-use crate::engine::protocol::{FaultEffect, Opinion};
+use crate::engine::protocol::{Authority, FaultEffect, NodeId, NodeRole, Opinion};
 use crate::model::scenario::Scenario;
 
 /// The observer that first detected the crash. If none did, the node that received most messages
@@ -241,6 +239,8 @@ impl CrashExplanation<'_, '_> {
         let context = self.context;
         let observer =
             context.observer.map_or("the observer".to_owned(), |node| context.name(node));
+
+        // Time in which the observer was paused is named apart, because no setting shortens it.
         let pauses = context.periods.iter().filter(|period| {
             matches!(&period.event, Event::FaultStarted(fault)
                 if fault.node == context.observer && matches!(fault.effect, FaultEffect::Pause(_)))
@@ -248,6 +248,8 @@ impl CrashExplanation<'_, '_> {
         let pauses =
             pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
         let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
+
+        // Before the observer can notice the silence.
         if let Some(withdrawn) = self
             .last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))
         {
@@ -265,12 +267,16 @@ impl CrashExplanation<'_, '_> {
             let name = format!("until {} started to watch it", steps.observer);
             steps.add(started, &name, "Most of it passed before its observer started to watch it.");
         }
+
+        // Until the first observer has noticed it.
         match (context.suspected.filter(|suspected| *suspected >= at), context.silence) {
             (Some(suspected), Some(silence)) => {
                 self.add_detector_steps(&mut steps, suspected, silence, first)
             }
             _ => self.add_protocol_steps(&mut steps, first),
         }
+
+        // Until the others know.
         let dissemination = "Most of it was the dissemination. Faster messages, or messages to \
             more nodes, would help.";
         if let Some(declared) = declared {

@@ -10,8 +10,7 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
 };
-use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::{ElectionRole, FaultEffect, Opinion, PauseScope};
+use crate::engine::protocol::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
 
 /// The lines for all events.
 pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {

@@ -12,8 +12,7 @@ use super::{
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::{Authority, Capacity, FaultEffect, Opinion};
+use crate::engine::protocol::{Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion};
 use crate::model::detectors::{in_one_unit, rounded_up};
 
 /// Creates the report of a wrong opinion.
@@ -35,6 +34,8 @@ pub(super) fn explain_wrong_opinion(
         WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
     };
+
+    // A wrong opinion is only a false positive if the cluster has acted on it.
     let is_verdict = |period: &Period| {
         matches!(period.event, Event::DeclaredDead(_))
             && period.from <= end
@@ -52,6 +53,7 @@ pub(super) fn explain_wrong_opinion(
         _ if is_false_positive => "",
         _ => " The cluster did not act on this opinion.",
     };
+
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
@@ -65,6 +67,7 @@ pub(super) fn explain_wrong_opinion(
         format_time(start),
         format_time(end),
     );
+
     let reasons =
         WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
     let mut settings = Vec::new();

@@ -219,7 +219,7 @@ impl Diagnostic {
         if self.location != SourceLocation::Document {
             return self.render(Level::ERROR.no_name(), "", renderer);
         }
-        let help = self.help.iter().flat_map(|help| help.lines());
+        let help = self.help.as_deref().unwrap_or_default().lines();
         help.fold(self.reason.clone(), |text, line| format!("{text}\n  = {line}"))
     }
 
@@ -243,7 +243,7 @@ impl Diagnostic {
             SourceLocation::Document => title.element(Origin::path(document)),
         };
         let help =
-            self.help.iter().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
+            self.help.as_ref().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
         renderer.render(&[group.elements(help)])
     }
 }

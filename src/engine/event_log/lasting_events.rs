@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
 use crate::base::units::time::Time;
-use crate::engine::protocol::ElectionRole;
-use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::fault_effect::{FaultEffect, FaultId, PauseScope};
-use crate::engine::protocol::opinion::Opinion;
+use crate::engine::protocol::{
+    ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, PauseScope,
+};
 
 /// What an event changes for a while. The first variants end when the node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,10 +3,8 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::protocol::FaultId;
-use crate::engine::protocol::fault_effect::{
-    BlockedDirection, NetworkPartition, PauseEffect, PauseScope,
-};
+use crate::engine::protocol::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect};
+use crate::engine::protocol::{FaultId, PauseScope};
 
 const N0: NodeId = NodeId(0);
 const N1: NodeId = NodeId(1);

@@ -113,10 +113,11 @@ impl<D: Detector> FailureDetector<D> {
         (exchange_started, sent): (Time, Time),
         now: Time,
     ) -> Option<Time> {
-        let counts_from = self.common.counts_from(pair.observer, sent, now);
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
-        let policy = &self.common.policy;
-        let last_started = self.common.scorer.last_started(self.node_order.node_at(pair.subject));
+        let policy = &self.observers.policy;
+        let last_started =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
         if !self.channels.as_mut()?.heartbeat_received(
             &policy.detector,
             (slot, channel),

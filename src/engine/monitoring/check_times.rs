@@ -3,7 +3,7 @@
 use super::{CheckSchedule, grid_at_or_after};
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
+use crate::engine::protocol::{RandomPurpose, RandomStreams};
 
 pub(super) struct CheckTimes {
     schedule: CheckSchedule,
@@ -29,7 +29,7 @@ impl CheckTimes {
         let CheckSchedule::Scan { interval, phase } = self.schedule else { return };
 
         // Without a fixed phase, each new process draws its own.
-        self.phases[observer.as_usize()] = match phase {
+        self.phases[observer] = match phase {
             Some(phase) => phase,
             None => {
                 let streams = self.random_streams.of(RandomPurpose::Scan);
@@ -52,6 +52,6 @@ impl CheckTimes {
 
     pub(super) fn scan_at_or_after(&self, observer: NodeIndex, time: Time) -> Time {
         let CheckSchedule::Scan { interval, .. } = self.schedule else { return time };
-        grid_at_or_after(self.phases[observer.as_usize()], interval, time)
+        grid_at_or_after(self.phases[observer], interval, time)
     }
 }

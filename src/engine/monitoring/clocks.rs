@@ -62,7 +62,7 @@ impl Clocks {
         if self.rates.is_empty() {
             self.rates.resize(nodes as usize, 1.0);
         }
-        let previous_rate = std::mem::replace(&mut self.rates[node.as_usize()], rate);
+        let previous_rate = std::mem::replace(&mut self.rates[node], rate);
         self.drifting += u32::from(rate != 1.0);
         self.drifting -= u32::from(previous_rate != 1.0);
         self.are_plain = self.at_deadline == AtDeadline::InTime && self.drifting == 0;
@@ -77,7 +77,7 @@ impl<D: Detector> FailureDetector<D> {
         rate: f64,
         now: Time,
     ) -> Vec<(IndexPair, Time)> {
-        self.common.clocks.set_rate(observer, rate, self.common.cluster.nodes());
+        self.observers.clocks.set_rate(observer, rate, self.observers.cluster.nodes());
         let slots: Vec<(usize, NodeIndex)> =
             self.watched_pairs.slots_of(&self.node_order, observer).collect();
         let mut checks = Vec::new();

@@ -4,8 +4,7 @@ use super::{CheckSchedule, FailureDetector, IndexPair, WatchedSubject};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::Pair;
-use crate::engine::protocol::{Detector, Opinion};
+use crate::engine::protocol::{Detector, Opinion, Pair};
 
 impl<D: Detector> FailureDetector<D> {
     /// Runs a check that was scheduled for now. Returns the time of the next one.
@@ -23,9 +22,9 @@ impl<D: Detector> FailureDetector<D> {
         let deadline = self.deadline(pair, slot, &subject.history);
         let is_closed = opinion == Opinion::Trusted
             && self.closed_connections.is_closed(pair, subject.newest_sent);
-        let is_overdue = match self.common.policy.check {
+        let is_overdue = match self.observers.policy.check {
             CheckSchedule::Grid(_) => {
-                now >= self.common.check_times.first_check_after(pair.observer, deadline)
+                now >= self.observers.check_times.first_check_after(pair.observer, deadline)
             }
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
         };
@@ -35,7 +34,7 @@ impl<D: Detector> FailureDetector<D> {
         // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
         if is_due
             && opinion != Opinion::Dead
-            && let Some(until) = self.common.pause_guards.active_until(pair.observer, now)
+            && let Some(until) = self.observers.pause_guards.active_until(pair.observer, now)
         {
             self.subjects[slot].next_check = until;
             return Some(until);
@@ -52,7 +51,7 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Dead => {
                 // It has fallen silent during its recovery, or has not started in time.
                 self.reset_recovery(slot);
-                self.common.dead_subject_expired(pair, pair.ids(&self.node_order));
+                self.observers.dead_subject_expired(pair, pair.ids(&self.node_order));
                 None
             }
         }
@@ -67,8 +66,8 @@ impl<D: Detector> FailureDetector<D> {
         paused_since: Time,
         now: Time,
     ) -> Vec<NodeIndex> {
-        let missed_scan = matches!(self.common.policy.check, CheckSchedule::Scan { .. })
-            && self.common.check_times.scan_at_or_after(observer, paused_since) <= now;
+        let missed_scan = matches!(self.observers.policy.check, CheckSchedule::Scan { .. })
+            && self.observers.check_times.scan_at_or_after(observer, paused_since) <= now;
         if missed_scan {
             self.tables.make_check_due(observer, now);
         }
@@ -97,11 +96,11 @@ impl<D: Detector> FailureDetector<D> {
     /// An observer suspects a subject. Returns when to confirm that, unless it does so at once.
     pub(super) fn suspect(&mut self, pair: IndexPair, slot: usize, now: Time) -> Option<Time> {
         let evidence = self.evidence_of_silence(pair, slot);
-        self.common.report_suspicion(pair.observer, pair.ids(&self.node_order), &evidence, now);
+        self.observers.report_suspicion(pair.observer, pair.ids(&self.node_order), &evidence, now);
         self.log_reason_for_suspicion(pair, slot, now);
         self.subjects[slot].opinion = Opinion::Suspected;
 
-        let confirm_after = self.common.policy.verdict.confirm_after;
+        let confirm_after = self.observers.policy.verdict.confirm_after;
         if confirm_after == Span::ZERO {
             self.declare_or_enqueue(pair, slot, now);
             return None;
@@ -115,27 +114,27 @@ impl<D: Detector> FailureDetector<D> {
     /// connection.
     #[inline]
     fn log_reason_for_suspicion(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        if !self.common.facts.records_events() {
+        if !self.observers.facts.records_events() {
             return;
         }
 
         let ids = pair.ids(&self.node_order);
         let newest_sent = self.subjects[slot].newest_sent;
         let silence = if self.closed_connections.is_closed(pair, newest_sent) {
-            self.common.facts.log(now, Event::ConnectionClosed(ids));
+            self.observers.facts.log(now, Event::ConnectionClosed(ids));
             None
         } else {
             Some(self.silence(pair, slot))
         };
-        self.common.log_suspicion(ids, silence, now);
+        self.observers.log_suspicion(ids, silence, now);
     }
 
     /// Records the deadline after a heartbeat, if this run records events.
     #[inline(always)]
     pub(super) fn log_deadline(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        if self.common.facts.records_events() {
+        if self.observers.facts.records_events() {
             let silence = self.silence(pair, slot);
-            self.common
+            self.observers
                 .facts
                 .log(now, Event::DeadlineSet { pair: pair.ids(&self.node_order), silence });
         }
@@ -147,7 +146,7 @@ impl<D: Detector> FailureDetector<D> {
         let WatchedSubject { history, .. } = &self.subjects[slot];
         let since = self
             .channels_silent_from(slot)
-            .unwrap_or_else(|| self.common.policy.detector.silent_since(history));
+            .unwrap_or_else(|| self.observers.policy.detector.silent_since(history));
         Silence { since, deadline: self.deadline(pair, slot, history) }
     }
 
@@ -162,7 +161,7 @@ impl<D: Detector> FailureDetector<D> {
         let slot = self.slot(pair)?;
         // After a restart, the closed connection belongs to an earlier process of the observer.
         let observer_restarted =
-            self.common.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
+            self.observers.scorer.last_started(self.node_order.node_at(pair.observer)) > crashed;
         let subject = &mut self.subjects[slot];
         // Also true if watching began after the crash.
         let subject_restarted = subject.newest_sent >= crashed;
@@ -175,7 +174,7 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         // Heartbeats from before the crash may still arrive. They do not count any more.
-        let guarded_until = self.common.pause_guards.active_until(pair.observer, now);
+        let guarded_until = self.observers.pause_guards.active_until(pair.observer, now);
         (subject.newest_sent, subject.has_heartbeat) = (crashed, true);
         subject.next_check = guarded_until.unwrap_or(Time::NEVER);
         self.closed_connections.insert(pair, crashed);
@@ -189,8 +188,8 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A suspicion is confirmed: declares the subject dead, or queues it if there is a limit.
     fn declare_or_enqueue(&mut self, pair: IndexPair, slot: usize, now: Time) {
-        if self.common.verdict_queues.is_some() {
-            self.common.enqueue_death(pair.observer, pair.ids(&self.node_order), now);
+        if self.observers.verdict_queues.is_some() {
+            self.observers.enqueue_death(pair.observer, pair.ids(&self.node_order), now);
         } else {
             self.declare_in_slot(pair, slot, now);
         }
@@ -200,37 +199,37 @@ impl<D: Detector> FailureDetector<D> {
     /// [`Notification`](super::Notification).
     pub(crate) fn declare_deaths(&mut self, observer: NodeIndex, now: Time) {
         if self
-            .common
+            .observers
             .verdict_queues
             .as_ref()
             .is_none_or(|queues| queues.next_verdict(observer) > now)
         {
             return; // Replaced by another call.
         }
-        let is_guarded = self.common.pause_guards.active_until(observer, now).is_some();
-        while let Some(queues) = &mut self.common.verdict_queues
+        let is_guarded = self.observers.pause_guards.active_until(observer, now).is_some();
+        while let Some(queues) = &mut self.observers.verdict_queues
             && let Some(subject) = queues.take_next(observer, is_guarded, now)
         {
             self.declare(IndexPair { observer, subject: self.node_order.index_of(subject) }, now);
         }
 
-        if let Some(queues) = &self.common.verdict_queues
-            && self.common.facts.records_events()
+        if let Some(queues) = &self.observers.verdict_queues
+            && self.observers.facts.records_events()
         {
             for subject in queues.queued_since(observer, now) {
                 let pair = Pair { observer: self.node_order.node_at(observer), subject };
-                self.common.facts.log(now, Event::VerdictDelayed(pair));
+                self.observers.facts.log(now, Event::VerdictDelayed(pair));
             }
         }
-        self.common.schedule_verdicts(observer, now);
+        self.observers.schedule_verdicts(observer, now);
     }
 
     /// An observer declares a subject dead, whether that has a slot or is in a table.
     pub(super) fn declare(&mut self, pair: IndexPair, now: Time) {
         if let Some(slot) = self.slot(pair) {
             self.declare_in_slot(pair, slot, now);
-        } else if let Some(entry) = self.tables.entry_of(&self.common, pair) {
-            self.tables.declare(&mut self.common, entry, now);
+        } else if let Some(entry) = self.tables.entry_of(&self.observers, pair) {
+            self.tables.declare(&mut self.observers, entry, now);
         }
     }
 
@@ -238,7 +237,7 @@ impl<D: Detector> FailureDetector<D> {
         self.subjects[slot].opinion = Opinion::Dead;
         self.reset_recovery(slot);
         let evidence = self.evidence_of_silence(pair, slot);
-        self.common.report_death(pair.ids(&self.node_order), &evidence, now);
+        self.observers.report_death(pair.ids(&self.node_order), &evidence, now);
     }
 
     /// Schedules a check for when the deadline has passed. Returns its time if it is earlier than
@@ -266,7 +265,7 @@ impl<D: Detector> FailureDetector<D> {
         slot: usize,
         now: Time,
     ) -> Option<Time> {
-        let check = self.common.check_times.first_check_after(pair.observer, deadline).max(now);
+        let check = self.observers.check_times.first_check_after(pair.observer, deadline).max(now);
         let subject = &mut self.subjects[slot];
         if check >= subject.next_check {
             // With scans, an earlier deadline can still fall on the pending check.

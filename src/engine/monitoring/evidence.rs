@@ -17,7 +17,7 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) {
         let evidence = self.evidence(pair, reason);
-        self.common.scorer.declare(pair.ids(&self.node_order), now, &evidence);
+        self.observers.scorer.declare(pair.ids(&self.node_order), now, &evidence);
     }
 
     /// The topology's protocol suspects a subject, instead of the detector.
@@ -28,7 +28,7 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) {
         let evidence = self.evidence(pair, reason);
-        self.common.scorer.suspect(pair.ids(&self.node_order), now, &evidence);
+        self.observers.scorer.suspect(pair.ids(&self.node_order), now, &evidence);
     }
 
     /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
@@ -40,7 +40,7 @@ impl<D: Detector> FailureDetector<D> {
         reason: DropReason,
         sent: Time,
     ) {
-        if let Some(recent_faults) = &mut self.common.scorer.recent_faults {
+        if let Some(recent_faults) = &mut self.observers.scorer.recent_faults {
             let [from, to] = [from, to].map(|node| self.node_order.node_at(node));
             match reason {
                 DropReason::Lost => recent_faults.message_lost([from, to], sent),
@@ -49,7 +49,7 @@ impl<D: Detector> FailureDetector<D> {
                 DropReason::ReceiverPaused | DropReason::Blocked => (),
             }
         }
-        if !self.common.scorer.wants_evidence() {
+        if !self.observers.scorer.wants_evidence() {
             return;
         }
 
@@ -60,19 +60,19 @@ impl<D: Detector> FailureDetector<D> {
         };
         // A message from the observer matters only if the subject answers requests.
         let polled_pair = self
-            .common
+            .observers
             .missing_messages
             .polls_subjects()
             .then(|| slot_and_silence(from, to))
             .flatten();
         let affected = [slot_and_silence(to, from), polled_pair];
-        self.common.missing_messages.record((from, to), affected, reason, sent);
+        self.observers.missing_messages.record((from, to), affected, reason, sent);
     }
 
     /// A node is paused and could not act at `due`.
     pub(crate) fn action_delayed(&mut self, node: NodeIndex, due: Time) {
-        if self.common.scorer.wants_evidence() {
-            self.common.missing_messages.action_delayed(node, due);
+        if self.observers.scorer.wants_evidence() {
+            self.observers.missing_messages.action_delayed(node, due);
         }
     }
 
@@ -81,7 +81,7 @@ impl<D: Detector> FailureDetector<D> {
         let subject = &self.subjects[slot];
         let last_heartbeat = subject.has_heartbeat.then_some(subject.newest_sent);
         let silent_from = self.channels_silent_from(slot).unwrap_or_else(|| subject.silent_from());
-        self.common.evidence_from(pair, Some(slot), (last_heartbeat, silent_from))
+        self.observers.evidence_from(pair, Some(slot), (last_heartbeat, silent_from))
     }
 
     /// The evidence for a decision of the protocol.
@@ -90,7 +90,7 @@ impl<D: Detector> FailureDetector<D> {
             // Includes the request sent at `since`, which may be the message that went missing.
             SuspicionReason::Silence(since) => {
                 let slot = self.watched_pairs.slot(&self.node_order, pair.observer, pair.subject);
-                self.common.evidence_from(pair, slot, (Some(since), since))
+                self.observers.evidence_from(pair, slot, (Some(since), since))
             }
             SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
         }

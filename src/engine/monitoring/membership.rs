@@ -99,7 +99,7 @@ impl<D: Detector> FailureDetector<D> {
         if let Some(slot) = self.slot(pair) {
             self.subjects[slot].next_check = Time::NEVER;
         }
-        if let Some(queues) = &mut self.common.verdict_queues {
+        if let Some(queues) = &mut self.observers.verdict_queues {
             if opinion == Opinion::Suspected {
                 queues.trusted(pair.observer, self.node_order.node_at(pair.subject));
             }
@@ -112,33 +112,33 @@ impl<D: Detector> FailureDetector<D> {
     fn opinion(&self, pair: IndexPair) -> Option<Opinion> {
         match self.slot(pair) {
             Some(slot) => self.subjects[slot].is_watched.then_some(self.subjects[slot].opinion),
-            None => Some(self.tables.opinion(self.tables.entry_of(&self.common, pair)?)),
+            None => Some(self.tables.opinion(self.tables.entry_of(&self.observers, pair)?)),
         }
     }
 
     /// The initial delay is over. Observers that consider the subject dead give it one timeout to
     /// answer. Returns their checks.
     pub(crate) fn restart_timeouts(&mut self, subject: NodeIndex, now: Time) -> Vec<(Check, Time)> {
-        if self.common.returns.is_awaited(subject, now) {
+        if self.observers.returns.is_awaited(subject, now) {
             return Vec::new(); // It has left or started again in the meantime.
         }
         let (mut timed_by, mut checks) = (BTreeSet::new(), Vec::new());
-        for observer in (0..self.common.cluster.nodes()).map(NodeIndex) {
+        for observer in (0..self.observers.cluster.nodes()).map(NodeIndex) {
             let pair = IndexPair { observer, subject };
             if self.opinion(pair) == Some(Opinion::Dead)
-                && !self.common.scorer.uptime.is_down(self.node_order.node_at(observer))
+                && !self.observers.scorer.uptime.is_down(self.node_order.node_at(observer))
             {
                 timed_by.insert(observer);
                 checks.extend(self.restart_timeout(pair, now));
             }
         }
         let first_check = self
-            .common
+            .observers
             .returns
             .by_subject
             .get(&subject)
             .map_or(Time::ZERO, |awaited| awaited.first_check);
-        self.common.returns.by_subject.insert(subject, Return { first_check, timed_by });
+        self.observers.returns.by_subject.insert(subject, Return { first_check, timed_by });
         checks
     }
 
@@ -146,15 +146,15 @@ impl<D: Detector> FailureDetector<D> {
     fn restart_timeout(&mut self, pair: IndexPair, now: Time) -> Option<(Check, Time)> {
         let Some(slot) = self.slot(pair) else {
             let time = self.tables.restart_timeout(
-                &self.common,
-                self.tables.entry_of(&self.common, pair)?,
+                &self.observers,
+                self.tables.entry_of(&self.observers, pair)?,
                 now,
             )?;
             return Some((Check::Table(pair.observer), time));
         };
-        self.subjects[slot].history = self.common.policy.detector.start(now);
+        self.subjects[slot].history = self.observers.policy.detector.start(now);
         if let Some(channels) = &mut self.channels {
-            channels.start(&self.common.policy.detector, slot, now);
+            channels.start(&self.observers.policy.detector, slot, now);
         }
         Some((Check::Pair(pair), self.schedule_check(pair, slot, now)?))
     }

@@ -99,7 +99,7 @@ impl MissingMessageLog {
         if self.delayed_actions.is_empty() {
             self.delayed_actions.resize_with(self.nodes, Vec::new);
         }
-        push_limited(&mut self.delayed_actions[node.as_usize()], due, |_| true);
+        push_limited(&mut self.delayed_actions[node], due, |_| true);
     }
 
     /// Counts the missing messages that could have ended the silence, sent at `from` or later.

@@ -20,7 +20,8 @@ impl<D: Detector> FailureDetector<D> {
     pub(crate) fn quiet_pair(&self, pair: IndexPair, is_up: bool, now: Time) -> Option<QuietPair> {
         let slot = self.slot(pair)?;
         let subject = &self.subjects[slot];
-        let last_started = self.common.scorer.last_started(self.node_order.node_at(pair.subject));
+        let last_started =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
         let is_settled = match subject.opinion {
             _ if !subject.is_watched => !is_up,
             Opinion::Dead => !is_up,
@@ -30,7 +31,7 @@ impl<D: Detector> FailureDetector<D> {
                     && subject.has_heartbeat
                     && (last_started..now).contains(&subject.newest_sent)
                     && !self.closed_connections.is_closed(pair, subject.newest_sent)
-                    && self.common.pause_guards.active_until(pair.observer, now).is_none()
+                    && self.observers.pause_guards.active_until(pair.observer, now).is_none()
             }
         };
         is_settled.then_some(QuietPair { pair, slot })
@@ -38,10 +39,10 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
     pub(crate) fn fixed_timeout(&self) -> Option<Span> {
-        let detector = &self.common.policy.detector;
+        let detector = &self.observers.policy.detector;
         detector.has_fixed_timeout().then(|| {
             let deadline = self
-                .common
+                .observers
                 .policy
                 .at_deadline
                 .deadline(detector.deadline(&detector.start(Time::ZERO)));
@@ -51,16 +52,16 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Heartbeats that travel longer than this are ignored.
     pub(crate) fn max_latency(&self) -> Span {
-        self.common.policy.max_latency
+        self.observers.policy.max_latency
     }
 
     /// The last moment at which the next heartbeat is in time.
     #[inline]
     pub(crate) fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
-        self.common
+        self.observers
             .policy
             .at_deadline
-            .deadline(self.common.policy.detector.deadline(&self.subjects[slot].history))
+            .deadline(self.observers.policy.detector.deadline(&self.subjects[slot].history))
     }
 
     /// A heartbeat will arrive in time. It may announce when the next one follows.
@@ -71,8 +72,8 @@ impl<D: Detector> FailureDetector<D> {
         arrival: HeartbeatArrival,
         announced: Option<Span>,
     ) {
-        let counts_from = self.common.counts_from(pair.observer, arrival.sent, arrival.arrived);
-        let (detector, subject) = (&self.common.policy.detector, &mut self.subjects[slot]);
+        let counts_from = self.observers.counts_from(pair.observer, arrival.sent, arrival.arrived);
+        let (detector, subject) = (&self.observers.policy.detector, &mut self.subjects[slot]);
         subject.newest_sent = arrival.sent;
         detector
             .heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
@@ -90,7 +91,7 @@ impl<D: Detector> FailureDetector<D> {
         probes: impl Iterator<Item = MissedReply>,
     ) {
         let history = &mut self.subjects[slot].history;
-        probes.for_each(|missed| self.common.policy.detector.reply_missed(history, missed));
+        probes.for_each(|missed| self.observers.policy.detector.reply_missed(history, missed));
         self.reset_recovery(slot);
     }
 

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::VerdictLimit;
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// The queues of all observers.
 pub(super) struct VerdictQueues {
@@ -48,7 +48,7 @@ impl VerdictQueues {
 
     /// An observer has restarted and watches this many subjects.
     pub(super) fn reset(&mut self, observer: NodeIndex, watched: u32) {
-        self.by_observer[observer.as_usize()] = VerdictQueue::new(watched);
+        self.by_observer[observer] = VerdictQueue::new(watched);
     }
 
     /// An observer starts or stops watching a subject, which may have been suspected or dead.
@@ -58,7 +58,7 @@ impl VerdictQueues {
         (was_watched, is_watched): (bool, bool),
         was_untrusted: bool,
     ) {
-        let queue = &mut self.by_observer[observer.as_usize()];
+        let queue = &mut self.by_observer[observer];
         queue.watched += u32::from(is_watched);
         queue.watched -= u32::from(was_watched);
         if was_untrusted {
@@ -68,20 +68,20 @@ impl VerdictQueues {
 
     /// A suspicion is confirmed, and the death waits for the limit.
     pub(super) fn enqueue(&mut self, observer: NodeIndex, subject: NodeId, now: Time) {
-        let queue = &mut self.by_observer[observer.as_usize()];
+        let queue = &mut self.by_observer[observer];
         let since = *queue.waiting_since.entry(subject).or_insert(now);
         queue.waiting.insert((since, subject));
     }
 
     /// When an observer declares deaths next.
     pub(super) fn next_verdict(&self, observer: NodeIndex) -> Time {
-        self.by_observer[observer.as_usize()].next_verdict
+        self.by_observer[observer].next_verdict
     }
 
     /// Plans the next verdict of an observer, at `earliest` or later. Returns its time, unless the
     /// queue is empty or an earlier one is planned.
     pub(super) fn plan_verdict(&mut self, observer: NodeIndex, earliest: Time) -> Option<Time> {
-        let queue = &mut self.by_observer[observer.as_usize()];
+        let queue = &mut self.by_observer[observer];
         let time = queue.earliest_verdict(&self.limit).max(earliest);
         if queue.waiting.is_empty() || time >= queue.next_verdict.min(Time::AFTER_ANY_RUN) {
             return None;
@@ -98,7 +98,7 @@ impl VerdictQueues {
         is_guarded: bool,
         now: Time,
     ) -> Option<NodeId> {
-        let queue = &mut self.by_observer[observer.as_usize()];
+        let queue = &mut self.by_observer[observer];
         queue.next_verdict = Time::NEVER;
         if is_guarded { None } else { queue.take_next(&self.limit, now) }
     }
@@ -109,20 +109,17 @@ impl VerdictQueues {
         observer: NodeIndex,
         time: Time,
     ) -> impl Iterator<Item = NodeId> {
-        self.by_observer[observer.as_usize()]
-            .waiting
-            .range((time, NodeId(0))..)
-            .map(|(_, subject)| *subject)
+        self.by_observer[observer].waiting.range((time, NodeId(0))..).map(|(_, subject)| *subject)
     }
 
     /// An observer suspects a subject.
     pub(super) fn suspected(&mut self, observer: NodeIndex) {
-        self.by_observer[observer.as_usize()].untrusted += 1;
+        self.by_observer[observer].untrusted += 1;
     }
 
     /// An observer trusts a subject again.
     pub(super) fn trusted(&mut self, observer: NodeIndex, subject: NodeId) {
-        self.by_observer[observer.as_usize()].trusted(subject);
+        self.by_observer[observer].trusted(subject);
     }
 }
 

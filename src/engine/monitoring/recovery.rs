@@ -35,28 +35,28 @@ impl<D: Detector> FailureDetector<D> {
         let opinion = self.subjects[slot].opinion;
         let ids = pair.ids(&self.node_order);
         if opinion == Opinion::Dead
-            && !self.common.accepts_heartbeat_from_dead(pair, ids, sent, now)
+            && !self.observers.accepts_heartbeat_from_dead(pair, ids, sent, now)
         {
             return None;
         }
         if now > self.deadline(pair, slot, &self.subjects[slot].history) {
             return None; // The heartbeat is so old that its deadline has passed.
         }
-        self.common.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        self.observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
         if opinion == Opinion::Dead
             && let Some(recovery) = self.recovery_progress.get_mut(slot)
-            && !recovery.count_heartbeat(&self.common.policy.verdict, now)
+            && !recovery.count_heartbeat(&self.observers.policy.verdict, now)
         {
             return self.schedule_check(pair, slot, now);
         }
         let subject = &mut self.subjects[slot];
         subject.opinion = Opinion::Trusted;
-        self.common.policy.detector.trusted_again(&mut subject.history);
+        self.observers.policy.detector.trusted_again(&mut subject.history);
         // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a
         // normal one.
         subject.next_check = Time::NEVER;
         self.reset_recovery(slot);
-        self.common.report_trust(pair, ids, opinion, now);
+        self.observers.report_trust(pair, ids, opinion, now);
         self.schedule_check(pair, slot, now)
     }
 

@@ -14,18 +14,16 @@ mod last_messages;
 
 use std::collections::BTreeMap;
 
-use super::common::Common;
+use super::observers::Observers;
 use super::recovery::{NOT_RECOVERING, Recovery};
 use super::{FailureDetector, IndexPair, MonitoringPolicy};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::SilenceEvidence;
-use crate::engine::protocol::cluster::Pair;
 use crate::engine::protocol::entry_set::SetBits;
-use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
-use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival, Opinion};
+use crate::engine::protocol::{Detector, EntrySet, HeartbeatArrival, NodeMap, Opinion, Pair};
 use deadlines::Deadlines;
 use last_messages::LastMessages;
 
@@ -148,7 +146,7 @@ impl<D: Detector> Tables<D> {
     pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
         let is_plain = |one: &&mut FailureDetector<D>| {
             matches!(one.tables.deadlines, Deadlines::ByMessage(_))
-                && one.common.policy.max_latency == Span::LONGEST
+                && one.observers.policy.max_latency == Span::LONGEST
         };
         let mut plain = Vec::from_iter(detectors.iter_mut().filter(is_plain));
         for group in plain.chunks_mut(LastMessages::MAX_DETECTORS) {
@@ -183,16 +181,18 @@ impl<D: Detector> Tables<D> {
     /// A member starts to watch all others. Returns when to check its table.
     pub(crate) fn watch_all(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let (members, followed) = (common.cluster.members, &common.facts.followed);
-        let (entries, me) =
-            (followed.count(members), followed.entry_of(common.facts.node_order.node_at(observer)));
+        let (members, followed) = (observers.cluster.members, &observers.facts.followed);
+        let (entries, me) = (
+            followed.count(members),
+            followed.entry_of(observers.facts.node_order.node_at(observer)),
+        );
         let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
 
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let table = self.by_observer.get_mut(observer.as_usize())?;
         let earliest = self.deadlines.start(
             (observer, &detector),
@@ -202,10 +202,10 @@ impl<D: Detector> Tables<D> {
         );
         *table = Table { trusted: others, started: now, ..Table::empty() };
 
-        if let Some(queues) = &mut common.verdict_queues {
+        if let Some(queues) = &mut observers.verdict_queues {
             queues.reset(observer, members - 1);
         }
-        self.schedule_check(common, observer, earliest, now)
+        self.schedule_check(observers, observer, earliest, now)
     }
 
     /// An observer has received the heartbeats of several subjects in one message. Returns the time
@@ -213,24 +213,24 @@ impl<D: Detector> Tables<D> {
     #[inline]
     pub(crate) fn heartbeats_received(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         subjects: &EntrySet,
         (sent, now): (Time, Time),
     ) -> Option<Time> {
-        if now > sent.saturating_add(common.policy.max_latency) {
+        if now > sent.saturating_add(observers.policy.max_latency) {
             return None;
         }
-        let counts_from = common.counts_from(observer, sent, now);
+        let counts_from = observers.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
 
         if detector.resets_after_restart()
             && let Some(row) = self.deadlines.row(observer)
         {
             // The downtime before the first heartbeat of a new process is no interval.
-            for (node, restarted) in common.scorer.restarted_nodes() {
-                let entry = common.facts.followed.entry_of(node);
+            for (node, restarted) in observers.scorer.restarted_nodes() {
+                let entry = observers.facts.followed.entry_of(node);
                 row.update(&detector, entry.filter(|entry| subjects.contains(*entry)), |history| {
                     if detector.silent_since(history) < restarted {
                         *history = detector.start(counts_from);
@@ -241,13 +241,13 @@ impl<D: Detector> Tables<D> {
 
         let mut earliest =
             self.deadlines.heartbeats_received((observer, &detector), subjects, arrival);
-        let trusted = &self.by_observer[observer.as_usize()].trusted;
+        let trusted = &self.by_observer[observer].trusted;
         if !trusted.contains_all(subjects) {
             let untrusted = &mut subjects.without(trusted);
             earliest =
-                self.heartbeats_from_untrusted(common, observer, untrusted, arrival, earliest);
+                self.heartbeats_from_untrusted(observers, observer, untrusted, arrival, earliest);
         }
-        self.schedule_check(common, observer, earliest, now)
+        self.schedule_check(observers, observer, earliest, now)
     }
 
     /// Trusts these subjects again if their heartbeats are enough for that. `earliest` is the
@@ -255,20 +255,20 @@ impl<D: Detector> Tables<D> {
     #[inline(never)]
     fn heartbeats_from_untrusted(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         subjects: &mut EntrySet,
         HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
         earliest: Time,
     ) -> Time {
-        if common.has_plain_opinions() && earliest >= now {
-            common.scorer.trust_all(common.facts.node_order.node_at(observer), subjects, now);
+        if observers.has_plain_opinions() && earliest >= now {
+            observers.scorer.trust_all(observers.facts.node_order.node_at(observer), subjects, now);
         } else {
             for number in Vec::from_iter(subjects.iter()) {
-                let entry = self.entry(common, observer, number);
+                let entry = self.entry(observers, observer, number);
                 let deadline = self.deadlines.row(observer).map(|row| row.deadline(number));
                 if !self.trust_if_recovered(
-                    common,
+                    observers,
                     entry,
                     (sent, now),
                     deadline.unwrap_or(earliest),
@@ -277,9 +277,9 @@ impl<D: Detector> Tables<D> {
                 }
             }
         }
-        self.by_observer[observer.as_usize()].trusted.insert_all(subjects);
+        self.by_observer[observer].trusted.insert_all(subjects);
 
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let Some(row) = self.deadlines.row(observer) else { return earliest };
         earliest.min(row.update(&detector, subjects.iter(), |one| detector.trusted_again(one)))
     }
@@ -288,40 +288,41 @@ impl<D: Detector> Tables<D> {
     /// that has changed.
     fn trust_if_recovered(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         TableEntry { indices, ids, number }: TableEntry,
         (sent, now): (Time, Time),
         deadline: Time,
     ) -> bool {
-        let opinion = self.by_observer[indices.observer.as_usize()].opinion(number);
-        if opinion == Opinion::Dead && !common.accepts_heartbeat_from_dead(indices, ids, sent, now)
+        let opinion = self.by_observer[indices.observer].opinion(number);
+        if opinion == Opinion::Dead
+            && !observers.accepts_heartbeat_from_dead(indices, ids, sent, now)
         {
             return false;
         }
         if now > deadline {
             return false; // The heartbeat is too old.
         }
-        common.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+        observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
 
-        let table = &mut self.by_observer[indices.observer.as_usize()];
+        let table = &mut self.by_observer[indices.observer];
         if opinion == Opinion::Dead
-            && common.policy.verdict.requires_recovery()
+            && observers.policy.verdict.requires_recovery()
             && let Waiting::Recovery(recovery) =
                 table.waiting.entry(number).or_insert(Waiting::Recovery(NOT_RECOVERING))
-            && !recovery.count_heartbeat(&common.policy.verdict, now)
+            && !recovery.count_heartbeat(&observers.policy.verdict, now)
         {
             return false;
         }
 
         table.waiting.remove(&number);
-        common.report_trust(indices, ids, opinion, now);
+        observers.report_trust(indices, ids, opinion, now);
         true
     }
 
     /// Runs a check of a table that was scheduled for now. Returns the time of the next one.
     pub(crate) fn check(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
@@ -332,23 +333,23 @@ impl<D: Detector> Tables<D> {
         }
 
         if next_check <= now {
-            self.check_deadlines(common, observer, now);
+            self.check_deadlines(observers, observer, now);
         }
         if next_confirmation <= now {
-            self.confirm_suspicions(common, observer, now);
+            self.confirm_suspicions(observers, observer, now);
         }
 
-        let table = &self.by_observer[observer.as_usize()];
+        let table = &self.by_observer[observer];
         Some(table.next_check.min(table.next_confirmation))
     }
 
     /// Acts on the deadlines that have passed, and plans the next check.
-    fn check_deadlines(&mut self, common: &mut Common<D>, observer: NodeIndex, now: Time) {
+    fn check_deadlines(&mut self, observers: &mut Observers<D>, observer: NodeIndex, now: Time) {
         // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
-        let guarded_until = common.pause_guards.active_until(observer, now);
-        let wants_silences = common.wants_silences();
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
-        let table = &mut self.by_observer[observer.as_usize()];
+        let guarded_until = observers.pause_guards.active_until(observer, now);
+        let wants_silences = observers.wants_silences();
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        let table = &mut self.by_observer[observer];
 
         let mut overdue = EntrySet::with_words(table.trusted.words().len());
         let found = |words: &[u64], silence: Silence| {
@@ -358,7 +359,7 @@ impl<D: Detector> Tables<D> {
             }
             if wants_silences {
                 for entry in SetBits::of(words) {
-                    table.silences.insert(common.facts.followed.member_at(entry), silence);
+                    table.silences.insert(observers.facts.followed.member_at(entry), silence);
                 }
             }
         };
@@ -369,27 +370,27 @@ impl<D: Detector> Tables<D> {
         if !table.trusted.contains_all(&overdue) {
             let untrusted = overdue.without(&table.trusted);
             overdue.remove_all(&untrusted);
-            self.untrusted_subjects_expired(common, observer, &untrusted);
+            self.untrusted_subjects_expired(observers, observer, &untrusted);
         }
-        self.schedule_check(common, observer, earliest, now);
+        self.schedule_check(observers, observer, earliest, now);
         if guarded_until.is_none() && !overdue.is_empty() {
-            self.suspect_all(common, observer, &overdue, now);
+            self.suspect_all(observers, observer, &overdue, now);
         }
     }
 
     /// Dead subjects have fallen silent during their recovery, or have not started in time.
     fn untrusted_subjects_expired(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         subjects: &EntrySet,
     ) {
         for number in subjects.iter() {
-            let TableEntry { indices, ids, .. } = self.entry(common, observer, number);
-            let table = &mut self.by_observer[observer.as_usize()];
+            let TableEntry { indices, ids, .. } = self.entry(observers, observer, number);
+            let table = &mut self.by_observer[observer];
             if table.opinion(number) == Opinion::Dead {
                 table.waiting.remove(&number);
-                common.dead_subject_expired(indices, ids);
+                observers.dead_subject_expired(indices, ids);
             }
         }
     }
@@ -397,42 +398,41 @@ impl<D: Detector> Tables<D> {
     /// Suspects subjects that were trusted so far.
     fn suspect_all(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         observer: NodeIndex,
         silent: &EntrySet,
         now: Time,
     ) {
-        let has_plain_opinions = common.has_plain_opinions();
-        let table = &mut self.by_observer[observer.as_usize()];
+        let has_plain_opinions = observers.has_plain_opinions();
+        let table = &mut self.by_observer[observer];
         table.trusted.remove_all(silent);
 
         if has_plain_opinions {
-            let observer = common.facts.node_order.node_at(observer);
+            let observer = observers.facts.node_order.node_at(observer);
             let Some(never_heard) = &table.never_heard else {
-                return common.scorer.declare_all(observer, silent, false, now);
+                return observers.scorer.declare_all(observer, silent, false, now);
             };
             // The two kinds only mix if the detector learns, or the observer was paused.
             let heard = silent.without(never_heard);
             if heard.is_empty() || heard == *silent {
-                return common.scorer.declare_all(observer, silent, heard != *silent, now);
+                return observers.scorer.declare_all(observer, silent, heard != *silent, now);
             }
         }
 
-        let confirm_after = common.policy.verdict.confirm_after;
+        let confirm_after = observers.policy.verdict.confirm_after;
         for number in silent.iter() {
-            let entry = self.entry(common, observer, number);
-            let evidence = self.evidence(common, entry, now);
-            common.report_suspicion(observer, entry.ids, &evidence, now);
-            if common.facts.records_events() {
-                let silence =
-                    self.by_observer[observer.as_usize()].silences.get(entry.ids.subject).copied();
-                common.log_suspicion(entry.ids, silence, now);
+            let entry = self.entry(observers, observer, number);
+            let evidence = self.evidence(observers, entry, now);
+            observers.report_suspicion(observer, entry.ids, &evidence, now);
+            if observers.facts.records_events() {
+                let silence = self.by_observer[observer].silences.get(entry.ids.subject).copied();
+                observers.log_suspicion(entry.ids, silence, now);
             }
 
             if confirm_after == Span::ZERO {
-                self.confirm_suspicion(common, entry, &evidence, now);
+                self.confirm_suspicion(observers, entry, &evidence, now);
             } else {
-                let table = &mut self.by_observer[observer.as_usize()];
+                let table = &mut self.by_observer[observer];
                 table.waiting.insert(number, Waiting::Confirmation(now + confirm_after));
                 table.next_confirmation = table.next_confirmation.min(now + confirm_after);
             }
@@ -440,9 +440,9 @@ impl<D: Detector> Tables<D> {
     }
 
     /// Confirms the suspicions that have lasted long enough, and plans the next confirmation.
-    fn confirm_suspicions(&mut self, common: &mut Common<D>, observer: NodeIndex, now: Time) {
-        let table = &mut self.by_observer[observer.as_usize()];
-        if let Some(until) = common.pause_guards.active_until(observer, now) {
+    fn confirm_suspicions(&mut self, observers: &mut Observers<D>, observer: NodeIndex, now: Time) {
+        let table = &mut self.by_observer[observer];
+        if let Some(until) = observers.pause_guards.active_until(observer, now) {
             table.next_confirmation = until;
             return;
         }
@@ -462,9 +462,9 @@ impl<D: Detector> Tables<D> {
         });
 
         for number in due {
-            let entry = self.entry(common, observer, number);
-            let evidence = self.evidence(common, entry, now);
-            self.confirm_suspicion(common, entry, &evidence, now);
+            let entry = self.entry(observers, observer, number);
+            let evidence = self.evidence(observers, entry, now);
+            self.confirm_suspicion(observers, entry, &evidence, now);
         }
     }
 
@@ -472,45 +472,45 @@ impl<D: Detector> Tables<D> {
     #[inline(always)]
     fn confirm_suspicion(
         &mut self,
-        common: &mut Common<D>,
+        observers: &mut Observers<D>,
         entry: TableEntry,
         evidence: &SilenceEvidence,
         now: Time,
     ) {
         let observer = entry.indices.observer;
-        if common.verdict_queues.is_some() {
-            self.by_observer[observer.as_usize()].waiting.insert(entry.number, Waiting::RateLimit);
-            common.enqueue_death(observer, entry.ids, now);
+        if observers.verdict_queues.is_some() {
+            self.by_observer[observer].waiting.insert(entry.number, Waiting::RateLimit);
+            observers.enqueue_death(observer, entry.ids, now);
         } else {
-            common.report_death(entry.ids, evidence, now);
+            observers.report_death(entry.ids, evidence, now);
         }
     }
 
     /// An observer declares a subject dead, whatever it has thought of it so far.
-    pub(super) fn declare(&mut self, common: &mut Common<D>, entry: TableEntry, now: Time) {
-        let table = &mut self.by_observer[entry.indices.observer.as_usize()];
+    pub(super) fn declare(&mut self, observers: &mut Observers<D>, entry: TableEntry, now: Time) {
+        let table = &mut self.by_observer[entry.indices.observer];
         table.trusted.remove(entry.number);
         table.waiting.remove(&entry.number);
-        let evidence = self.evidence(common, entry, now);
-        common.report_death(entry.ids, &evidence, now);
+        let evidence = self.evidence(observers, entry, now);
+        observers.report_death(entry.ids, &evidence, now);
     }
 
     /// An observer gives a dead subject one timeout from now on. Returns the time of the next check
     /// if it is earlier than the pending one.
     pub(super) fn restart_timeout(
         &mut self,
-        common: &Common<D>,
+        observers: &Observers<D>,
         entry: TableEntry,
         now: Time,
     ) -> Option<Time> {
         let observer = entry.indices.observer;
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         let deadline = match self.deadlines.row(observer) {
             Some(row) => row.update(&detector, [entry.number], |one| *one = detector.start(now)),
             // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
             // because a run with restarts has only one.
             None => {
-                let entries = common.facts.followed.count(common.cluster.members);
+                let entries = observers.facts.followed.count(observers.cluster.members);
                 let subject = EntrySet::of(entries, [entry.number]);
                 let arrival = HeartbeatArrival {
                     sent: now,
@@ -521,27 +521,27 @@ impl<D: Detector> Tables<D> {
                 self.deadlines.heartbeats_received((observer, &detector), &subject, arrival)
             }
         };
-        self.schedule_check(common, observer, deadline, now)
+        self.schedule_check(observers, observer, deadline, now)
     }
 
     pub(super) fn opinion(&self, entry: TableEntry) -> Opinion {
-        self.by_observer[entry.indices.observer.as_usize()].opinion(entry.number)
+        self.by_observer[entry.indices.observer].opinion(entry.number)
     }
 
     /// The entry of a pair, if the observer has a table and the subject is in it.
-    pub(super) fn entry_of(&self, common: &Common<D>, pair: IndexPair) -> Option<TableEntry> {
+    pub(super) fn entry_of(&self, observers: &Observers<D>, pair: IndexPair) -> Option<TableEntry> {
         self.by_observer.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
         let number =
-            common.facts.followed.entry_of(common.facts.node_order.node_at(pair.subject))?;
-        Some(self.entry(common, pair.observer, number))
+            observers.facts.followed.entry_of(observers.facts.node_order.node_at(pair.subject))?;
+        Some(self.entry(observers, pair.observer, number))
     }
 
     #[inline(always)]
-    fn entry(&self, common: &Common<D>, observer: NodeIndex, number: usize) -> TableEntry {
-        let subject = common.facts.followed.member_at(number);
+    fn entry(&self, observers: &Observers<D>, observer: NodeIndex, number: usize) -> TableEntry {
+        let subject = observers.facts.followed.member_at(number);
         TableEntry {
-            indices: IndexPair { observer, subject: common.facts.node_order.index_of(subject) },
-            ids: Pair { observer: common.facts.node_order.node_at(observer), subject },
+            indices: IndexPair { observer, subject: observers.facts.node_order.index_of(subject) },
+            ids: Pair { observer: observers.facts.node_order.node_at(observer), subject },
             number,
         }
     }
@@ -550,21 +550,21 @@ impl<D: Detector> Tables<D> {
     #[inline(always)]
     fn evidence(
         &self,
-        common: &Common<D>,
+        observers: &Observers<D>,
         TableEntry { indices, ids, number }: TableEntry,
         now: Time,
     ) -> SilenceEvidence {
-        let table = &self.by_observer[indices.observer.as_usize()];
+        let table = &self.by_observer[indices.observer];
         let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
-        let silence = table.silences.get(ids.subject).filter(|_| common.scorer.wants_evidence());
+        let silence = table.silences.get(ids.subject).filter(|_| observers.scorer.wants_evidence());
         let Some(&Silence { since, .. }) = silence else {
             return SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
         };
 
         // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
-        let matters_from = since.min(common.scorer.spreading_since(now));
+        let matters_from = since.min(observers.scorer.spreading_since(now));
         let last_heartbeat = (since > table.started).then_some(since);
-        let evidence = common.evidence_from(indices, None, (last_heartbeat, matters_from));
+        let evidence = observers.evidence_from(indices, None, (last_heartbeat, matters_from));
         SilenceEvidence { is_since_start, ..evidence }
     }
 
@@ -572,11 +572,11 @@ impl<D: Detector> Tables<D> {
     /// one.
     pub(crate) fn reschedule_check(
         &mut self,
-        common: &Common<D>,
+        observers: &Observers<D>,
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let detector = common.clocks.adjusted(&common.policy.detector, observer);
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
         self.by_observer.get(observer.as_usize())?;
         if let Some(row) = self.deadlines.row(observer) {
             row.update(&detector, row.pending(), |_| ());
@@ -584,7 +584,7 @@ impl<D: Detector> Tables<D> {
         // No deadline lies before the start of the run.
         let earliest =
             self.deadlines.find_overdue((observer, &detector), Time::ZERO, false, |_, _| ());
-        self.schedule_check(common, observer, earliest, now)
+        self.schedule_check(observers, observer, earliest, now)
     }
 
     /// Schedules a check for when `deadline` has passed. Returns its time if it is earlier than the
@@ -592,20 +592,20 @@ impl<D: Detector> Tables<D> {
     #[inline]
     fn schedule_check(
         &mut self,
-        common: &Common<D>,
+        observers: &Observers<D>,
         observer: NodeIndex,
         deadline: Time,
         now: Time,
     ) -> Option<Time> {
-        let pending = self.by_observer[observer.as_usize()].next_check;
+        let pending = self.by_observer[observer].next_check;
         if deadline >= Time::AFTER_ANY_RUN || deadline.just_after() >= pending {
             return None;
         }
-        let check = common.check_times.first_check_after(observer, deadline).max(now);
+        let check = observers.check_times.first_check_after(observer, deadline).max(now);
         if check >= pending {
             return None;
         }
-        self.by_observer[observer.as_usize()].next_check = check;
+        self.by_observer[observer].next_check = check;
         Some(check)
     }
 }

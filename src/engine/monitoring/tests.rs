@@ -2,8 +2,7 @@
 
 use super::*;
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{EntrySet, Watches};
+use crate::engine::protocol::{Cluster, EntrySet, Watches};
 
 /// Each heartbeat sets the deadline itself.
 #[derive(Clone)]
@@ -118,7 +117,7 @@ impl DetectorTest {
 
     fn finish(mut self, end: u64) -> Outcome {
         self.run_until(at(end));
-        self.detector.common.scorer.finish(at(end), &[])
+        self.detector.observers.scorer.finish(at(end), &[])
     }
 }
 
@@ -177,19 +176,19 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         let mut detector = failure_detector(&policy, cluster, watches.clone(), channels);
         let is_table = watches == Watches::AllMembers;
         let mut check = if is_table {
-            detector.tables.watch_all(&mut detector.common, PAIR.observer, at(0))
+            detector.tables.watch_all(&mut detector.observers, PAIR.observer, at(0))
         } else {
             detector.watch(PAIR, at(0))
         };
         for (sent, now) in [(1, 1), (2, 2), (3, 3), (4, 4), (5, 8), (9, 9), (10, 10)] {
             if now == 8 {
-                detector.common.scorer.node_crashed(NodeId(0), 0, at(6));
-                detector.common.scorer.node_restarted(NodeId(0), 0, &[], at(7));
+                detector.observers.scorer.node_crashed(NodeId(0), 0, at(6));
+                detector.observers.scorer.node_restarted(NodeId(0), 0, &[], at(7));
             }
             let again = if is_table {
                 let n0 = EntrySet::of(3, [0]);
                 detector.tables.heartbeats_received(
-                    &mut detector.common,
+                    &mut detector.observers,
                     PAIR.observer,
                     &n0,
                     (at(sent), at(now)),
@@ -211,12 +210,12 @@ fn a_detector_can_reset_its_history_after_a_restart() {
         let mut suspected = None;
         while let (Some(now), None) = (check, suspected) {
             check = if is_table {
-                detector.tables.check(&mut detector.common, PAIR.observer, now)
+                detector.tables.check(&mut detector.observers, PAIR.observer, now)
             } else {
                 detector.check_deadline(PAIR, now)
             };
             suspected = detector
-                .common
+                .observers
                 .notifications
                 .iter()
                 .any(|notification| match notification {
@@ -456,7 +455,11 @@ fn the_pause_guard_delays_suspicion_after_a_long_pause() {
         let mut policy = policy();
         policy.verdict.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
         let mut test = DetectorTest::new(&policy);
-        test.detector.common.pause_guards.observer_resumed(PAIR.observer, at(12 - paused), at(12));
+        test.detector.observers.pause_guards.observer_resumed(
+            PAIR.observer,
+            at(12 - paused),
+            at(12),
+        );
         let overdue = std::mem::take(&mut test.pending);
         test.pending.extend(overdue.into_iter().map(|_| at(12)));
         let outcome = test.finish(60);
@@ -474,7 +477,7 @@ fn a_heartbeat_can_count_from_the_next_scan() {
     let test = DetectorTest::new(&policy);
     for (arrival, noticed) in [(0, 1), (1, 1), (2, 5), (5, 5), (6, 9)] {
         assert_eq!(
-            test.detector.common.check_times.scan_at_or_after(PAIR.observer, at(arrival)),
+            test.detector.observers.check_times.scan_at_or_after(PAIR.observer, at(arrival)),
             at(noticed)
         );
     }

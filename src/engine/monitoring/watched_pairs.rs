@@ -7,8 +7,7 @@
 use std::ops::Range;
 
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::Watches;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{Cluster, NodeId, Watches};
 
 /// The slots of all pairs of an observer and a subject that it can watch.
 pub(in crate::engine) struct WatchedPairs {

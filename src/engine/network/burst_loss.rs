@@ -2,7 +2,8 @@
 
 use super::key_numbers::KeyNumbers;
 use super::{BurstLoss, Transport};
-use crate::engine::protocol::rng::{RandomPurpose, RandomSource, RandomStreams};
+use crate::engine::protocol::rng::RandomSource;
+use crate::engine::protocol::{RandomPurpose, RandomStreams};
 
 /// The state of each link that has carried a message.
 pub(super) struct BurstStates {

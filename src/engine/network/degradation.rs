@@ -5,8 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::base::units::time::Span;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Degradation, DegradedLinks, FaultId};
+use crate::engine::protocol::{Degradation, DegradedLinks, FaultId, NodeId};
 
 /// All active degradations.
 #[derive(Default)]

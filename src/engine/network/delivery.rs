@@ -8,9 +8,11 @@ use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
 use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{NodeId, Region};
-use crate::engine::protocol::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
-use crate::engine::protocol::{Degradation, FaultId, Sampler};
+use crate::engine::protocol::cluster::Region;
+use crate::engine::protocol::rng::{Bernoulli, RandomSource};
+use crate::engine::protocol::{
+    Degradation, FaultId, NodeId, RandomPurpose, RandomStreams, Sampler,
+};
 
 /// The network during one run.
 pub(crate) struct NetworkState<'a> {

@@ -1,7 +1,7 @@
 //! Finds the override that applies to a link.
 
 use super::LinkOverride;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// For each node, the overrides that name it as a sender and as a receiver, as two bit sets.
 ///

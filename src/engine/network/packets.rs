@@ -5,7 +5,7 @@
 //! with bursts. Sizes include the headers of IP and UDP.
 
 use super::Transport;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 /// Each packet of a message repeats the header of IP.
 const IP_HEADER_BYTES: u32 = 20;

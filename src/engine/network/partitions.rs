@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{BlockedDirection, FaultId, NetworkPartition};
+use crate::engine::protocol::{BlockedDirection, Cluster, FaultId, NetworkPartition, NodeId};
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]

@@ -2,8 +2,8 @@
 
 use super::degradation::LinkQuality;
 use crate::base::units::time::Time;
-use crate::engine::protocol::Sampler;
-use crate::engine::protocol::rng::{Bernoulli, Random, RandomByTime};
+use crate::engine::protocol::rng::{Bernoulli, RandomByTime};
+use crate::engine::protocol::{Random, Sampler};
 
 /// What will happen to the messages of one kind on one link, until a fault changes the link. The
 /// results are those of [`NetworkState::attempt`](super::NetworkState::attempt).

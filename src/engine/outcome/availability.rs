@@ -5,8 +5,7 @@ use super::history::Status;
 use super::uptime::counted_span;
 use super::wrong_opinions::Reason;
 use crate::base::units::time::Time;
-use crate::engine::protocol::Authority;
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{Authority, NodeId, Pair};
 
 impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all

@@ -6,8 +6,7 @@ use super::Scorer;
 use super::dissemination::Dissemination;
 use super::run_outcome::{CrashRecord, WrongOpinionEnd};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::Authority;
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{Authority, NodeId, Pair};
 
 /// The crash of a node that has not restarted.
 ///

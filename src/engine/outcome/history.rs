@@ -8,9 +8,7 @@ use smallvec::SmallVec;
 
 use super::run_outcome::WrongOpinion;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::fault_effect::PauseScope;
-use crate::engine::protocol::followed::FollowedMembers;
+use crate::engine::protocol::{FollowedMembers, NodeId, PauseScope};
 
 /// Something that is true of a node for a while.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,8 +8,7 @@ use super::opinions::{Belief, LastOpinion, column_of};
 use super::run_outcome::WrongOpinionEnd;
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::Time;
-use crate::engine::protocol::EntrySet;
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{EntrySet, NodeId, Pair};
 
 /// What is left to do for a subject after the sums.
 enum Left {

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use super::run_outcome::Leadership;
 use crate::base::units::time::Time;
-use crate::engine::protocol::ElectionRole;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{ElectionRole, NodeId};
 
 /// The nodes that consider themselves the leader.
 pub(crate) struct Leaders {

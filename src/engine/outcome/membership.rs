@@ -8,7 +8,7 @@ use super::crashes::FailureKind;
 use super::history::Status;
 use super::run_outcome::{CrashRecord, LeavesAndJoins};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 impl Scorer {
     pub(crate) fn count_leaves_and_joins(&mut self) {

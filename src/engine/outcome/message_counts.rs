@@ -3,7 +3,7 @@
 use super::digest::Digest;
 use crate::base::units::time::Time;
 use crate::engine::network::receive_queue::WaitTimes;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// What happened to the messages of a run, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

@@ -4,9 +4,7 @@ use std::rc::Rc;
 
 use super::FLAP_WITHIN;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{NodeId, Pair};
-use crate::engine::protocol::followed::FollowedMembers;
-use crate::engine::protocol::node_map::NodeMap;
+use crate::engine::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
 
 /// Gossip has one for each of a million pairs, so it is packed into nine bytes.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 
 /// Counts the messages of each node in each second.
 ///

@@ -11,8 +11,7 @@ use std::rc::Rc;
 use super::run_outcome::Cause;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::partitions::Partitions;
-use crate::engine::protocol::Properties;
-use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
+use crate::engine::protocol::{Cluster, NodeId, Pair, Properties};
 
 /// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
 /// heartbeat less than the choice of partners does.

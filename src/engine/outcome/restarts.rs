@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::run_outcome::Restarts;
 use super::uptime::counted_span;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// The verdicts and restarts of a run.
 pub(crate) struct RestartLog {

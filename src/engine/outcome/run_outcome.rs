@@ -2,7 +2,7 @@
 
 use super::digest::Digest;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{NodeId, Pair};
 
 /// Why an observer suspected a living node or considered it dead, or why the cluster marked it
 /// down.

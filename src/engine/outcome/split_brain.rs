@@ -2,7 +2,7 @@
 
 use super::uptime::counted_span;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 
 /// How many such pairs there are, and for how long there have been any.
 pub(super) struct SplitBrain {

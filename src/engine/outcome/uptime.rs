@@ -2,8 +2,7 @@
 
 use super::run_outcome::Outcome;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Properties, Watches};
+use crate::engine::protocol::{Cluster, NodeId, Properties, Watches};
 
 /// The part of the time from `start` to `end` that is after the warm-up.
 #[inline]

@@ -6,10 +6,8 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::engine::protocol::cluster::{NodeId, Pair};
 use crate::engine::protocol::entry_set::{ENTRIES_PER_WORD, SetBits, bit_of};
-use crate::engine::protocol::followed::FollowedMembers;
-use crate::engine::protocol::node_map::NodeMap;
+use crate::engine::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
 
 /// The votes against all subjects.
 pub(super) enum Votes {

@@ -8,7 +8,7 @@ use super::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEn
 use super::uptime::counted_span;
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{NodeId, Pair};
 
 /// What a [`WrongOpinion`] says about its cause.
 #[derive(Clone, Copy, Debug)]

@@ -75,6 +75,7 @@ impl FollowedMembers {
         end: Time,
         streams: RandomStreams,
     ) -> FollowedMembers {
+        // Each crash needs its own detection time. The other members are sorted by what disturbs them.
         let exposures = exposures(members, faults, end);
         let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut groups = Vec::new();
@@ -95,6 +96,8 @@ impl FollowedMembers {
                     .push(member);
             }
         }
+
+        // Each stratum is cut into groups, beginning with its worst faults, and one member of each is drawn.
         let severity = |member: &NodeId| {
             let exposure = exposures[member.index()];
             (exposure.paused, exposure.cut_off.0, exposure.disturbed)
@@ -117,6 +120,7 @@ impl FollowedMembers {
                 start += size;
             }
         }
+
         let mut entries = vec![None; members as usize];
         (0..).zip(&groups).for_each(|(entry, group)| entries[group[0].index()] = Some(entry));
         FollowedMembers { groups, entries }

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::FaultEffect;
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::properties::Process;
+use crate::engine::protocol::{FaultEffect, NodeId};
 
 /// A node is away as planned, or about to go.
 #[derive(Clone, Copy)]

@@ -10,8 +10,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::periodic_timers::PeriodicTimers;
 use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{FaultEvent, FullTopology};
+use crate::engine::protocol::{FaultEvent, FullTopology, NodeId};
 
 /// All events that are still to come.
 pub(super) struct Agenda<'a, T: FullTopology> {

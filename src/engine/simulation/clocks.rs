@@ -39,7 +39,7 @@ impl DriftingClocks {
 
         let sum = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
         self.rates.resize(self.rates.len().max(node_index.as_usize() + 1), 1.0);
-        self.rates[node_index.as_usize()] = 1.0 + sum.max(SLOWEST_CLOCK) / 1e6;
+        self.rates[node_index] = 1.0 + sum.max(SLOWEST_CLOCK) / 1e6;
         !drifts.is_empty()
     }
 }

@@ -4,8 +4,7 @@ use crate::base::units::time::Time;
 use crate::engine::monitoring::{DetectorId, IndexPair};
 use crate::engine::network::tcp::{ConnectionId, Direction};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::Topology;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{NodeId, Topology};
 
 /// An event in the queue. `M` is a message, `T` a timer of the topology.
 #[derive(Clone, Copy, Debug)]

@@ -30,12 +30,10 @@ use crate::engine::monitoring::{FailureDetector, IndexPair};
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
 use crate::engine::network::{StableLink, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{
-    ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+use crate::engine::protocol::exchange::{ReceiverTimes, ReplyMeaning, RoundDeadline};
+use crate::engine::protocol::{
+    ClusterView, Detector, Exchange, FullTopology, NodeId, RandomPurpose, RoundTimes,
 };
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Detector, FullTopology};
 use interference::FaultTimes;
 use stretch::{QuietLink, RoundStart, Stretch};
 
@@ -117,12 +115,16 @@ impl<'a> FastPath<'a> {
             }
             _ => return None,
         };
+
+        // The event loop knows what a fault does to a timer.
         if run.state.generation_if_up(sender) != Some(generation)
             || !is_unaffected_by_faults(&run.state, sender)
         {
             return None;
         }
         let mut exchange = self.exchange(run, sender, timer)?;
+
+        // A message of several packets has several chances to be lost.
         let bytes = run.state.properties.heartbeats.bytes + exchange.extra_bytes;
         if bytes > u64::from(run.state.setup.network.mtu) {
             return None;
@@ -133,7 +135,7 @@ impl<'a> FastPath<'a> {
 
         let RoundStart { time, due } = self.count_with_backoff(run, sender, exchange)?;
         if let ScheduledEvent::Timer { timer, .. } = &mut event {
-            *timer = run.topology.postpone(&mut run.nodes[sender.as_usize()], *timer, due);
+            *timer = run.topology.postpone(&mut run.nodes[sender], *timer, due);
         }
         run.state.schedule(time, event);
         Some(())
@@ -151,7 +153,7 @@ impl<'a> FastPath<'a> {
             let index = node_order.index_of(node).as_usize();
             node_states[index].is_up().then(|| &run.nodes[index])
         };
-        let (me, state) = (node_order.node_at(sender), &run.nodes[sender.as_usize()]);
+        let (me, state) = (node_order.node_at(sender), &run.nodes[sender]);
         let view =
             ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
         let receivers = &mut self.receivers;
@@ -172,14 +174,13 @@ impl<'a> FastPath<'a> {
         } else {
             run.state.node_order.index_of(exchange.jitter_of)
         };
-        let uncounted = self.uncounted_rounds[member.as_usize()];
+        let uncounted = self.uncounted_rounds[member];
         let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
         let next = is_worth_trying.then(|| self.count_stretch(run, sender, exchange)).flatten();
         let worthwhile = (run.state.now + exchange.period.interval.times(4))
             .min(run.state.counters.peak_load.horizon(run.state.now));
         let is_long = next.is_some_and(|next| next.time >= worthwhile);
-        self.uncounted_rounds[member.as_usize()] =
-            if is_long { 0 } else { uncounted.wrapping_add(1) };
+        self.uncounted_rounds[member] = if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
 
@@ -200,6 +201,7 @@ impl<'a> FastPath<'a> {
             if rounds.sent.is_empty() {
                 break;
             }
+
             let messages = count_messages(&mut run.state, sender, &exchange, links, rounds);
             run.state.counters.counted_messages += messages;
             run.state.counters.events += messages;
@@ -210,10 +212,13 @@ impl<'a> FastPath<'a> {
                     topology.on_rounds_counted(node, context, rounds)
                 });
             }
+
             if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
                 break;
             }
         }
+
+        // The pending checks still belong to the deadlines before this stretch.
         let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
         for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
             for detector in &mut *detectors {
@@ -224,6 +229,7 @@ impl<'a> FastPath<'a> {
                 );
             }
         }
+
         let length = stretch.next.time - run.state.now;
         run.state.counters.counted_link_seconds += length.seconds() * links.len() as f64;
         (length > Span::ZERO).then_some(stretch.next)
@@ -237,6 +243,8 @@ impl<'a> FastPath<'a> {
         exchange: Exchange,
     ) -> Option<Stretch> {
         let now = state.now;
+
+        // A stretch lies wholly in the warm-up or wholly after it, and ends before the next fault.
         let end = if state.is_measuring() {
             state.setup.end.just_after()
         } else {
@@ -248,6 +256,7 @@ impl<'a> FastPath<'a> {
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
         deadline.after_previous =
             deadline.after_previous.min(self.fixed_timeout.unwrap_or(Span::LONGEST));
+
         self.links.clear();
         for (position, receiver) in (0..).zip(&self.receivers) {
             let receiver = state.node_order.index_of(*receiver);
@@ -259,6 +268,7 @@ impl<'a> FastPath<'a> {
             }
             self.links.push(link);
         }
+
         let (node, buffers) = (*self.receivers.first()?, &mut self.rounds.receivers);
         buffers.resize_with(self.links.len(), || ReceiverTimes {
             node,
@@ -266,6 +276,7 @@ impl<'a> FastPath<'a> {
             replied: Vec::new(),
         });
         buffers.iter_mut().zip(&self.receivers).for_each(|(buffer, node)| buffer.node = *node);
+
         let jitter_stream = state.setup.cluster.random_stream_id(exchange.jitter_of);
         let timeout = exchange.reply.and_then(|reply| reply.timeout);
         Some(Stretch {
@@ -287,7 +298,7 @@ impl<'a> FastPath<'a> {
         exchange: &Exchange,
         position: u32,
     ) -> Option<QuietLink<'a>> {
-        let receiver_state = &state.node_states[receiver.as_usize()];
+        let receiver_state = &state.node_states[receiver];
         let is_up = receiver_state.is_up();
         if is_up && !is_unaffected_by_faults(state, receiver)
             || receiver_state.has(NodeFlag::RefusesConnections)
@@ -349,7 +360,7 @@ fn is_unaffected_by_faults<T: FullTopology>(
     state: &SimulationState<'_, T, impl Detector>,
     node: NodeIndex,
 ) -> bool {
-    let mut node_state = state.node_states[node.as_usize()];
+    let mut node_state = state.node_states[node];
     if !state.properties.process.needs_application() {
         node_state.set(NodeFlag::ApplicationPaused, false);
     }

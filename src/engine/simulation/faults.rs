@@ -12,10 +12,9 @@ use crate::engine::event_log::{ActiveFault, Event};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::Leaders;
 use crate::engine::outcome::history::{Status, StopReason};
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
     Detector, DisconnectPolicy, FaultEffect, FaultEvent, FaultId, FaultTarget, FullTopology,
-    PauseEffect, PauseScope,
+    NodeId, PauseEffect, PauseScope,
 };
 
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
@@ -63,7 +62,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
             (FaultEffect::Crash { refuses_connections }, Some(node_index)) => {
-                state.node_states[node_index.as_usize()].crash(*refuses_connections)
+                state.node_states[node_index].crash(*refuses_connections)
             }
             (FaultEffect::Pause(pause), Some(node_index)) => {
                 state.pause(node_index, fault_id, *pause)
@@ -131,7 +130,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let mut paused_node = None;
         let has_ended = match (effect, node_index) {
             (FaultEffect::Crash { .. }, Some(node_index)) => {
-                state.node_states[node_index.as_usize()].restart()
+                state.node_states[node_index].restart()
             }
             (FaultEffect::Pause(pause), Some(node_index)) => {
                 paused_node = state.end_pause(node_index, fault_id, pause.scope);
@@ -237,13 +236,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
         let pairs = state.counted_pairs_of(node);
         for number in 0..state.detectors.len() {
-            if state.detectors[number].common.scorer.crashes_while_starting(node) {
+            if state.detectors[number].observers.scorer.crashes_while_starting(node) {
                 let observers = state.observers_of(node);
-                state.detectors[number].common.scorer.start_failed(node, &observers, state.now);
+                state.detectors[number].observers.scorer.start_failed(node, &observers, state.now);
             }
         }
         for detector in &mut state.detectors {
-            detector.common.scorer.node_crashed(node, pairs, state.now);
+            detector.observers.scorer.node_crashed(node, pairs, state.now);
             detector.observer_crashed(node_index, state.now);
         }
 
@@ -270,13 +269,13 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let is_member = state.setup.cluster.is_member(node);
         for detector in &mut state.detectors {
             if is_member && state.setup.startup > Span::ZERO {
-                detector.common.scorer.startup_began(node, state.now);
+                detector.observers.scorer.startup_began(node, state.now);
             }
-            detector.common.scorer.node_restarted(node, pairs, &observers, state.now);
+            detector.observers.scorer.node_restarted(node, pairs, &observers, state.now);
         }
 
         // The new process remembers nothing of the old one.
-        self.nodes[node_index.as_usize()] = self.start_node(node_index);
+        self.nodes[node_index] = self.start_node(node_index);
         self.tell_of_absences(node_index);
         if is_member {
             self.member_started(node, node_index);
@@ -329,7 +328,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
 
     /// A hang starts. Returns true if the node worked.
     fn hang(&mut self, node_index: NodeIndex, fault_id: FaultId) -> bool {
-        if !self.node_states[node_index.as_usize()].is_up() {
+        if !self.node_states[node_index].is_up() {
             return false;
         }
 
@@ -357,11 +356,11 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// The clock of a node changes its rate. Timers that are already set do not move.
     fn set_drift(&mut self, node_index: NodeIndex, fault_id: FaultId, ppm: Option<f64>) {
         let drifts = self.faults.clocks.set_drift(node_index, fault_id, ppm);
-        self.node_states[node_index.as_usize()].set(NodeFlag::ClockDrifts, drifts);
+        self.node_states[node_index].set(NodeFlag::ClockDrifts, drifts);
         let rate = self.faults.clocks.rate(node_index);
 
         // Deadlines follow the clock of their observer, so a check can be due earlier now.
-        let (now, is_up) = (self.now, self.node_states[node_index.as_usize()].is_up());
+        let (now, is_up) = (self.now, self.node_states[node_index].is_up());
         let (detectors, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {
             for (indices, time) in detector.set_clock_rate(node_index, rate, now) {
@@ -372,7 +371,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
                 scheduler.check_table(
                     detector.id,
                     node_index,
-                    detector.tables.reschedule_check(&detector.common, node_index, now),
+                    detector.tables.reschedule_check(&detector.observers, node_index, now),
                 );
             }
         }

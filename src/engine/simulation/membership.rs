@@ -12,8 +12,7 @@ use crate::base::units::time::Span;
 use crate::engine::monitoring::Check;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology};
+use crate::engine::protocol::{Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId};
 
 /// The process has ended, and its host refuses connections.
 const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
@@ -28,8 +27,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             restarts.cancel(node);
         }
         for detector in &mut state.detectors {
-            detector.common.scorer.absence_started(node, has_left, state.now);
-            detector.common.returns.await_return(node_index);
+            detector.observers.scorer.absence_started(node, has_left, state.now);
+            detector.observers.returns.await_return(node_index);
         }
         if has_left {
             self.announce_leave(node, node_index);
@@ -56,11 +55,11 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         self.end_fault(FaultId::Stop(node));
         let state = &mut self.state;
         let node_index = state.node_order.index_of(node);
-        if !state.node_states[node_index.as_usize()].is_up() {
+        if !state.node_states[node_index].is_up() {
             let observers = state.observers_of(node);
             for detector in &mut state.detectors {
-                detector.common.returns.stop_awaiting(node_index);
-                detector.common.scorer.join_failed(node, &observers, state.now);
+                detector.observers.returns.stop_awaiting(node_index);
+                detector.observers.scorer.join_failed(node, &observers, state.now);
             }
             self.notify_observers();
         }
@@ -84,10 +83,10 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         for number in 0..state.detectors.len() {
             let detector = &mut state.detectors[number];
             let step = MembershipStep::FirstCheck(detector.id);
-            let first_check = detector.common.returns.subject_started(node_index, state.now);
+            let first_check = detector.observers.returns.subject_started(node_index, state.now);
             if state.faults.absences.contains(node) {
                 // It has crashed and restarted while it was draining.
-                detector.common.returns.await_return(node_index);
+                detector.observers.returns.await_return(node_index);
             }
             if state.setup.restart.is_some() && (startup > Span::ZERO || first_check > state.now) {
                 state.schedule(first_check, ScheduledEvent::Membership(node, step));
@@ -119,23 +118,12 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let is_stop_due =
             state.faults.absences.of(node).is_some_and(|absence| absence.stops_at == now);
         let has_started = state.faults.ready_times.get(&node) == Some(&now);
+
         match step {
             MembershipStep::Announce => self.announce_leave(node, node_index),
             MembershipStep::Stop if is_stop_due => self.stop(node),
-            MembershipStep::Ready
-                if has_started && state.node_states[node_index.as_usize()].is_up() =>
-            {
-                for scorer in scorers(&mut state.detectors) {
-                    scorer.startup_ended(node, now);
-                }
-                self.end_fault(FaultId::Startup(node));
-                if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
-                    let observers = self.state.observers_of(node);
-                    for scorer in scorers(&mut self.state.detectors) {
-                        scorer.start_failed(node, &observers, now);
-                    }
-                    self.notify_observers();
-                }
+            MembershipStep::Ready if has_started && state.node_states[node_index].is_up() => {
+                self.application_started(node)
             }
             MembershipStep::TooSlow(started) => {
                 let is_same_start =
@@ -144,7 +132,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
                     && !state.faults.absences.contains(node)
                     && let Some(restarts) = &mut self.restarts
                 {
-                    only(&mut state.detectors).common.scorer.restarts.set_too_slow(node, true);
+                    only(&mut state.detectors).observers.scorer.restarts.set_too_slow(node, true);
                     restarts.plan(state, node);
                 }
             }
@@ -161,11 +149,28 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
+    fn application_started(&mut self, node: NodeId) {
+        let now = self.state.now;
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.startup_ended(node, now);
+        }
+        self.end_fault(FaultId::Startup(node));
+
+        // A hang that began during the start only counts as a failure from now on.
+        if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
+            let observers = self.state.observers_of(node);
+            for scorer in scorers(&mut self.state.detectors) {
+                scorer.start_failed(node, &observers, now);
+            }
+            self.notify_observers();
+        }
+    }
+
     /// A paused node says it later, unless it is stopped before.
     fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         if state.faults.absences.contains(node)
-            && state.node_states[node_index.as_usize()].is_up()
+            && state.node_states[node_index].is_up()
             && !state
                 .delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
         {
@@ -179,7 +184,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
             (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member)
         {
             let other = self.state.node_order.index_of(other);
-            if self.state.node_states[other.as_usize()].is_up() {
+            if self.state.node_states[other].is_up() {
                 self.act(other, |topology, node, context| {
                     topology.begin_without(node, context, member)
                 });

@@ -7,8 +7,7 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::network::{Delivery, DropReason, Link, MessageKey, SendAttempt};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, DisconnectPolicy, FullTopology, PauseScope};
+use crate::engine::protocol::{Detector, DisconnectPolicy, FullTopology, NodeId, PauseScope};
 
 impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
@@ -50,7 +49,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         messages: u32,
         extra_bytes: u64,
     ) {
-        let state = &mut self.node_states[node.as_usize()];
+        let state = &mut self.node_states[node];
         state.message_count += times.len() as u64 * u64::from(messages);
         state.extra_bytes += times.len() as u64 * extra_bytes;
         self.counters.peak_load.count(node, times, messages);

@@ -81,8 +81,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         let SimulationState { agenda, node_states, detectors, payloads, .. } = &self.state;
         match agenda.queue.upcoming(1) {
             Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) => {
-                prefetch(&node_states[to.as_usize()]);
-                prefetch(&self.nodes[to.as_usize()]);
+                prefetch(&node_states[*to]);
+                prefetch(&self.nodes[*to]);
                 for detector in detectors {
                     detector.tables.prefetch(*to);
                 }
@@ -97,7 +97,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             Some(ScheduledEvent::Arrival { in_flight, .. }) => {
                 if let Some(payload_id) = T::payload_of(&in_flight.message) {
                     let payload = payloads.get(payload_id);
-                    T::prefetch(&self.nodes[in_flight.to.as_usize()], payload);
+                    T::prefetch(&self.nodes[in_flight.to], payload);
                     detectors[0].tables.prefetch_deadlines(in_flight.to);
                 }
             }

@@ -10,12 +10,10 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
-use crate::engine::protocol::followed::FollowedMembers;
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Context, Deciding, Detector, ElectionRole, EntrySet, FullTopology, MissedReply, MissedTimers,
-    Opinion, PayloadId, Surroundings, SuspicionReason, Watching,
+    Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
+    MissedReply, MissedTimers, NodeId, Opinion, Pair, PayloadId, Random, RandomPurpose,
+    RandomStreams, Surroundings, SuspicionReason, Watching,
 };
 
 /// What a node can see and do while it handles an event.
@@ -40,7 +38,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         tcp: &'s mut Connections<T>,
         node_index: NodeIndex,
     ) -> Self {
-        assert!(state.node_states[node_index.as_usize()].is_up(), "a node that is down acts");
+        assert!(state.node_states[node_index].is_up(), "a node that is down acts");
         let me = state.node_order.node_at(node_index);
         NodeContext {
             me,
@@ -96,7 +94,12 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
         let is_report = reason == Some(SuspicionReason::ReportedByOther);
         let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
         for detector in &self.state.detectors {
-            detector.common.log_opinion(self.pair(subject), opinion, reported_by, self.state.now);
+            detector.observers.log_opinion(
+                self.pair(subject),
+                opinion,
+                reported_by,
+                self.state.now,
+            );
         }
     }
 }
@@ -109,9 +112,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         self.sent_messages += 1;
         if self.state.savings.delivers_directly && self.state.network.is_plain() {
             sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
-        } else if self.sender.1 == from
-            && self.state.node_states[from.as_usize()].has(NodeFlag::IoBlocked)
-        {
+        } else if self.sender.1 == from && self.state.node_states[from].has(NodeFlag::IoBlocked) {
             // A blocked process handles no message. If it seems to, its host answers.
             sending::hold_back(self.state, InFlight { sent, from, to, message });
         } else {
@@ -130,7 +131,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time {
-        let node_state = &self.state.node_states[self.node_index.as_usize()];
+        let node_state = &self.state.node_states[self.node_index];
         let (node_index, generation) = (self.node_index, node_state.generation());
         let at = if node_state.has(NodeFlag::ClockDrifts) { self.real_time_at(at) } else { at };
         // A node that was paused may ask for a time in the past.
@@ -141,7 +142,7 @@ impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer) {
         let (node_index, generation) =
-            (self.node_index, self.state.node_states[self.node_index.as_usize()].generation());
+            (self.node_index, self.state.node_states[self.node_index].generation());
         let first = self.real_time_at(first);
         if let Some(number) = self
             .state
@@ -184,7 +185,7 @@ impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
     }
 
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
-        let generation = self.state.node_states[self.node_index.as_usize()].generation();
+        let generation = self.state.node_states[self.node_index].generation();
         self.state
             .setup
             .random_streams
@@ -268,7 +269,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
             scheduler.check_table(
                 detector.id,
                 node_index,
-                detector.tables.watch_all(&mut detector.common, node_index, now),
+                detector.tables.watch_all(&mut detector.observers, node_index, now),
             );
         }
     }
@@ -279,7 +280,7 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
         let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
             let check = detector.tables.heartbeats_received(
-                &mut detector.common,
+                &mut detector.observers,
                 node_index,
                 entries,
                 (sent, now),

@@ -55,7 +55,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         // A failure that lasts beyond the run is judged by the observers that the node has now.
         let mut observers = BTreeMap::new();
         for node in
-            state.detectors.iter().flat_map(|detector| detector.common.scorer.open_crashes())
+            state.detectors.iter().flat_map(|detector| detector.observers.scorer.open_crashes())
         {
             observers.entry(node).or_insert_with(|| state.observers_of(node));
         }
@@ -63,7 +63,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
         // The detectors share the event log, so they must be gone before it can be finished.
         let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
-        let scorers = Vec::from_iter(detectors.into_iter().map(|detector| detector.common.scorer));
+        let scorers =
+            Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
         let mut event_log = match facts.event_log {
             Some(log) => Rc::into_inner(log).expect("no detector is left").into_inner().finish(),
             None => RecordedEvents::default(),

@@ -9,9 +9,8 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultId, FullTopology, PauseEffect, PauseScope, ResumeOrder,
+    Detector, FaultId, FullTopology, NodeId, PauseEffect, PauseScope, ResumeOrder,
 };
 
 impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
@@ -22,7 +21,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
         fault_id: FaultId,
         pause: PauseEffect,
     ) -> bool {
-        let node_state = &mut self.node_states[node_index.as_usize()];
+        let node_state = &mut self.node_states[node_index];
         if node_state.has(NodeFlag::Down) {
             return false;
         }
@@ -47,11 +46,11 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             self.faults.paused_processes.take_over(node_index, &mut paused_node);
         }
 
-        self.node_states[node_index.as_usize()].set(scope.into(), false);
+        self.node_states[node_index].set(scope.into(), false);
         self.update_savings();
         if scope == PauseScope::Process {
             for detector in &mut self.detectors {
-                detector.common.pause_guards.observer_resumed(
+                detector.observers.pause_guards.observer_resumed(
                     node_index,
                     paused_node.since,
                     self.now,
@@ -67,7 +66,7 @@ impl<T: FullTopology, D: Detector> SimulationState<'_, T, D> {
             return;
         }
         for detector in &mut self.detectors {
-            if let Some(recent_faults) = &mut detector.common.scorer.recent_faults {
+            if let Some(recent_faults) = &mut detector.observers.scorer.recent_faults {
                 recent_faults.set_paused(node, is_paused, self.now);
             }
         }
@@ -163,7 +162,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn clear_pauses(&mut self, node_index: NodeIndex) {
         let mut waiting = Vec::new();
         for scope in [PauseScope::Process, PauseScope::Application, PauseScope::Io] {
-            self.state.node_states[node_index.as_usize()].set(scope.into(), false);
+            self.state.node_states[node_index].set(scope.into(), false);
             waiting.extend(self.state.faults.paused(scope).clear(node_index));
         }
 

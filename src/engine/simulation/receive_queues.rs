@@ -13,8 +13,7 @@ use crate::engine::network::receive_queue::{
     Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes,
 };
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Detector, FaultId, FullTopology, Latency};
+use crate::engine::protocol::{Detector, FaultId, FullTopology, Latency, RandomPurpose};
 
 /// The lower half of the number of a planned fault counts its occurrences. The upper half
 /// identifies the fault in the scenario.
@@ -52,7 +51,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
         arrived: Time,
     ) {
         let (now, node_index, count_from) = (state.now, in_flight.to, state.setup.count_from);
-        let generation = state.node_states[node_index.as_usize()].generation();
+        let generation = state.node_states[node_index].generation();
         let extra_delay = self.processing_delay(state, node_index);
         let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
 
@@ -91,7 +90,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
         let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
 
         if let Some(done) = next {
-            let generation = state.node_states[node_index.as_usize()].generation();
+            let generation = state.node_states[node_index].generation();
             state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
         }
         self.remove_if_unused(state, node_index);
@@ -173,7 +172,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
     ) {
         self.slow_nodes.entry(node_index).or_default().push((fault_id, Arc::clone(distribution)));
         self.by_node.entry(node_index).or_insert_with(|| ReceiveQueue::new(UNLIMITED_CAPACITY));
-        state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
+        state.node_states[node_index].set(NodeFlag::QueuesMessages, true);
     }
 
     pub(super) fn end_slow_down(
@@ -204,7 +203,7 @@ impl<T: FullTopology> ReceiveQueues<T> {
         }
         if let Some(receive_queue) = self.by_node.remove(&node_index) {
             self.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
-            state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, false);
+            state.node_states[node_index].set(NodeFlag::QueuesMessages, false);
         }
     }
 }

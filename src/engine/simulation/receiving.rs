@@ -47,7 +47,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             return;
         }
 
-        let node_state = &state.node_states[in_flight.to.as_usize()];
+        let node_state = &state.node_states[in_flight.to];
         let needs_process =
             state.properties.process.host_message != Some(T::message_kind(&in_flight.message));
         // An application only opens its port when it has started.
@@ -84,7 +84,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// A node has handled a message from its receive queue; now the message takes effect.
     pub(super) fn finish_handling(&mut self, node_index: NodeIndex, generation: u32) {
         // If the node has crashed since, its receive queue is gone.
-        if self.state.node_states[node_index.as_usize()].generation() != generation
+        if self.state.node_states[node_index].generation() != generation
             || self
                 .state
                 .delay_io(node_index, ScheduledEvent::MessageHandled { node_index, generation })
@@ -98,7 +98,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         };
 
         // The application may have stalled while the message was in the queue.
-        if self.state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused)
+        if self.state.node_states[node_index].has(NodeFlag::ApplicationPaused)
             && self.state.needs_application(&in_flight.message)
         {
             self.state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
@@ -119,7 +119,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// The sender handles the answer "connection refused".
     pub(super) fn connection_refused(&mut self, in_flight: InFlight<T::Message>) {
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
-        let is_up = self.state.node_states[from.as_usize()].is_up();
+        let is_up = self.state.node_states[from].is_up();
         if is_up && !self.state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
             let receiver = self.state.node_order.node_at(to);
             self.state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
@@ -134,7 +134,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     #[cold]
     pub(super) fn answer_waiting_probes(&mut self, node_index: NodeIndex) {
         let (state, event) = (&mut self.state, ScheduledEvent::BacklogServed(node_index));
-        if state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused) {
+        if state.node_states[node_index].has(NodeFlag::ApplicationPaused) {
             return state
                 .faults
                 .paused(PauseScope::Application)

@@ -7,8 +7,7 @@ use super::RestartPolicy;
 use super::events::{RestartStep, ScheduledEvent};
 use super::state::{SimulationState, only};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FullTopology};
+use crate::engine::protocol::{Detector, FaultEffect, FullTopology, NodeId};
 
 /// The restarts of a run.
 pub(super) struct Restarts<'a> {
@@ -35,7 +34,7 @@ impl<'a> Restarts<'a> {
         &mut self,
         state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     ) {
-        for node in only(&mut state.detectors).common.scorer.restarts.take_verdicts() {
+        for node in only(&mut state.detectors).observers.scorer.restarts.take_verdicts() {
             let is_restarting = self
                 .kill_times
                 .get(&node)
@@ -74,7 +73,7 @@ impl<'a> Restarts<'a> {
         // The steps of an earlier restart have other times.
         let is_due = |delay: Span| now == killed_at + delay;
         let is_still_dead = !is_spared(state, node)
-            && only(&mut state.detectors).common.scorer.is_marked_down(node);
+            && only(&mut state.detectors).observers.scorer.is_marked_down(node);
 
         let is_repeated = match step {
             RestartStep::Kill if is_due(Span::ZERO) => false,
@@ -86,7 +85,7 @@ impl<'a> Restarts<'a> {
         };
 
         self.kill_times.insert(node, now);
-        only(&mut state.detectors).common.scorer.node_killed(node, is_repeated, now);
+        only(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
@@ -100,5 +99,8 @@ fn is_spared(
     state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
     node: NodeId,
 ) -> bool {
-    only(&mut state.detectors).common.returns.is_awaited(state.node_order.index_of(node), state.now)
+    only(&mut state.detectors)
+        .observers
+        .returns
+        .is_awaited(state.node_order.index_of(node), state.now)
 }

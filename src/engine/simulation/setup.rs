@@ -10,10 +10,10 @@ use crate::engine::network::Network;
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::history::History;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::followed::FollowedMembers;
-use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
-use crate::engine::protocol::{Detector, FaultEffect, FaultEvent, Properties};
+use crate::engine::protocol::{
+    Cluster, Detector, FaultEffect, FaultEvent, FollowedMembers, NodeId, Properties, RandomPurpose,
+    RandomStreams,
+};
 use crate::engine::run_facts::RunFacts;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal

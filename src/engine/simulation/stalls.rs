@@ -9,9 +9,9 @@ use super::EventLoop;
 use super::events::ScheduledEvent;
 use crate::base::units::time::Span;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultId, FaultTarget, FullTopology, PauseEffect, PauseScope, ResumeOrder,
+    Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId, PauseEffect, PauseScope,
+    ResumeOrder,
 };
 
 /// After a long task, an event loop reads before it looks at its timers.

@@ -24,10 +24,9 @@ use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::outcome::{Leaders, Scorer};
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
 use crate::engine::protocol::{
-    Detector, FaultEffect, FaultId, FullTopology, PauseScope, Properties,
+    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties,
 };
 use crate::engine::run_facts::RunFacts;
 
@@ -131,7 +130,7 @@ pub(super) struct InFlightUntil {
 pub(super) fn scorers<D: Detector>(
     detectors: &mut [FailureDetector<D>],
 ) -> impl Iterator<Item = &mut Scorer> {
-    detectors.iter_mut().map(|detector| &mut detector.common.scorer)
+    detectors.iter_mut().map(|detector| &mut detector.observers.scorer)
 }
 
 /// The detector of a run in which verdicts change the nodes. Such a run cannot have a second one.
@@ -196,12 +195,16 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             if properties.has_tables() { facts.followed.count(cluster.members) } else { 0 };
         let table_bytes =
             (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
+
+        // The fast path skips single messages, so it cannot serve a log of them. And it must know in
+        // advance when nodes change.
         let allows_fast_path = properties.speed.has_exchanges && setup.network.is_stable();
         let uses_fast_path = uses_fast_path
             && allows_fast_path
             && setup.event_filter.is_none()
             && !setup.has_unplanned_changes()
-            && !detectors.iter().any(|detector| detector.common.returns.has_initial_delay());
+            && !detectors.iter().any(|detector| detector.observers.returns.has_initial_delay());
+
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,
@@ -231,7 +234,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
                     .then(|| vec![InFlightUntil::default(); cluster.nodes() as usize].into()),
                 delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
                 can_have_notifications: setup.restart.is_some()
-                    || detectors.iter().any(|detector| detector.common.can_notify()),
+                    || detectors.iter().any(|detector| detector.observers.can_notify()),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
                 prefetches_nodes: properties.heartbeats.are_relayed
                     && (setup.cluster.members > NODES_IN_CACHE || table_bytes > CACHE_BYTES),
@@ -239,6 +242,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             detectors,
             properties,
         };
+
         if allows_fast_path {
             // Timers in the ring cannot be postponed, so it stays empty.
             state.agenda.periodic_timers.start();
@@ -269,15 +273,16 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         let (properties, cluster) = (&self.properties, self.setup.cluster);
         let is_up = |other: &u32| {
             let node_index = self.node_order.index_of(NodeId(*other));
-            *other != node.0 && self.node_states[node_index.as_usize()].is_up()
+            *other != node.0 && self.node_states[node_index].is_up()
         };
-        let observers = if cluster.is_member(node) {
-            properties.counted_observers(cluster, node)
-        } else {
-            None
-        };
-        let observers = observers.into_iter().flatten().flatten();
-        (observers.chain(properties.counted_subjects(cluster, node)).filter(is_up).count()) as u64
+
+        let mut count = properties.counted_subjects(cluster, node).filter(is_up).count();
+        if cluster.is_member(node)
+            && let Some(observers) = properties.counted_observers(cluster, node)
+        {
+            count += observers.into_iter().flatten().filter(is_up).count();
+        }
+        count as u64
     }
 
     /// Whether a message waits while the application of its receiver is paused.
@@ -287,14 +292,14 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// The generation of a node, or `None` if it is down.
     pub(super) fn generation_if_up(&self, node_index: NodeIndex) -> Option<u32> {
-        let node_state = &self.node_states[node_index.as_usize()];
+        let node_state = &self.node_states[node_index];
         node_state.is_up().then(|| node_state.generation())
     }
 
     #[inline]
     pub(super) fn is_paused(&self, node_index: NodeIndex) -> bool {
         !self.faults.paused_processes.is_empty()
-            && self.node_states[node_index.as_usize()].has(NodeFlag::Paused)
+            && self.node_states[node_index].has(NodeFlag::Paused)
     }
 
     /// If the process is paused, delays an event until it resumes and returns true.
@@ -309,7 +314,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
 
     /// The same for input and output, which also wait while they are blocked.
     pub(super) fn delay_io(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let scope = self.node_states[node_index.as_usize()].stops_io();
+        let scope = self.node_states[node_index].stops_io();
         scope
             .inspect(|scope| self.faults.paused(*scope).delay(node_index, event, self.now))
             .is_some()
@@ -372,8 +377,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         }
         let now = self.now;
         let (detectors, mut scheduler) = self.detectors_and_scheduler();
-        let FailureDetector { tables, common, .. } = &mut detectors[detector_id.index()];
-        let next = tables.check(common, observer, now);
+        let FailureDetector { tables, observers, .. } = &mut detectors[detector_id.index()];
+        let next = tables.check(observers, observer, now);
         scheduler.check_table(detector_id, observer, next);
     }
 

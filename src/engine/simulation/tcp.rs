@@ -18,8 +18,7 @@ use crate::engine::network::tcp::{
 };
 use crate::engine::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FullTopology, MessageRole, Topology};
+use crate::engine::protocol::{Detector, FullTopology, MessageRole, NodeId, Topology};
 use connecting::probes_only_connect;
 pub(super) use connecting::requests_need_handshake;
 
@@ -75,8 +74,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         let role = self.state.topology.message_role(&in_flight.message);
         let direction =
             if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
-        let process =
-            |node: NodeIndex| (node, self.state.node_states[node.as_usize()].generation());
+        let process = |node: NodeIndex| (node, self.state.node_states[node].generation());
         let ends = direction.order([process(in_flight.from), process(in_flight.to)]);
         let mut id = self.connections.find(ConnectionKey {
             ends,
@@ -137,7 +135,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
         let ([client, _], [_, server]) = self.ends_of(id, Direction::ToServer);
         self.continue_handshake(id, direction);
-        if direction == Direction::ToClient && self.state.node_states[client.as_usize()].is_up() {
+        if direction == Direction::ToClient && self.state.node_states[client].is_up() {
             Some(Delivered::Connected { client, server })
         } else {
             Some(Delivered::Nothing)
@@ -152,7 +150,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
 
     /// Whether a process has crashed since the connection was opened.
     fn has_crashed(&self, (node, generation): (NodeIndex, u32)) -> bool {
-        self.state.node_states[node.as_usize()].generation() != generation
+        self.state.node_states[node].generation() != generation
     }
 
     /// Sends a packet, if there is something to send.
@@ -351,7 +349,7 @@ impl<'s, 'a, T: FullTopology, D: Detector> Tcp<'s, 'a, T, D> {
         for TcpMessage { in_flight, .. } in connection.stream(direction).reset() {
             self.state.log_message(channel, &in_flight, MessageStep::ReceiverDown);
             self.state.lose_message(&in_flight);
-            if self.state.node_states[in_flight.to.as_usize()].has(NodeFlag::RefusesConnections) {
+            if self.state.node_states[in_flight.to].has(NodeFlag::RefusesConnections) {
                 self.state.send_refusal(in_flight);
             }
         }

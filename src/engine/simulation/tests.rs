@@ -9,12 +9,10 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
 use crate::engine::network::{LinkModel, Network};
 use crate::engine::outcome::message_counts::MessageCounts;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::properties::Process;
-use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{
-    Context, ElectionRole, FaultEffect, FaultEvent, FaultTarget, HeartbeatArrival, MissedTimers,
-    Shortcuts, Topology, Traffic,
+    Cluster, Context, ElectionRole, FaultEffect, FaultEvent, FaultTarget, HeartbeatArrival,
+    MissedTimers, NodeId, RandomStreams, Shortcuts, Topology, Traffic,
 };
 use crate::model::latencies::LatencyDistribution;
 

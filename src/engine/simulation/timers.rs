@@ -14,7 +14,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     #[inline]
     pub(super) fn ring_timer_expired(&mut self, node_index: NodeIndex, timer: T::Timer) {
         // Timers in the ring started with the run, so they belong to generation 0.
-        if self.state.node_states[node_index.as_usize()].is_unimpaired_in(0) {
+        if self.state.node_states[node_index].is_unimpaired_in(0) {
             self.timer_expired(node_index, timer);
         } else {
             self.ring_timer_expired_with_faults(node_index);
@@ -25,7 +25,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn periodic_timer_expired(&mut self, number: u32) {
         let state = &mut self.state;
         let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
-        let node_state = &state.node_states[periodic_timer.node_index.as_usize()];
+        let node_state = &state.node_states[periodic_timer.node_index];
 
         if node_state.is_unimpaired_in(periodic_timer.generation) {
             state.schedule(
@@ -52,7 +52,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         generation: u32,
         timer: T::Timer,
     ) {
-        if self.state.node_states[node_index.as_usize()].generation() != generation {
+        if self.state.node_states[node_index].generation() != generation {
             // The timer belongs to a process that has crashed.
             return;
         }
@@ -74,8 +74,8 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
 
     /// The pause for which a timer must wait, if there is one.
     fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
-        let node = &self.nodes[node_index.as_usize()];
-        let scope = self.state.node_states[node_index.as_usize()].stops_io()?;
+        let node = &self.nodes[node_index];
+        let scope = self.state.node_states[node_index].stops_io()?;
         let must_wait = scope == PauseScope::Process || self.topology.waits_for_io(node, timer);
         must_wait.then_some(scope)
     }
@@ -85,7 +85,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     #[cold]
     fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
-        let node_state = &state.node_states[node_index.as_usize()];
+        let node_state = &state.node_states[node_index];
         let periodic_timer = match state.agenda.periodic_timers.last_timer() {
             Some(timer) if node_state.generation() == 0 => timer,
             // The ring only has timers of the first process, which has crashed.

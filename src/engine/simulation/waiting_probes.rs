@@ -49,7 +49,7 @@ impl<T: FullTopology> WaitingProbes<T> {
             return None;
         }
         let WaitingProbes { backlogs, by_node } = self;
-        let history = only(&mut state.detectors).common.scorer.history.as_ref()?;
+        let history = only(&mut state.detectors).observers.scorer.history.as_ref()?;
         Some((backlogs.work(history, node, state.now), by_node.entry(node_index).or_default()))
     }
 
@@ -62,7 +62,7 @@ impl<T: FullTopology> WaitingProbes<T> {
         in_flight: InFlight<T::Message>,
     ) -> bool {
         let (now, receiver) = (state.now, in_flight.to);
-        let is_up = state.node_states[receiver.as_usize()].is_up();
+        let is_up = state.node_states[receiver].is_up();
         let Some((work, probes)) =
             self.backlog_of(state, receiver).filter(|(work, _)| is_up && work.waiting > NEGLIGIBLE)
         else {
@@ -80,7 +80,7 @@ impl<T: FullTopology> WaitingProbes<T> {
                 ScheduledEvent::BacklogServed(receiver),
             );
         }
-        let node_state = &state.node_states[receiver.as_usize()];
+        let node_state = &state.node_states[receiver];
         let (reason, step) =
             match node_state.stops_io().is_some() || node_state.has(NodeFlag::ApplicationPaused) {
                 true => (DropReason::ReceiverPaused, MessageStep::ReceiverPaused),
@@ -97,8 +97,8 @@ impl<T: FullTopology> WaitingProbes<T> {
         state: &mut SimulationState<'_, T, impl Detector>,
         node_index: NodeIndex,
     ) {
-        let probes = self.by_node.remove(&node_index);
-        for WaitingProbe { channel, in_flight, .. } in probes.into_iter().flatten() {
+        let probes = self.by_node.remove(&node_index).unwrap_or_default();
+        for WaitingProbe { channel, in_flight, .. } in probes {
             state.discard_unread(channel, &in_flight);
         }
     }

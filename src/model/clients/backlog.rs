@@ -21,7 +21,7 @@ use super::outcome::Tally;
 use super::{Clients, FailureCause};
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::history::{History, Status, StatusChange};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::engine::simulation::{Backlogs, Load, Work};
 pub use collapse::Collapse;
 use collapse::CollapseWatch;

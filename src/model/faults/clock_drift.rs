@@ -3,8 +3,7 @@
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::required;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// The clock of a node runs fast or slow, and with it all its timers.

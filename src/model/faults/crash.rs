@@ -8,8 +8,7 @@ use super::{FaultReadContext, FaultSchedule, StartTimes};
 use crate::base::config::{Keyword, default};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// The process is gone. After `for` it restarts with empty memory.

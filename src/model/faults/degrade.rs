@@ -7,9 +7,8 @@ use super::timing::fault_events;
 use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{TableReader, default, optional, required};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{
-    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
+    Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };
 
 crate::table! {
@@ -49,10 +48,12 @@ impl Degrade {
         self.timing.check_nodes(self.nodes.as_ref(), table, context);
     }
 
-    fn targets(&self) -> impl Iterator<Item = &Target> {
-        let ends =
-            self.links.iter().flat_map(|links| [links.from.as_target(), links.to.as_target()]);
-        self.nodes.iter().chain(ends)
+    fn targets(&self) -> Vec<&Target> {
+        let mut targets = Vec::from_iter(&self.nodes);
+        if let Some(links) = &self.links {
+            targets.extend([links.from.as_target(), links.to.as_target()]);
+        }
+        targets
     }
 }
 
@@ -84,11 +85,12 @@ impl Fault for Degrade {
 
     /// An upper limit, which assumes that each node is affected separately.
     fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
-        let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
+        let nodes: f64 =
+            self.targets().into_iter().map(|target| f64::from(target.size(cluster))).sum();
         2.0 * nodes.max(1.0) * self.timing.expected_occurrences(duration)
     }
 
     fn affects_observers(&self, cluster: &Cluster) -> bool {
-        self.targets().any(|target| target.includes_observer(cluster))
+        self.targets().into_iter().any(|target| target.includes_observer(cluster))
     }
 }

@@ -5,8 +5,7 @@ use serde::Serialize;
 use super::FaultReadContext;
 use crate::base::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Latency;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::{Latency, Random};
 use crate::model::latencies::LatencyDistribution;
 
 /// A duration as the scenario gives it.

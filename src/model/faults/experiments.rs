@@ -3,7 +3,7 @@
 use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Pause, Target};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 impl FaultConfig {
     /// A pause of one member that starts within this range.

@@ -5,8 +5,7 @@
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// The process still sends and answers heartbeats, but does no work. It counts as a crash.

@@ -7,8 +7,7 @@ use super::timing::{FaultOccurrence, StartTime, fault_events};
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::base::config::{TableReader, optional, required};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// The node is no member until it joins. It is one of those in `[cluster]`.

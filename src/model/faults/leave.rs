@@ -7,8 +7,7 @@
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{TableReader, default};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent, Latency};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent, Latency};
 
 crate::table! {
     /// The node tells its observers that it leaves, and stops. After `for` it joins again, with

@@ -7,8 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, PauseScope};
+use crate::engine::protocol::{
+    Cluster, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, PauseScope,
+};
 use crate::model::topologies::MonitorLease;
 
 /// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor

@@ -15,9 +15,10 @@ use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, Region};
+use crate::engine::protocol::cluster::Region;
 use crate::engine::protocol::{
-    BlockedDirection, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
+    BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
+    NodeId,
 };
 
 crate::table! {

@@ -8,9 +8,8 @@
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{
-    Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
+    Cluster, Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
 };
 
 crate::table! {

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use super::{FaultReadContext, Target};
 use crate::base::config::{TableReader, default, optional, required};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
-    PauseScope,
+    Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
+    NodeId, PauseScope,
 };
 use crate::model::logs::ReplayKind;
 

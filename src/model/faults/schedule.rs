@@ -4,8 +4,7 @@ use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::base::config::{TableReader, required};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// Which nodes a fault affects, when and for how long.

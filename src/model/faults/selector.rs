@@ -10,9 +10,9 @@ use super::FaultReadContext;
 use crate::base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match};
 use crate::base::error::MisfitCause::{self, Absent, Conflict};
 use crate::base::error::printable;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{FaultContext, FaultTarget};
+use crate::engine::protocol::{
+    Cluster, FaultContext, FaultTarget, NodeId, NodeRole, RandomPurpose,
+};
 use advice::SelectorAdvice;
 pub(super) use advice::example_of_groups;
 

@@ -7,8 +7,7 @@ use super::duration::FaultDuration;
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::required;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {
     /// The node takes longer to process each message.

@@ -5,8 +5,7 @@ use std::path::Path;
 use super::plan_all;
 use crate::base::config::Document;
 use crate::base::units::time::Time;
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{FaultEvent, FaultTarget};
+use crate::engine::protocol::{FaultEvent, FaultTarget, RandomStreams};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::TopologyConfig;
 

@@ -12,8 +12,9 @@ use crate::base::config::{
 };
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::rng::{Random, RandomPurpose};
-use crate::engine::protocol::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency};
+use crate::engine::protocol::{
+    FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, Random, RandomPurpose,
+};
 use crate::model::latencies::LatencyDistribution;
 
 crate::table! {

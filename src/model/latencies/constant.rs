@@ -7,8 +7,7 @@ use std::fmt;
 use super::DurationDistribution;
 use crate::base::config::required;
 use crate::base::units::time::Span;
-use crate::engine::protocol::Sampler;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::{Random, Sampler};
 
 crate::table! {
     /// Always the same duration.

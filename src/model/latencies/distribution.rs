@@ -6,8 +6,7 @@ use super::constant::Constant;
 use super::{DistributionKind, DurationDistribution};
 use crate::base::config::{FileLoader, TableReader, default, optional};
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
-use crate::engine::protocol::{Latency, Sampler};
+use crate::engine::protocol::{Latency, Random, Sampler};
 
 // `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is
 // where something gives up waiting, such as a transport that retries or a bounded queue.

@@ -24,7 +24,7 @@ use crate::base::config::{
     default, optional, required,
 };
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 use crate::model::logs::{PauseLog, PingLog};
 use durations::DurationFileError;
 

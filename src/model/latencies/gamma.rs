@@ -13,7 +13,7 @@ use crate::base::statistics::special::{
     inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond,
 };
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 crate::table! {
     /// The sum of several exponential waiting times.

@@ -17,8 +17,8 @@ use super::{DurationDistribution, capped_share};
 use crate::base::config::{TableReader, optional};
 use crate::base::statistics::special::{normal_cdf, normal_quantile};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::Sampler;
-use crate::engine::protocol::rng::{Random, RandomByTime};
+use crate::engine::protocol::rng::RandomByTime;
+use crate::engine::protocol::{Random, Sampler};
 
 crate::table! {
     /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean`

@@ -9,8 +9,7 @@ use std::fmt;
 use super::{DurationDistribution, LatencyDistribution};
 use crate::base::config::{FileLoader, required};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Latency;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::{Latency, Random};
 
 crate::table! {
     /// A random choice between several distributions.

@@ -15,7 +15,7 @@ use super::DurationDistribution;
 use crate::base::config::required;
 use crate::base::statistics::special::{normal_cdf, normal_quantile};
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 crate::table! {
     /// The normal distribution. Negative values become zero.

@@ -12,7 +12,7 @@ use rand_distr::{Distribution, Exp1};
 use super::DurationDistribution;
 use crate::base::config::required;
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 crate::table! {
     /// A heavy tail.

@@ -7,7 +7,7 @@ use std::fmt;
 use super::DurationDistribution;
 use crate::base::config::{TableReader, required};
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 crate::table! {
     /// All durations between two limits are equally likely.

@@ -12,7 +12,7 @@ use super::{DurationDistribution, capped_share};
 use crate::base::config::required;
 use crate::base::statistics::special::regularised_gamma;
 use crate::base::units::time::Span;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::Random;
 
 crate::table! {
     /// The Weibull distribution.

@@ -27,8 +27,7 @@ pub(crate) struct Measurements {
 impl Measurements {
     /// The names of the logs.
     pub(crate) fn files(&self) -> String {
-        let names = self.pings.iter().map(Log::name).chain(self.pauses.iter().map(Log::name));
-        names.collect::<Vec<_>>().join(" and ")
+        self.of_each(Log::name, Log::name).join(" and ")
     }
 
     /// For each log, what was read and what was skipped.
@@ -36,14 +35,24 @@ impl Measurements {
         fn text<T>(log: &Log<T>, summary: &str) -> String {
             format!("{}: {summary} {}", log.name(), log.notes.join(" ")).trim_end().to_owned()
         }
-        let pings = self.pings.iter().map(|log| text(log, &log.summary()));
-        pings.chain(self.pauses.iter().map(|log| text(log, &log.summary()))).collect()
+        self.of_each(|log| text(log, &log.summary()), |log| text(log, &log.summary()))
     }
 
     /// The time that the shorter log covers.
     fn duration(&self) -> f64 {
-        let pings = self.pings.iter().map(|log| log.duration);
-        pings.chain(self.pauses.iter().map(|log| log.duration)).fold(f64::INFINITY, f64::min)
+        self.of_each(|log| log.duration, |log| log.duration)
+            .into_iter()
+            .fold(f64::INFINITY, f64::min)
+    }
+
+    /// One value for each log that is there.
+    fn of_each<'a, R>(
+        &'a self,
+        of_pings: fn(&'a PingLog) -> R,
+        of_pauses: fn(&'a PauseLog) -> R,
+    ) -> Vec<R> {
+        let values = [self.pings.as_ref().map(of_pings), self.pauses.as_ref().map(of_pauses)];
+        values.into_iter().flatten().collect()
     }
 
     /// The words with which results name the conditions.

@@ -7,7 +7,7 @@ use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Leadership, Outcome};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 const SECOND: u128 = Span::SECOND.nanos() as u128;
 

@@ -6,8 +6,8 @@ use super::regions::{self, RegionNames, Regions};
 use crate::base::config::{TableReader, default, optional};
 use crate::base::error::printable;
 use crate::base::units::time::Span;
-use crate::engine::protocol::Capacity;
-use crate::engine::protocol::cluster::{Cluster, NodeRole, Region};
+use crate::engine::protocol::cluster::Region;
+use crate::engine::protocol::{Capacity, Cluster, NodeRole};
 use crate::model::topologies::{NodePart, TopologyReadContext};
 
 crate::table! {

@@ -140,7 +140,9 @@ fn in_tables(document: &Document, name: &str) -> Vec<String> {
 
     if paths.is_empty() {
         for table in tables_of(document) {
-            table.value.iter().for_each(|value| find_written(value, &table.path, name, &mut paths));
+            if let Some(value) = &table.value {
+                find_written(value, &table.path, name, &mut paths);
+            }
         }
     }
     paths

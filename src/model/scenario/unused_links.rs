@@ -5,8 +5,7 @@
 use std::ops::Range;
 
 use super::Scenario;
-use crate::engine::protocol::cluster::NodeRole;
-use crate::engine::protocol::observers::Watches;
+use crate::engine::protocol::{NodeRole, Watches};
 use crate::model::faults::FaultConfig;
 
 /// The senders and the receivers of some messages.

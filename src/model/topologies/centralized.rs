@@ -25,8 +25,9 @@ mod traffic;
 use super::DueTime;
 use super::shared::monitors::{MonitorGroupState, MonitorMessage};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, Opinion, Properties, ResumeOrder, Topology};
+use crate::engine::protocol::{
+    Cluster, Context, NodeId, Opinion, Properties, ResumeOrder, Topology,
+};
 pub(crate) use keys::Centralized;
 use member::Member;
 use packing::{PackedMessage, PackedTimer};

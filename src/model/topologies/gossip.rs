@@ -25,9 +25,9 @@ mod traffic;
 
 use super::DueTime;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Context, Opinion, PayloadId, Properties, Topology};
+use crate::engine::protocol::{
+    Cluster, Context, NodeId, Opinion, PayloadId, Properties, RandomPurpose, Topology,
+};
 use counters::Counters;
 use digests::EntryCount;
 pub(crate) use keys::Gossip;

@@ -29,8 +29,9 @@ mod uplink;
 use super::DueTime;
 use super::shared::quorum::Vote;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{Context, Opinion, PayloadId, Properties, Topology};
+use crate::engine::protocol::{
+    Cluster, Context, NodeId, NodeRole, Opinion, PayloadId, Properties, Topology,
+};
 pub(crate) use coordinator::Coordinator;
 pub(crate) use global::{Global, SilentRegion};
 pub(crate) use keys::Hierarchical;

@@ -5,6 +5,12 @@
 //! timeout becomes a candidate in a new term. A candidate with the votes of a majority of all
 //! members becomes leader. A member votes once per term, so a term has at most one leader.
 //!
+//! ```text
+//! n0 (leader) ──heartbeat──▶ n1, n2    each heartbeat restarts their election timeouts
+//! n0 ✕   n1 ──request for votes──▶ n2  the timeout of n1 has expired first
+//!        n1 ◀──vote── n2               with two of three votes, n1 leads
+//! ```
+//!
 //! The leader watches the followers with the detector of the scenario. Its heartbeats contain the
 //! nodes that it considers dead.
 //!
@@ -30,14 +36,193 @@ use crate::base::config::{
 };
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::protocol::{
-    Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId,
-    Properties, ResumeOrder, Shortcuts, Topology, Traffic, Watches,
+    Authority, Cluster, ClusterView, Context, DisconnectPolicy, ElectionRole, Exchange,
+    MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, ResumeOrder, RoundTimes,
+    Shortcuts, Topology, Traffic, Watches,
 };
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
+
+/// The messages. The number is the term of the sender, unless stated otherwise.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Message {
+    /// From the leader, with the nodes that it considers dead.
+    Heartbeat(u32, Option<DeadNodes>),
+    /// The reply to a heartbeat.
+    HeartbeatReply(u32),
+    /// A heartbeat from a member that is not the leader, if all members send them.
+    MemberHeartbeat(u32),
+    /// The reply of the leader to such a heartbeat.
+    LeaderReply(u32),
+    /// From a candidate in this term.
+    VoteRequest(u32),
+    /// The answer to a vote request: whether the vote is granted.
+    Vote(u32, bool),
+    /// Asks for a pre-vote. The term is the next one, which has not started yet.
+    PreVoteRequest(u32),
+    /// The answer to a pre-vote request. If the pre-vote is granted, the term is that of the
+    /// request.
+    PreVote(u32, bool),
+}
+
+/// A list of dead nodes, and its length.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DeadNodes(PayloadId, u32);
+
+/// What a member sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next heartbeat is due.
+    Heartbeat(DueTime),
+    /// The election timeout of a follower or candidate may have expired.
+    ElectionTimeout,
+    /// A leader must check whether a majority still replies.
+    CheckQuorum,
+    /// The election delay of this term has passed.
+    ElectionDelay(u32),
+}
+
+impl Topology for Leader {
+    type Node = MemberState;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = NodeId;
+
+    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        let now = context.now();
+        let max = self.election_timeout.max;
+        // Raft stores the term and the vote on disk. Here a restarted member knows neither. So it
+        // does not vote until any election in which it may have voted is over. In this time, it
+        // treats each new term as if it had voted in it.
+        let abstains_until = if now == Time::ZERO { now } else { now + max };
+        let mut state = MemberState::new(abstains_until);
+        self.reset_election_timer(&mut state, context);
+        if self.heartbeats == HeartbeatSenders::All {
+            self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
+        }
+        state
+    }
+
+    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
+        match timer {
+            Timer::Heartbeat(due_time) if self.heartbeats == HeartbeatSenders::All => {
+                self.send_member_heartbeat(state, context, due_time)
+            }
+            Timer::Heartbeat(due_time)
+                if state.role == ElectionRole::Leader && state.next_heartbeat == Some(due_time) =>
+            {
+                self.send_leader_heartbeat(state, context, due_time);
+            }
+            Timer::Heartbeat(_) => (), // From an earlier term as leader.
+            Timer::ElectionTimeout => self.on_election_timeout(state, context),
+            Timer::CheckQuorum => self.on_quorum_check(state, context),
+            Timer::ElectionDelay(term) => self.after_election_delay(state, context, term),
+        }
+    }
+
+    fn on_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        if !self.defers_to_leader(state, message) {
+            self.on_any_message(state, context, from, sent);
+        }
+        match message {
+            Message::Heartbeat(term, dead_nodes) => {
+                self.on_heartbeat(state, context, (from, sent), term, dead_nodes)
+            }
+            Message::HeartbeatReply(term) => self.on_heartbeat_reply(state, context, from, term),
+            Message::MemberHeartbeat(term) => self.on_member_heartbeat(state, context, from, term),
+            Message::LeaderReply(term) => self.on_leader_reply(state, context, (from, sent), term),
+            Message::VoteRequest(term) => self.on_vote_request(state, context, from, term),
+            Message::Vote(term, granted) => self.on_vote(state, context, from, (term, granted)),
+            Message::PreVoteRequest(term) => self.on_pre_vote_request(state, context, from, term),
+            Message::PreVote(term, granted) => {
+                self.on_pre_vote(state, context, from, (term, granted))
+            }
+        }
+    }
+
+    fn on_connection_closed(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        peer: NodeId,
+        _: DisconnectPolicy,
+    ) {
+        if state.leader == Some(peer) && self.may_vote(state, context) {
+            self.look_for_leader(state, context);
+        }
+    }
+
+    fn on_resumed(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        pause: Span,
+        _: ResumeOrder,
+    ) {
+        // Of the ticks that were due during the pause, only one is counted.
+        let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
+        state.postpone_timeouts(pause - tick);
+        if self.check_quorum && state.role == ElectionRole::Leader {
+            state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
+        }
+    }
+
+    fn on_verdict(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        if state.role != ElectionRole::Leader || !self.evict_followers {
+            return;
+        }
+        if opinion == Opinion::Dead {
+            state.dead.add(subject);
+            state.detected_dead.add(subject);
+            context.declare_dead(subject);
+        } else {
+            state.dead.remove(subject);
+            state.detected_dead.remove(subject);
+            context.declare_alive(subject);
+        }
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let mut properties = self.heartbeat_schedule.properties();
+        let all_send = self.heartbeats == HeartbeatSenders::All;
+        // Only the leader watches, but every member can become leader.
+        properties.watches = Watches::group(members.clone(), members);
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_verdicts = true;
+        // Followers only reply to the leader, unless all members send heartbeats.
+        properties.heartbeats.are_replies = !all_send;
+        properties.relays_opinions = true;
+        properties.elects_leader = true;
+        properties.speed.has_exchanges = !all_send;
+        properties.speed.phase_interval = properties.speed.phase_interval.filter(|_| all_send);
+        properties
+    }
+}
+
+/// All members except for `me`.
+fn others(cluster: Cluster, me: NodeId) -> impl Iterator<Item = NodeId> {
+    cluster.all_members().filter(move |node| *node != me)
+}
+
+/// How many members are more than half of all.
+fn majority(cluster: Cluster) -> usize {
+    cluster.members as usize / 2 + 1
+}
 
 crate::table! {
     /// The nodes elect a leader as in Raft, and the leader sends heartbeats to all others.
@@ -98,45 +283,6 @@ impl Keyword for CandidateRule {}
 /// start at once and split the votes.
 const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> =
     MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
-
-/// The messages. The number is the term of the sender, unless stated otherwise.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Message {
-    /// From the leader, with the nodes that it considers dead.
-    Heartbeat(u32, Option<DeadNodes>),
-    /// The reply to a heartbeat.
-    HeartbeatReply(u32),
-    /// A heartbeat from a member that is not the leader, if all members send them.
-    MemberHeartbeat(u32),
-    /// The reply of the leader to such a heartbeat.
-    LeaderReply(u32),
-    /// From a candidate in this term.
-    VoteRequest(u32),
-    /// The answer to a vote request: whether the vote is granted.
-    Vote(u32, bool),
-    /// Asks for a pre-vote. The term is the next one, which has not started yet.
-    PreVoteRequest(u32),
-    /// The answer to a pre-vote request. If the pre-vote is granted, the term is that of the
-    /// request.
-    PreVote(u32, bool),
-}
-
-/// A list of dead nodes, and its length.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct DeadNodes(PayloadId, u32);
-
-/// What a member sets timers for.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Timer {
-    /// The next heartbeat is due.
-    Heartbeat(DueTime),
-    /// The election timeout of a follower or candidate may have expired.
-    ElectionTimeout,
-    /// A leader must check whether a majority still replies.
-    CheckQuorum,
-    /// The election delay of this term has passed.
-    ElectionDelay(u32),
-}
 
 /// A range, or its minimum. A sweep needs single values.
 #[derive(Serialize)]
@@ -212,147 +358,6 @@ impl Leader {
                 reason,
                 "remove catch_up, or write heartbeats = \"all\"",
             );
-        }
-    }
-}
-
-/// All members except for `me`.
-fn others(cluster: Cluster, me: NodeId) -> impl Iterator<Item = NodeId> {
-    cluster.all_members().filter(move |node| *node != me)
-}
-
-/// How many members are more than half of all.
-fn majority(cluster: Cluster) -> usize {
-    cluster.members as usize / 2 + 1
-}
-
-impl Topology for Leader {
-    type Node = MemberState;
-    type Message = Message;
-    type Timer = Timer;
-    type PayloadItem = NodeId;
-
-    fn properties(&self, cluster: Cluster) -> Properties {
-        let members = cluster.range(NodeRole::Member);
-        let mut properties = self.heartbeat_schedule.properties();
-        let all_send = self.heartbeats == HeartbeatSenders::All;
-        // Only the leader watches, but every member can become leader.
-        properties.watches = Watches::group(members.clone(), members);
-        properties.authority = Authority::Protocol;
-        properties.reacts_to_verdicts = true;
-        // Followers only reply to the leader, unless all members send heartbeats.
-        properties.heartbeats.are_replies = !all_send;
-        properties.relays_opinions = true;
-        properties.elects_leader = true;
-        properties.speed.has_exchanges = !all_send;
-        properties.speed.phase_interval = properties.speed.phase_interval.filter(|_| all_send);
-        properties
-    }
-
-    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
-        let now = context.now();
-        let max = self.election_timeout.max;
-        // Raft stores the term and the vote on disk. Here a restarted member knows neither. So it
-        // does not vote until any election in which it may have voted is over. In this time, it
-        // treats each new term as if it had voted in it.
-        let abstains_until = if now == Time::ZERO { now } else { now + max };
-        let mut state = MemberState::new(abstains_until);
-        self.reset_election_timer(&mut state, context);
-        if self.heartbeats == HeartbeatSenders::All {
-            self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
-        }
-        state
-    }
-
-    fn on_message(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        message: Message,
-    ) {
-        if !self.defers_to_leader(state, message) {
-            self.on_any_message(state, context, from, sent);
-        }
-        match message {
-            Message::Heartbeat(term, dead_nodes) => {
-                self.on_heartbeat(state, context, (from, sent), term, dead_nodes)
-            }
-            Message::HeartbeatReply(term) => self.on_heartbeat_reply(state, context, from, term),
-            Message::MemberHeartbeat(term) => self.on_member_heartbeat(state, context, from, term),
-            Message::LeaderReply(term) => self.on_leader_reply(state, context, (from, sent), term),
-            Message::VoteRequest(term) => self.on_vote_request(state, context, from, term),
-            Message::Vote(term, granted) => self.on_vote(state, context, from, (term, granted)),
-            Message::PreVoteRequest(term) => self.on_pre_vote_request(state, context, from, term),
-            Message::PreVote(term, granted) => {
-                self.on_pre_vote(state, context, from, (term, granted))
-            }
-        }
-    }
-
-    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
-        match timer {
-            Timer::Heartbeat(due_time) if self.heartbeats == HeartbeatSenders::All => {
-                self.send_member_heartbeat(state, context, due_time)
-            }
-            Timer::Heartbeat(due_time)
-                if state.role == ElectionRole::Leader && state.next_heartbeat == Some(due_time) =>
-            {
-                self.send_leader_heartbeat(state, context, due_time);
-            }
-            Timer::Heartbeat(_) => (), // From an earlier term as leader.
-            Timer::ElectionTimeout => self.on_election_timeout(state, context),
-            Timer::CheckQuorum => self.on_quorum_check(state, context),
-            Timer::ElectionDelay(term) => self.after_election_delay(state, context, term),
-        }
-    }
-
-    fn on_connection_closed(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        peer: NodeId,
-        _: DisconnectPolicy,
-    ) {
-        if state.leader == Some(peer) && self.may_vote(state, context) {
-            self.look_for_leader(state, context);
-        }
-    }
-
-    fn on_resumed(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        pause: Span,
-        _: ResumeOrder,
-    ) {
-        // Of the ticks that were due during the pause, only one is counted.
-        let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
-        state.postpone_timeouts(pause - tick);
-        if self.check_quorum && state.role == ElectionRole::Leader {
-            state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
-        }
-    }
-
-    fn on_verdict(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        subject: NodeId,
-        opinion: Opinion,
-    ) {
-        if state.role != ElectionRole::Leader || !self.evict_followers {
-            return;
-        }
-        if opinion == Opinion::Dead {
-            state.dead.add(subject);
-            state.detected_dead.add(subject);
-            context.declare_dead(subject);
-        } else {
-            state.dead.remove(subject);
-            state.detected_dead.remove(subject);
-            context.declare_alive(subject);
         }
     }
 }

@@ -1,5 +1,11 @@
 //! Members compete for one lease, which a store keeps. Whoever holds it is the leader.
 //!
+//! ```text
+//! n0 ──renews──▶ ┌───────┐
+//!                │ store │    when the lease of n0 has expired, the next member gets it
+//! n1 ──asks────▶ └───────┘
+//! ```
+//!
 //! The holder renews the lease with each heartbeat. It stops leading by itself if it cannot renew
 //! in time, so that it has stopped before the lease expires. A pause or a slow clock defeats that,
 //! and then there are two leaders.
@@ -17,29 +23,11 @@ use super::{
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::rng::RandomPurpose;
 use crate::engine::protocol::{
-    Authority, Context, ElectionRole, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
+    Authority, Cluster, Context, ElectionRole, NodeId, NodeRole, Opinion, Properties,
+    RandomPurpose, Shortcuts, Topology, Traffic, Watches,
 };
 use store::Store;
-
-crate::table! {
-    /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it
-    /// with each heartbeat.
-    pub struct Lease(context: TopologyReadContext<'_>) {
-        #[serde(flatten)]
-        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// The holder stops leading if it has tried in vain to renew the lease for this long.
-        pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
-            => renew_deadline.unwrap_or(heartbeat_schedule.interval),
-        /// How long it still accepts writes after it has given up.
-        demotion_takes: Span = default(Span::ZERO),
-        /// The shortest and the longest time after which a candidate reads the lease again.
-        poll_every: Option<MinMax<Span>> = optional().above(0).or("the store tells all nodes"),
-    }
-    check Lease::check;
-}
 
 /// The lease as the store has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,20 +92,114 @@ pub(crate) struct Member {
     is_demoting: bool,
 }
 
-impl Lease {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        if let Some(MinMax { min, max }) = self.poll_every.filter(|range| range.min > range.max) {
-            let reason = format!("the shortest time {min} is longer than the longest {max}");
-            table.report("poll_every", reason, "write the shorter one first");
+impl Topology for Lease {
+    type Node = Node;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = ();
+
+    fn start(&self, context: &mut impl Context<Self>) -> Node {
+        if !context.cluster().is_member(context.me()) {
+            return Node::Store(Store::start(self, context.now()));
+        }
+        self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
+        self.schedule_poll(context);
+        send_to_store(context, Message::Read);
+        Node::Member(Member::default())
+    }
+
+    #[inline]
+    fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
+        let (Node::Member(member), me) = (node, context.me()) else { return };
+        match timer {
+            Timer::Heartbeat(due_time) => {
+                self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Heartbeat);
+                if member.leads {
+                    self.renew(member, context);
+                } else if self.store_watches() {
+                    send_to_store(context, Message::Read);
+                }
+                self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
+            }
+            Timer::Poll => {
+                self.schedule_poll(context);
+                match member.record {
+                    _ if member.leads || member.is_demoting => (),
+                    Some(record) if self.may_take(member, context, record) => {
+                        self.acquire(member, context, record)
+                    }
+                    _ => send_to_store(context, Message::Read),
+                }
+            }
+            Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
+                (member.leads, member.trying_since, member.is_demoting) = (false, None, true);
+                context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
+                // A living leader has lost its role. That is a false positive, even before the
+                // lease expires.
+                member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
+                if member.has_given_up {
+                    context.declare_dead(me);
+                }
+            }
+            Timer::RenewDeadline(_) => (),
+            Timer::Demotion => stop_leading(member, context),
         }
     }
 
-    /// The longest time from the last renewal of a holder until it has stopped leading, if its
-    /// clock is right.
-    pub(crate) fn time_to_stop(&self) -> Span {
-        self.heartbeat_schedule.interval_range().max + self.renew_deadline + self.demotion_takes
+    fn on_message(
+        &self,
+        node: &mut Node,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        match (node, message) {
+            (Node::Member(member), Message::Record(record)) => {
+                self.on_record(member, context, record)
+            }
+            (Node::Store(store), message) => store.on_message(self, context, (from, sent), message),
+            (Node::Member(_), _) => (),
+        }
     }
 
+    fn on_verdict(
+        &self,
+        node: &mut Node,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        match node {
+            Node::Member(member) => member.has_expired = opinion == Opinion::Dead,
+            Node::Store(store) if opinion == Opinion::Dead => {
+                store.on_expiry(self, context, subject)
+            }
+            Node::Store(_) => (),
+        }
+    }
+
+    fn cluster(&self, members: u32) -> Cluster {
+        Cluster::monitored(members, 1)
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let observers = if self.store_watches() { NodeRole::Monitor } else { NodeRole::Member };
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches =
+            Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_verdicts = true;
+        properties.heartbeats.are_relayed = !self.store_watches();
+        properties.elects_leader = true;
+        // In the order of their phases, the member with the earliest one would always get the
+        // lease first.
+        properties.speed.phase_interval = None;
+        properties
+    }
+}
+
+impl Lease {
     fn store_watches(&self) -> bool {
         self.poll_every.is_none()
     }
@@ -231,110 +313,35 @@ fn watch_holder(
     holder.into_iter().for_each(|holder| context.heartbeat_received(holder, record.written));
 }
 
-impl Topology for Lease {
-    type Node = Node;
-    type Message = Message;
-    type Timer = Timer;
-    type PayloadItem = ();
-
-    fn cluster(&self, members: u32) -> Cluster {
-        Cluster::monitored(members, 1)
+crate::table! {
+    /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it
+    /// with each heartbeat.
+    pub struct Lease(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// The holder stops leading if it has tried in vain to renew the lease for this long.
+        pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
+            => renew_deadline.unwrap_or(heartbeat_schedule.interval),
+        /// How long it still accepts writes after it has given up.
+        demotion_takes: Span = default(Span::ZERO),
+        /// The shortest and the longest time after which a candidate reads the lease again.
+        poll_every: Option<MinMax<Span>> = optional().above(0).or("the store tells all nodes"),
     }
+    check Lease::check;
+}
 
-    fn properties(&self, cluster: Cluster) -> Properties {
-        let observers = if self.store_watches() { NodeRole::Monitor } else { NodeRole::Member };
-        let mut properties = self.heartbeat_schedule.properties();
-        properties.watches =
-            Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
-        properties.authority = Authority::Protocol;
-        properties.reacts_to_verdicts = true;
-        properties.heartbeats.are_relayed = !self.store_watches();
-        properties.elects_leader = true;
-        // In the order of their phases, the member with the earliest one would always get the
-        // lease first.
-        properties.speed.phase_interval = None;
-        properties
-    }
-
-    fn start(&self, context: &mut impl Context<Self>) -> Node {
-        if !context.cluster().is_member(context.me()) {
-            return Node::Store(Store::start(self, context.now()));
-        }
-        self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
-        self.schedule_poll(context);
-        send_to_store(context, Message::Read);
-        Node::Member(Member::default())
-    }
-
-    #[inline]
-    fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
-        let (Node::Member(member), me) = (node, context.me()) else { return };
-        match timer {
-            Timer::Heartbeat(due_time) => {
-                self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Heartbeat);
-                if member.leads {
-                    self.renew(member, context);
-                } else if self.store_watches() {
-                    send_to_store(context, Message::Read);
-                }
-                self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
-            }
-            Timer::Poll => {
-                self.schedule_poll(context);
-                match member.record {
-                    _ if member.leads || member.is_demoting => (),
-                    Some(record) if self.may_take(member, context, record) => {
-                        self.acquire(member, context, record)
-                    }
-                    _ => send_to_store(context, Message::Read),
-                }
-            }
-            Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
-                (member.leads, member.trying_since, member.is_demoting) = (false, None, true);
-                context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
-                // A living leader has lost its role. That is a false positive, even before the
-                // lease expires.
-                member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
-                if member.has_given_up {
-                    context.declare_dead(me);
-                }
-            }
-            Timer::RenewDeadline(_) => (),
-            Timer::Demotion => stop_leading(member, context),
+impl Lease {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        if let Some(MinMax { min, max }) = self.poll_every.filter(|range| range.min > range.max) {
+            let reason = format!("the shortest time {min} is longer than the longest {max}");
+            table.report("poll_every", reason, "write the shorter one first");
         }
     }
 
-    fn on_message(
-        &self,
-        node: &mut Node,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        message: Message,
-    ) {
-        match (node, message) {
-            (Node::Member(member), Message::Record(record)) => {
-                self.on_record(member, context, record)
-            }
-            (Node::Store(store), message) => store.on_message(self, context, (from, sent), message),
-            (Node::Member(_), _) => (),
-        }
-    }
-
-    fn on_verdict(
-        &self,
-        node: &mut Node,
-        context: &mut impl Context<Self>,
-        subject: NodeId,
-        opinion: Opinion,
-    ) {
-        match node {
-            Node::Member(member) => member.has_expired = opinion == Opinion::Dead,
-            Node::Store(store) if opinion == Opinion::Dead => {
-                store.on_expiry(self, context, subject)
-            }
-            Node::Store(_) => (),
-        }
+    /// The longest time from the last renewal of a holder until it has stopped leading, if its
+    /// clock is right.
+    pub(crate) fn time_to_stop(&self) -> Span {
+        self.heartbeat_schedule.interval_range().max + self.renew_deadline + self.demotion_takes
     }
 }
 

@@ -4,7 +4,7 @@
 use super::HeartbeatSchedule;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 
 /// A topology whose cost and detection time can be predicted.
 ///

@@ -17,10 +17,9 @@ use crate::base::config::{AddedKind, TableReader, default};
 use crate::base::error::panic_message;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
-    Authority, Context, MessageRole, Opinion, PayloadId, Properties, ResumeOrder, Shortcuts,
-    Topology, Traffic, Watches,
+    Authority, Cluster, Context, MessageRole, NodeId, NodeRole, Opinion, PayloadId, Properties,
+    ResumeOrder, Shortcuts, Topology, Traffic, Watches,
 };
 pub use node::{Detection, Host, Node};
 use process::{AnyProcess, AnyProtocol, Event, Protocol};

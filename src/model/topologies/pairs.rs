@@ -1,41 +1,24 @@
 //! Nodes watch each other in pairs, as in a high-availability setup with two machines.
+//!
+//! ```text
+//! n0 ◀──▶ n1    n2 ◀──▶ n3    each node sends its heartbeats to its partner
+//! ```
 
 use super::{
     Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::exchange::{ClusterView, Exchange};
-use crate::engine::protocol::{Context, Properties, Shortcuts, Topology, Traffic, Watches};
-
-crate::table! {
-    /// Nodes watch each other in pairs: `n0` and `n1`, `n2` and `n3`, and so on.
-    pub struct Pairs(context: TopologyReadContext<'_>) {
-        #[serde(flatten)]
-        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-    }
-}
-
-/// The partner of a node, unless it is the last of an odd number.
-fn partner(node: NodeId, cluster: Cluster) -> Option<NodeId> {
-    let partner = NodeId(node.0 ^ 1);
-    cluster.is_member(partner).then_some(partner)
-}
+use crate::engine::protocol::{
+    Cluster, ClusterView, Context, Exchange, NodeId, Properties, Shortcuts, Topology, Traffic,
+    Watches,
+};
 
 impl Topology for Pairs {
     type Node = ();
     type Message = ();
     type Timer = DueTime;
     type PayloadItem = ();
-
-    fn properties(&self, _: Cluster) -> Properties {
-        let mut properties = self.heartbeat_schedule.properties();
-        properties.watches = Watches::Some(1);
-        properties.speed.has_exchanges = true;
-        properties.heartbeats.are_one_way = true;
-        properties
-    }
 
     fn start(&self, context: &mut impl Context<Self>) {
         self.heartbeat_schedule.start(context, context.me(), |due_time| due_time);
@@ -62,6 +45,28 @@ impl Topology for Pairs {
         (): (),
     ) {
         context.heartbeat_received(from, sent);
+    }
+
+    fn properties(&self, _: Cluster) -> Properties {
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Some(1);
+        properties.speed.has_exchanges = true;
+        properties.heartbeats.are_one_way = true;
+        properties
+    }
+}
+
+/// The partner of a node, unless it is the last of an odd number.
+fn partner(node: NodeId, cluster: Cluster) -> Option<NodeId> {
+    let partner = NodeId(node.0 ^ 1);
+    cluster.is_member(partner).then_some(partner)
+}
+
+crate::table! {
+    /// Nodes watch each other in pairs: `n0` and `n1`, `n2` and `n3`, and so on.
+    pub struct Pairs(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
     }
 }
 

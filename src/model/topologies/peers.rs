@@ -1,5 +1,9 @@
 //! Members watch each other: each one sends heartbeats to a few others, or is probed by them.
 //!
+//! ```text
+//! n0 ──▶ n1 ──▶ n2 ──▶ n3 ──▶ n0    with one observer for each member, the heartbeats form a ring
+//! ```
+//!
 //! There is no monitor that can fail or be overloaded. But if all observers of a member crash
 //! together with it, its crash is never detected.
 
@@ -16,72 +20,11 @@ use crate::base::config::{
 };
 use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::exchange::{
-    ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
-};
-use crate::engine::protocol::rng::RandomPurpose;
+use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{
-    Context, MissedReply, Opinion, Properties, Shortcuts, Topology, Traffic, Watches,
+    Cluster, ClusterView, Context, Exchange, MissedReply, NodeId, NodeRole, Opinion, Properties,
+    RandomPurpose, Shortcuts, Topology, Traffic, Watches,
 };
-
-crate::table! {
-    /// Nodes watch each other. They form a ring, and each is watched by some of the others.
-    pub struct Peers(context: TopologyReadContext<'_>) {
-        #[serde(flatten)]
-        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How many nodes watch each node; all others in a smaller cluster. More survive more
-        /// crashes, but cost more messages.
-        observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
-            .or("`3`, fewer in a small cluster")
-            => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
-        /// The next nodes on the ring, or nodes at random distances that stay the same.
-        observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)
-            => (observers != ObserversPerMember::All).then_some(observer_choice),
-        /// Nodes send heartbeats to their observers, or are probed by them.
-        direction: HeartbeatDirection = default(HeartbeatDirection::Push),
-        /// How many observers must declare a node dead before it is dead for the cluster.
-        quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
-        /// How long an observer waits for a reply; at most `interval`. Only with `"pull"`.
-        probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
-            => (direction == HeartbeatDirection::Pull)
-                .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
-        #[serde(skip)]
-        members: u32 => context.members?,
-    }
-    check Peers::check;
-}
-
-/// How many members watch each member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ObserversPerMember {
-    Some(u32),
-    All,
-}
-
-/// Which members watch a member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum ObserverChoice {
-    /// Those that follow it on the ring of all members.
-    Ring,
-    /// Those at certain distances on that ring. The distances are random, but the same for all
-    /// members.
-    Random,
-}
-
-/// Who starts an exchange.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum HeartbeatDirection {
-    /// Members send heartbeats to their observers.
-    Push,
-    /// Observers probe the members that they watch.
-    Pull,
-}
-
-impl Keyword for ObserverChoice {}
-impl Keyword for HeartbeatDirection {}
 
 /// The state of a member.
 #[derive(Debug)]
@@ -120,149 +63,11 @@ pub(crate) enum Timer {
     RefreshVotes,
 }
 
-impl Peers {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let others = self.members - 1;
-        if others == 0 {
-            let help = "use at least two nodes, or another kind of topology";
-            return table.report("kind", "a single node has no peers", help);
-        }
-        let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
-        if quorum > observers {
-            let reason = format!(
-                "{} per member cannot reach a quorum of {quorum}",
-                counted(observers.into(), "observer")
-            );
-            table.report("quorum", reason, "make quorum at most observers");
-        }
-        if self.observer_choice.is_none() && table.has("observer_choice") {
-            let reason = "`observer_choice` has no effect if all members watch each other";
-            table.report_unused("observer_choice", reason, "remove observer_choice");
-        }
-        if self.probe_timeout.is_none() && table.has("probe_timeout") {
-            let help = "write direction = \"pull\", or remove probe_timeout";
-            table.report_unused(
-                "probe_timeout",
-                "`probe_timeout` has no effect with direction = \"push\"",
-                help,
-            );
-        }
-        if self.probe_timeout.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
-            let reason = "probe_timeout is longer than the interval: the next probe would start \
-                before the timeout";
-            table.report("probe_timeout", reason, "make probe_timeout at most interval");
-        }
-    }
-
-    /// How many observers each member has. It watches as many others.
-    fn observers_per_member(&self) -> u32 {
-        match self.observers {
-            ObserversPerMember::Some(count) => count.min(self.members - 1),
-            ObserversPerMember::All => self.members - 1,
-        }
-    }
-
-    /// The random distances of observers; empty if these are the next members on the ring.
-    fn draw_observer_distances(&self, context: &impl Context<Self>) -> Box<[u32]> {
-        if self.observer_choice != Some(ObserverChoice::Random) {
-            return Box::default();
-        }
-        // All members must draw the same distances, so the stream belongs to no node.
-        const WHOLE_CLUSTER: u64 = u64::MAX;
-        let mut random =
-            context.random_streams().of(RandomPurpose::PeerChoice).at(WHOLE_CLUSTER, 0);
-        let mut distances: Vec<u32> = Vec::new();
-        while distances.len() < self.observers_per_member() as usize {
-            let distance = 1 + random.below(self.members - 1);
-            if !distances.contains(&distance) {
-                distances.push(distance);
-            }
-        }
-        distances.into_boxed_slice()
-    }
-
-    /// The observer of `node` with this number.
-    fn observer(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
-        self.member_at_distance(node, state.observer_distance(number))
-    }
-
-    /// The subject of `node` with this number.
-    fn subject(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
-        self.member_at_distance(node, self.members - state.observer_distance(number))
-    }
-
-    fn member_at_distance(&self, node: NodeId, distance: u32) -> NodeId {
-        NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
-    }
-
-    fn send_probes(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        timeout: Span,
-    ) {
-        let (me, now) = (context.me(), context.now());
-        for number in 0..self.observers_per_member() {
-            context.send(self.subject(state, me, number), Message::Request);
-            state.probes[number as usize].open(now);
-        }
-        // A reply exactly at the timeout is still in time.
-        context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
-    }
-
-    /// Sends a vote to the other observers of the same member.
-    fn send_vote(&self, state: &MemberState, context: &mut impl Context<Self>, vote: Vote) {
-        for number in 0..self.observers_per_member() {
-            let observer = self.observer(state, vote.subject, number);
-            if observer != context.me() {
-                context.send(observer, Message::Vote(vote));
-            }
-        }
-    }
-
-    /// Ends the probe of `subject` that was sent at `requested_at`. Returns false if it had ended
-    /// already.
-    fn close_probe(
-        &self,
-        state: &mut MemberState,
-        me: NodeId,
-        subject: NodeId,
-        requested_at: Time,
-    ) -> bool {
-        let number = (0..self.observers_per_member())
-            .find(|number| self.subject(state, me, *number) == subject);
-        number
-            .and_then(|number| state.probes.get_mut(number as usize))
-            .is_some_and(|probes| probes.close(requested_at))
-    }
-}
-
-impl MemberState {
-    fn observer_distance(&self, number: u32) -> u32 {
-        self.observer_distances.get(number as usize).copied().unwrap_or(number + 1)
-    }
-}
-
 impl Topology for Peers {
     type Node = MemberState;
     type Message = Message;
     type Timer = Timer;
     type PayloadItem = ();
-
-    fn properties(&self, cluster: Cluster) -> Properties {
-        let members = cluster.range(NodeRole::Member);
-        let mut properties = self.heartbeat_schedule.properties();
-        properties.watches = match self.observers {
-            ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
-            ObserversPerMember::All => Watches::group(members.clone(), members),
-        };
-        properties.speed.has_exchanges = true;
-        properties.authority = self.quorum.authority();
-        properties.reacts_to_verdicts = self.quorum.needs_votes();
-        properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
-        properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;
-        properties
-    }
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let me = context.me();
@@ -378,6 +183,234 @@ impl Topology for Peers {
             context.reply_missed(to, MissedReply { requested_at, since: context.now() });
         }
     }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = match self.observers {
+            ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
+            ObserversPerMember::All => Watches::group(members.clone(), members),
+        };
+        properties.speed.has_exchanges = true;
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_verdicts = self.quorum.needs_votes();
+        properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
+        properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;
+        properties
+    }
+}
+
+impl Peers {
+    /// How many observers each member has. It watches as many others.
+    fn observers_per_member(&self) -> u32 {
+        match self.observers {
+            ObserversPerMember::Some(count) => count.min(self.members - 1),
+            ObserversPerMember::All => self.members - 1,
+        }
+    }
+
+    /// The random distances of observers; empty if these are the next members on the ring.
+    fn draw_observer_distances(&self, context: &impl Context<Self>) -> Box<[u32]> {
+        if self.observer_choice != Some(ObserverChoice::Random) {
+            return Box::default();
+        }
+        // All members must draw the same distances, so the stream belongs to no node.
+        const WHOLE_CLUSTER: u64 = u64::MAX;
+        let mut random =
+            context.random_streams().of(RandomPurpose::PeerChoice).at(WHOLE_CLUSTER, 0);
+        let mut distances: Vec<u32> = Vec::new();
+        while distances.len() < self.observers_per_member() as usize {
+            let distance = 1 + random.below(self.members - 1);
+            if !distances.contains(&distance) {
+                distances.push(distance);
+            }
+        }
+        distances.into_boxed_slice()
+    }
+
+    /// The observer of `node` with this number.
+    fn observer(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
+        self.member_at_distance(node, state.observer_distance(number))
+    }
+
+    /// The subject of `node` with this number.
+    fn subject(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
+        self.member_at_distance(node, self.members - state.observer_distance(number))
+    }
+
+    fn member_at_distance(&self, node: NodeId, distance: u32) -> NodeId {
+        NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
+    }
+
+    fn send_probes(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        timeout: Span,
+    ) {
+        let (me, now) = (context.me(), context.now());
+        for number in 0..self.observers_per_member() {
+            context.send(self.subject(state, me, number), Message::Request);
+            state.probes[number as usize].open(now);
+        }
+        // A reply exactly at the timeout is still in time.
+        context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
+    }
+
+    /// Sends a vote to the other observers of the same member.
+    fn send_vote(&self, state: &MemberState, context: &mut impl Context<Self>, vote: Vote) {
+        for number in 0..self.observers_per_member() {
+            let observer = self.observer(state, vote.subject, number);
+            if observer != context.me() {
+                context.send(observer, Message::Vote(vote));
+            }
+        }
+    }
+
+    /// Ends the probe of `subject` that was sent at `requested_at`. Returns false if it had ended
+    /// already.
+    fn close_probe(
+        &self,
+        state: &mut MemberState,
+        me: NodeId,
+        subject: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let number = (0..self.observers_per_member())
+            .find(|number| self.subject(state, me, *number) == subject);
+        number
+            .and_then(|number| state.probes.get_mut(number as usize))
+            .is_some_and(|probes| probes.close(requested_at))
+    }
+}
+
+impl MemberState {
+    fn observer_distance(&self, number: u32) -> u32 {
+        self.observer_distances.get(number as usize).copied().unwrap_or(number + 1)
+    }
+}
+
+crate::table! {
+    /// Nodes watch each other. They form a ring, and each is watched by some of the others.
+    pub struct Peers(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// How many nodes watch each node; all others in a smaller cluster. More survive more
+        /// crashes, but cost more messages.
+        observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
+            .or("`3`, fewer in a small cluster")
+            => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
+        /// The next nodes on the ring, or nodes at random distances that stay the same.
+        observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)
+            => (observers != ObserversPerMember::All).then_some(observer_choice),
+        /// Nodes send heartbeats to their observers, or are probed by them.
+        direction: HeartbeatDirection = default(HeartbeatDirection::Push),
+        /// How many observers must declare a node dead before it is dead for the cluster.
+        quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
+        /// How long an observer waits for a reply; at most `interval`. Only with `"pull"`.
+        probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
+            => (direction == HeartbeatDirection::Pull)
+                .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
+        #[serde(skip)]
+        members: u32 => context.members?,
+    }
+    check Peers::check;
+}
+
+/// How many members watch each member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ObserversPerMember {
+    Some(u32),
+    All,
+}
+
+/// Which members watch a member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ObserverChoice {
+    /// Those that follow it on the ring of all members.
+    Ring,
+    /// Those at certain distances on that ring. The distances are random, but the same for all
+    /// members.
+    Random,
+}
+
+/// Who starts an exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum HeartbeatDirection {
+    /// Members send heartbeats to their observers.
+    Push,
+    /// Observers probe the members that they watch.
+    Pull,
+}
+
+impl Keyword for ObserverChoice {}
+impl Keyword for HeartbeatDirection {}
+
+impl<C> FromValue<C> for ObserversPerMember {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![<u32 as FromValue>::value_type(), ValueType::OneOf(vec!["all"])])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<ObserversPerMember> {
+        match &value.kind {
+            ValueKind::Text(text) if text == "all" => Some(ObserversPerMember::All),
+            ValueKind::Text(_) => {
+                let help = "write observers = 3, or observers = \"all\" for a full mesh";
+                position.report_with_help(value, "observers must be a number or \"all\"", help)
+            }
+            _ => position.read(value, context).map(ObserversPerMember::Some),
+        }
+    }
+}
+
+impl Serialize for ObserversPerMember {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            ObserversPerMember::Some(count) => serializer.serialize_u32(*count),
+            ObserversPerMember::All => serializer.serialize_str("all"),
+        }
+    }
+}
+
+impl Peers {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let others = self.members - 1;
+        if others == 0 {
+            let help = "use at least two nodes, or another kind of topology";
+            return table.report("kind", "a single node has no peers", help);
+        }
+        let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
+        if quorum > observers {
+            let reason = format!(
+                "{} per member cannot reach a quorum of {quorum}",
+                counted(observers.into(), "observer")
+            );
+            table.report("quorum", reason, "make quorum at most observers");
+        }
+        if self.observer_choice.is_none() && table.has("observer_choice") {
+            let reason = "`observer_choice` has no effect if all members watch each other";
+            table.report_unused("observer_choice", reason, "remove observer_choice");
+        }
+        if self.probe_timeout.is_none() && table.has("probe_timeout") {
+            let help = "write direction = \"pull\", or remove probe_timeout";
+            table.report_unused(
+                "probe_timeout",
+                "`probe_timeout` has no effect with direction = \"push\"",
+                help,
+            );
+        }
+        if self.probe_timeout.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
+            let reason = "probe_timeout is longer than the interval: the next probe would start \
+                before the timeout";
+            table.report("probe_timeout", reason, "make probe_timeout at most interval");
+        }
+    }
 }
 
 impl Traffic for Peers {
@@ -486,36 +519,6 @@ impl Peers {
             watches: reserved,
             bytes: 20.0 * watches,
             ..Cost::default()
-        }
-    }
-}
-
-impl<C> FromValue<C> for ObserversPerMember {
-    fn value_type() -> ValueType {
-        ValueType::AnyOf(vec![<u32 as FromValue>::value_type(), ValueType::OneOf(vec!["all"])])
-    }
-
-    fn from_value(
-        value: &Value,
-        position: &ValuePosition<'_>,
-        context: &C,
-    ) -> Option<ObserversPerMember> {
-        match &value.kind {
-            ValueKind::Text(text) if text == "all" => Some(ObserversPerMember::All),
-            ValueKind::Text(_) => {
-                let help = "write observers = 3, or observers = \"all\" for a full mesh";
-                position.report_with_help(value, "observers must be a number or \"all\"", help)
-            }
-            _ => position.read(value, context).map(ObserversPerMember::Some),
-        }
-    }
-}
-
-impl Serialize for ObserversPerMember {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            ObserversPerMember::Some(count) => serializer.serialize_u32(*count),
-            ObserversPerMember::All => serializer.serialize_str("all"),
         }
     }
 }

@@ -22,8 +22,9 @@ mod traffic;
 use super::shared::monitors::MonitorMessage;
 use super::{DueTime, NodePart};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, DisconnectPolicy, Opinion, Properties, Topology};
+use crate::engine::protocol::{
+    Cluster, Context, DisconnectPolicy, NodeId, Opinion, Properties, Topology,
+};
 use keys::LeaveBy;
 pub(crate) use keys::Pull;
 use prober::{Prober, schedule_owner};

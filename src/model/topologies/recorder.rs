@@ -3,11 +3,10 @@
 use std::fmt::Debug;
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, PayloadId, Surroundings,
-    SuspicionReason, Traffic, Watching,
+    Cluster, Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, NodeId,
+    PayloadId, Random, RandomPurpose, RandomStreams, Surroundings, SuspicionReason, Traffic,
+    Watching,
 };
 
 /// A context that records each action as a line of text.

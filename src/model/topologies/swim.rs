@@ -5,6 +5,13 @@
 //! to ping, too. If there is no answer at all, it suspects the target. Suspicions, deaths and
 //! refutations spread by gossip.
 //!
+//! ```text
+//! n0 ──Ping──▶ n1 ✕                        no Ack within the probe timeout
+//! n0 ──PingReq──▶ n2 ──IndirectPing──▶ n1  none by the end of the interval, either
+//! n0 ──"n1 is suspect"──▶ others           unless n1 refutes that in time, it is dead
+//! ```
+//!
+//! - `messages`: the messages and timers.
 //! - `probing`: pings, indirect probes, acks and nacks.
 //! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
 //! - `dissemination`: piggybacked updates and gossip.
@@ -37,9 +44,9 @@ use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::MAX_DATAGRAM_BYTES;
-use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Context, PayloadId, Properties, Shortcuts, SuspicionReason, Topology, Traffic, Watches,
+    Cluster, Context, NodeId, PayloadId, Properties, Shortcuts, SuspicionReason, Topology, Traffic,
+    Watches,
 };
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
@@ -47,6 +54,156 @@ pub(crate) use messages::{Message, Timer, Update};
 use records::Records;
 use shuffle::Shuffle;
 use state::{Belief, MemberRecord, MemberState, Probe};
+
+impl Topology for Swim {
+    type Node = MemberState;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = Update;
+
+    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        let (me, now) = (context.me(), context.now());
+        let members = context.cluster().members;
+        let mut state = MemberState {
+            probe: Probe::idle(now),
+            cursor: self.random_cursor(context),
+            // The time in nanoseconds is higher than any incarnation from before a restart.
+            incarnation: now.nanos(),
+            health_score: 0,
+            members,
+            has_joined: now == Time::ZERO,
+            connecting_to: None,
+            broadcasts: BroadcastQueue::default(),
+            gossip_scheduled: false,
+            gossip_phase: now.since_start(),
+            records: Records::new(members),
+            relayed_probes: Vec::new(),
+        };
+        self.heartbeat_schedule.start(context, me, Timer::Probe);
+        self.start_gossip_timers(&mut state, context);
+        if now > Time::ZERO {
+            let status = MemberStatus::Alive;
+            let alive =
+                Update { member: me, reported_by: me, status, incarnation: state.incarnation };
+            self.broadcast(&mut state, context, alive);
+            if self.has_leaves {
+                // By then it knows which members are away.
+                context.wake_at(now, Timer::Join);
+            } else {
+                self.push_pull(&mut state, context);
+            }
+        }
+        state
+    }
+
+    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
+        match timer {
+            Timer::Probe(due_time) => self.on_probe_timer(state, context, due_time),
+            Timer::IndirectProbe(probe_number) => {
+                self.send_indirect_probes(state, context, probe_number)
+            }
+            Timer::ProbeFailed(probe_number) => {
+                if state.probe.is_running(probe_number) {
+                    self.probe_failed(state, context);
+                }
+            }
+            Timer::RetryTcp(probe_number, wait) => {
+                self.ping_over_tcp(state, context, probe_number, wait)
+            }
+            Timer::HelperTimeout(origin, probe_number) => {
+                self.on_helper_timeout(state, context, origin, probe_number)
+            }
+            Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
+            Timer::Reconnect => self.reconnect(state, context),
+            Timer::RetryConnect(retransmissions) => self.connect(state, context, retransmissions),
+            Timer::Gossip => self.gossip(state, context),
+            Timer::Join => self.push_pull(state, context),
+            Timer::PushPull => {
+                self.push_pull(state, context);
+                self.schedule_push_pull(state, context, context.now());
+            }
+        }
+    }
+
+    fn on_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        let Message { kind, subject, probe_number, .. } = message;
+        match kind {
+            MessageKind::PushPullRequest => {
+                return self.on_push_pull_request(state, context, from, sent, message);
+            }
+            MessageKind::PushPullReply => return self.on_push_pull_reply(state, context, message),
+            // Updates come first: a member that learns from a ping that it is suspected refutes
+            // that in its ack.
+            _ => self.apply_updates(state, context, message.payload_id()),
+        }
+        match kind {
+            MessageKind::Ping => {
+                self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
+            }
+            MessageKind::IndirectPing => self.send(
+                state,
+                context,
+                from,
+                Message::new(MessageKind::IndirectAck, subject, probe_number),
+            ),
+            MessageKind::PingReq => {
+                self.ping_for_other(state, context, from, subject, probe_number)
+            }
+            MessageKind::IndirectAck => self.relay_ack(state, context, subject, probe_number),
+            // Messages over TCP carry no updates.
+            MessageKind::TcpPing => {
+                context.send(from, Message::new(MessageKind::TcpAck, from, probe_number))
+            }
+            MessageKind::Ack | MessageKind::TcpAck => {
+                self.probe_succeeded(state, context, probe_number)
+            }
+            MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, from, 0)),
+            MessageKind::Accept => self.on_accepted(state, context, from),
+            MessageKind::Nack => state.probe.count_nack(probe_number),
+            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
+        }
+    }
+
+    /// memberlist spreads a leave as a death that the member reports itself.
+    fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let (me, incarnation) = (context.me(), state.incarnation);
+        self.broadcast(
+            state,
+            context,
+            Update { member: me, reported_by: me, status: MemberStatus::Dead, incarnation },
+        );
+    }
+
+    fn begin_without(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
+        state.members -= 1;
+        state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+        context.consider_dead(member, SuspicionReason::ReportedByOther);
+    }
+
+    fn properties(&self, _: Cluster) -> Properties {
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = Watches::Nobody;
+        properties.reacts_to_verdicts = true;
+        properties.heartbeats.are_replies = true;
+        properties.authority = self.verdict_by.authority();
+        properties.heartbeats.are_relayed = true;
+        properties.relays_opinions = true;
+        properties.process.leave_takes = Some(self.time_to_broadcast());
+        properties
+    }
+}
 
 // The keys have the names and defaults of memberlist where it has them.
 crate::table! {
@@ -175,156 +332,6 @@ impl Swim {
             );
             let help = "increase packet_bytes, or decrease heartbeat_bytes or entry_bytes";
             table.report("packet_bytes", reason, help);
-        }
-    }
-}
-
-impl Topology for Swim {
-    type Node = MemberState;
-    type Message = Message;
-    type Timer = Timer;
-    type PayloadItem = Update;
-
-    fn properties(&self, _: Cluster) -> Properties {
-        let mut properties = self.heartbeat_schedule.properties();
-        properties.watches = Watches::Nobody;
-        properties.reacts_to_verdicts = true;
-        properties.heartbeats.are_replies = true;
-        properties.authority = self.verdict_by.authority();
-        properties.heartbeats.are_relayed = true;
-        properties.relays_opinions = true;
-        properties.process.leave_takes = Some(self.time_to_broadcast());
-        properties
-    }
-
-    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
-        let (me, now) = (context.me(), context.now());
-        let members = context.cluster().members;
-        let mut state = MemberState {
-            probe: Probe::idle(now),
-            cursor: self.random_cursor(context),
-            // The time in nanoseconds is higher than any incarnation from before a restart.
-            incarnation: now.nanos(),
-            health_score: 0,
-            members,
-            has_joined: now == Time::ZERO,
-            connecting_to: None,
-            broadcasts: BroadcastQueue::default(),
-            gossip_scheduled: false,
-            gossip_phase: now.since_start(),
-            records: Records::new(members),
-            relayed_probes: Vec::new(),
-        };
-        self.heartbeat_schedule.start(context, me, Timer::Probe);
-        self.start_gossip_timers(&mut state, context);
-        if now > Time::ZERO {
-            let status = MemberStatus::Alive;
-            let alive =
-                Update { member: me, reported_by: me, status, incarnation: state.incarnation };
-            self.broadcast(&mut state, context, alive);
-            if self.has_leaves {
-                // By then it knows which members are away.
-                context.wake_at(now, Timer::Join);
-            } else {
-                self.push_pull(&mut state, context);
-            }
-        }
-        state
-    }
-
-    /// memberlist spreads a leave as a death that the member reports itself.
-    fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        let (me, incarnation) = (context.me(), state.incarnation);
-        self.broadcast(
-            state,
-            context,
-            Update { member: me, reported_by: me, status: MemberStatus::Dead, incarnation },
-        );
-    }
-
-    fn begin_without(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        member: NodeId,
-    ) {
-        state.members -= 1;
-        state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
-        context.consider_dead(member, SuspicionReason::ReportedByOther);
-    }
-
-    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
-        match timer {
-            Timer::Probe(due_time) => self.on_probe_timer(state, context, due_time),
-            Timer::IndirectProbe(probe_number) => {
-                self.send_indirect_probes(state, context, probe_number)
-            }
-            Timer::ProbeFailed(probe_number) => {
-                if state.probe.is_running(probe_number) {
-                    self.probe_failed(state, context);
-                }
-            }
-            Timer::RetryTcp(probe_number, wait) => {
-                self.ping_over_tcp(state, context, probe_number, wait)
-            }
-            Timer::HelperTimeout(origin, probe_number) => {
-                self.on_helper_timeout(state, context, origin, probe_number)
-            }
-            Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
-            Timer::Reconnect => self.reconnect(state, context),
-            Timer::RetryConnect(retransmissions) => self.connect(state, context, retransmissions),
-            Timer::Gossip => self.gossip(state, context),
-            Timer::Join => self.push_pull(state, context),
-            Timer::PushPull => {
-                self.push_pull(state, context);
-                self.schedule_push_pull(state, context, context.now());
-            }
-        }
-    }
-
-    fn on_message(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: NodeId,
-        sent: Time,
-        message: Message,
-    ) {
-        let Message { kind, subject, probe_number, .. } = message;
-        match kind {
-            MessageKind::PushPullRequest => {
-                return self.on_push_pull_request(state, context, from, sent, message);
-            }
-            MessageKind::PushPullReply => return self.on_push_pull_reply(state, context, message),
-            // Updates come first: a member that learns from a ping that it is suspected refutes
-            // that in its ack.
-            _ => self.apply_updates(state, context, message.payload_id()),
-        }
-        match kind {
-            MessageKind::Ping => {
-                self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
-            }
-            MessageKind::IndirectPing => self.send(
-                state,
-                context,
-                from,
-                Message::new(MessageKind::IndirectAck, subject, probe_number),
-            ),
-            MessageKind::PingReq => {
-                self.ping_for_other(state, context, from, subject, probe_number)
-            }
-            MessageKind::IndirectAck => self.relay_ack(state, context, subject, probe_number),
-            // Messages over TCP carry no updates.
-            MessageKind::TcpPing => {
-                context.send(from, Message::new(MessageKind::TcpAck, from, probe_number))
-            }
-            MessageKind::Ack | MessageKind::TcpAck => {
-                self.probe_succeeded(state, context, probe_number)
-            }
-            MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, from, 0)),
-            MessageKind::Accept => self.on_accepted(state, context, from),
-            MessageKind::Nack => state.probe.count_nack(probe_number),
-            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
         }
     }
 }

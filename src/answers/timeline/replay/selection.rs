@@ -8,8 +8,8 @@ use crate::answers::timeline::shown_nodes;
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, EventFilter, MessageInfo, MessageStep};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::rng::mix;
+use crate::engine::protocol::{Cluster, NodeId};
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::Scenario;
 

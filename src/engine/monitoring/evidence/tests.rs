@@ -11,11 +11,10 @@ use crate::engine::monitoring::{
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::properties::Heartbeats;
-use crate::engine::protocol::rng::RandomStreams;
 use crate::engine::protocol::{
-    BlockedDirection, FaultId, HeartbeatArrival, NetworkPartition, Properties, Watches,
+    BlockedDirection, Cluster, FaultId, HeartbeatArrival, NetworkPartition, NodeId, Properties,
+    RandomStreams, Watches,
 };
 use crate::engine::run_facts::RunFacts;
 
@@ -143,14 +142,14 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
                     sides: Vec::new(),
                     direction: BlockedDirection::Both,
                 });
-                let mut partitions = detector.common.facts.partitions.borrow_mut();
+                let mut partitions = detector.observers.facts.partitions.borrow_mut();
                 partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
                 partitions.end(FaultId::Planned(1), at(until));
             }
             NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
             SubjectRestarted(now) => {
-                detector.common.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
-                detector.common.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
+                detector.observers.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
+                detector.observers.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
             }
             DeadlineChecked(until) => {
                 while let Some(slot) = checks.iter().position(|check| *check <= at(until)) {
@@ -160,7 +159,7 @@ fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent
             }
         }
     }
-    detector.common.scorer.finish(at(100), &[])
+    detector.observers.scorer.finish(at(100), &[])
 }
 
 /// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
@@ -387,7 +386,7 @@ fn decisions_of_the_protocol_have_causes_too() {
         detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
         detector.suspect_by_protocol(PAIR, reason, at(8));
         detector.declare_by_protocol(PAIR, reason, at(9));
-        let outcome = detector.common.scorer.finish(at(20), &[]);
+        let outcome = detector.observers.scorer.finish(at(20), &[]);
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
         assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause);
     }
@@ -469,7 +468,7 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             }
         }
         assert_eq!(
-            detector.common.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
+            detector.observers.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
             cause,
             "{required_channels}"
         );

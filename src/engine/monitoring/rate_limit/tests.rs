@@ -9,9 +9,7 @@ use crate::engine::monitoring::{
 };
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
-use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{Opinion, Properties, Watches};
+use crate::engine::protocol::{Cluster, Opinion, Properties, RandomStreams, Watches};
 use crate::engine::run_facts::RunFacts;
 use crate::model::detectors::timeout::Timeout;
 
@@ -100,7 +98,7 @@ impl RateLimitTest {
 
     fn schedule_check(&mut self, check: Option<Time>, at: IndexPair, now: Time) {
         self.pending.extend(check.map(|check| (check, PendingEvent::CheckDeadline(at))));
-        for notification in self.detector.common.notifications.drain(..) {
+        for notification in self.detector.observers.notifications.drain(..) {
             match notification {
                 Notification::DeclareDeaths { observer, time } => {
                     assert_eq!(observer, OBSERVER);
@@ -233,7 +231,7 @@ fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
     };
     let mut test = RateLimitTest::new(guarded, 5);
     test.run_until(at(12));
-    test.detector.common.pause_guards.observer_resumed(OBSERVER, at(12), at(15));
+    test.detector.observers.pause_guards.observer_resumed(OBSERVER, at(12), at(15));
     test.run_until(at(60));
     assert_eq!(test.deaths, [(0, 10), (1, 35), (2, 45), (3, 55)]);
 }

@@ -55,7 +55,7 @@ impl<M> Deadlines<M> {
                 }
                 let mut deadlines = vec![Time::NEVER; entries];
                 subjects.iter().for_each(|entry| deadlines[entry] = deadline);
-                rows[observer.as_usize()] = Row { histories, deadlines };
+                rows[observer] = Row { histories, deadlines };
             }
         }
         deadline
@@ -75,7 +75,7 @@ impl<M> Deadlines<M> {
                 deadline_after(detector, arrival.arrived)
             }
             Deadlines::BySubject(rows) => {
-                rows[observer.as_usize()].update(detector, subjects.iter(), |history| {
+                rows[observer].update(detector, subjects.iter(), |history| {
                     detector.heartbeat_received(history, arrival)
                 })
             }
@@ -87,7 +87,7 @@ impl<M> Deadlines<M> {
     pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<M>> {
         match self {
             Deadlines::ByMessage(_) => None,
-            Deadlines::BySubject(rows) => Some(&mut rows[observer.as_usize()]),
+            Deadlines::BySubject(rows) => Some(&mut rows[observer]),
         }
     }
 
@@ -116,7 +116,7 @@ impl<M> Deadlines<M> {
                 })
             }
             Deadlines::BySubject(rows) => {
-                let Row { histories, deadlines } = &mut rows[observer.as_usize()];
+                let Row { histories, deadlines } = &mut rows[observer];
                 for entry in 0..deadlines.len() {
                     let deadline = deadlines[entry];
                     if deadline >= now {

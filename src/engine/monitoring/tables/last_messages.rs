@@ -67,7 +67,7 @@ impl LastMessages {
     #[inline(always)]
     pub(super) fn prefetch(&self, observer: NodeIndex) {
         if self.me == FIRST_DETECTOR {
-            prefetch(&self.by_observer.borrow()[observer.as_usize()]);
+            prefetch(&self.by_observer.borrow()[observer]);
         }
     }
 
@@ -75,7 +75,7 @@ impl LastMessages {
     #[inline(always)]
     pub(super) fn prefetch_next(&self, observer: NodeIndex) {
         if self.me == FIRST_DETECTOR {
-            let Messages { headers, words, .. } = &self.by_observer.borrow()[observer.as_usize()];
+            let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
             if let (Some(header), Some(word)) = (headers.last(), words.last()) {
                 prefetch(header);
                 prefetch(word);
@@ -86,7 +86,7 @@ impl LastMessages {
     /// An observer starts to watch these subjects, and forgets all earlier messages.
     pub(super) fn start(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
         if self.me == FIRST_DETECTOR {
-            self.by_observer.borrow_mut()[observer.as_usize()] =
+            self.by_observer.borrow_mut()[observer] =
                 Messages { words_per_message: subjects.words().len(), ..Messages::default() };
         }
         self.add(observer, subjects, now);
@@ -98,7 +98,7 @@ impl LastMessages {
         if self.me != FIRST_DETECTOR {
             return;
         }
-        let messages = &mut self.by_observer.borrow_mut()[observer.as_usize()];
+        let messages = &mut self.by_observer.borrow_mut()[observer];
         messages.headers.push(Header { time: now, pending_for: self.all, has_subjects: true });
         // For the two words of a sample, this is faster than a call of `extend_from_slice`.
         for word in subjects.words() {
@@ -120,7 +120,7 @@ impl LastMessages {
         ends_deadlines: bool,
         mut is_overdue: impl FnMut(Time, &[u64]) -> bool,
     ) {
-        let messages = &mut self.by_observer.borrow_mut()[observer.as_usize()];
+        let messages = &mut self.by_observer.borrow_mut()[observer];
         let length = messages.words_per_message;
         for number in messages.keep_newest_of_each_subject(self.me)..messages.headers.len() {
             let (header, words) =

@@ -9,10 +9,8 @@ use crate::engine::monitoring::{
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::properties::Heartbeats;
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
-use crate::engine::protocol::{Properties, Watches};
+use crate::engine::protocol::{Cluster, Properties, Random, RandomPurpose, RandomStreams, Watches};
 use crate::engine::run_facts::RunFacts;
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that
@@ -81,7 +79,7 @@ impl TableTest {
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
         loop {
-            self.verdicts.extend(self.detector.common.notifications.drain(..).filter_map(
+            self.verdicts.extend(self.detector.observers.notifications.drain(..).filter_map(
                 |notification| match notification {
                     Notification::DeclareDeaths { observer, time, .. } => Some((time, observer)),
                     Notification::OpinionChanged(..) => None,
@@ -105,7 +103,8 @@ impl TableTest {
                 self.checks.extend(again.map(|time| (time, pair)));
             } else if let Some(slot) = table_check {
                 let (due, node_index) = self.table_checks.swap_remove(slot);
-                let again = self.detector.tables.check(&mut self.detector.common, node_index, due);
+                let again =
+                    self.detector.tables.check(&mut self.detector.observers, node_index, due);
                 self.table_checks.extend(again.map(|time| (time, node_index)));
             }
         }
@@ -113,7 +112,7 @@ impl TableTest {
 
     fn finish(mut self, end: Time) -> Outcome {
         self.run_until(end);
-        let mut outcome = self.detector.common.scorer.finish(end, &[]);
+        let mut outcome = self.detector.observers.scorer.finish(end, &[]);
         outcome.wrong_opinions.sort_by_key(|wrong_opinion| {
             (wrong_opinion.start, wrong_opinion.pair.observer, wrong_opinion.pair.subject)
         });
@@ -132,7 +131,7 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         TableTest::new(policy, Watches::group(0..CLUSTER.members, 0..CLUSTER.members));
     for observer in (0..CLUSTER.members).map(NodeIndex) {
         let check =
-            table.detector.tables.watch_all(&mut table.detector.common, observer, Time::ZERO);
+            table.detector.tables.watch_all(&mut table.detector.observers, observer, Time::ZERO);
         table.table_checks.extend(check.map(|time| (time, observer)));
         for subject in (0..CLUSTER.members).map(NodeIndex).filter(|subject| *subject != observer) {
             let pair = IndexPair { observer, subject };
@@ -153,7 +152,7 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         table.run_until(now);
         let TableTest { detector, table_checks, .. } = &mut table;
         let again = detector.tables.heartbeats_received(
-            &mut detector.common,
+            &mut detector.observers,
             observer,
             &subjects,
             (sent, now),

@@ -1,8 +1,7 @@
 use super::*;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::{BurstLoss, LinkOverride};
-use crate::engine::protocol::rng::Random;
-use crate::engine::protocol::{DegradedLinks, Latency};
+use crate::engine::protocol::{DegradedLinks, Latency, Random};
 use crate::model::latencies::LatencyDistribution;
 
 /// Each sample is different.

@@ -5,10 +5,10 @@ use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::exchange::{
-    Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+    IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline,
 };
 use crate::engine::protocol::rng::RandomByTime;
-use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
+use crate::engine::protocol::{Detector, Exchange, HeartbeatArrival, MissedReply, RoundTimes};
 
 /// The link to one receiver.
 pub(super) struct QuietLink<'a> {

@@ -90,8 +90,7 @@ impl ConnectionClose {
             return false;
         }
         let later = ScheduledEvent::ConnectionClosed(ConnectionClose { has_arrived: true, ..self });
-        state.node_states[self.pair.observer.as_usize()].is_up()
-            && !state.delay_io(self.pair.observer, later)
+        state.node_states[self.pair.observer].is_up() && !state.delay_io(self.pair.observer, later)
     }
 
     fn retry<T: FullTopology>(self, state: &mut SimulationState<'_, T, impl Detector>, rto: Span) {

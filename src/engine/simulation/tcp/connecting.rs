@@ -6,8 +6,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::{ConnectionId, ConnectionPhase, Direction, Segment};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Detector, FullTopology};
+use crate::engine::protocol::{Detector, FullTopology, RandomPurpose};
 use crate::engine::simulation::events::{ScheduledEvent, TcpEvent};
 use crate::engine::simulation::state::SimulationState;
 

@@ -3,8 +3,7 @@
 use super::*;
 use crate::base::config::{Document, FileLoader, Table, read_table};
 use crate::base::error::Diagnostics;
-use crate::engine::protocol::Latency;
-use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
+use crate::engine::protocol::{Latency, RandomPurpose, RandomStreams};
 use crate::model::latencies::LatencyDistribution;
 
 const INTERVAL: Span = Span::from_secs(2);

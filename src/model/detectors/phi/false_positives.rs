@@ -5,7 +5,7 @@ use rand_distr::{Distribution, StandardNormal};
 
 use super::tests::phi;
 use super::*;
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
+use crate::engine::protocol::{Random, RandomPurpose, RandomStreams};
 
 /// The distribution of intervals: mean and standard deviation, or the mean, in seconds.
 #[derive(Clone, Copy, Debug)]

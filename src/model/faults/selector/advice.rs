@@ -2,7 +2,7 @@
 
 use crate::base::config::closest_match;
 use crate::base::error::printable;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 use crate::model::faults::FaultReadContext;
 
 #[derive(Clone, Copy)]

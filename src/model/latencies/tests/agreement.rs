@@ -2,8 +2,7 @@
 
 use super::{DISTRIBUTIONS, distribution};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Latency;
-use crate::engine::protocol::rng::{RandomPurpose, RandomStreams};
+use crate::engine::protocol::{Latency, RandomPurpose, RandomStreams};
 
 const DRAWS: usize = 200_000;
 

@@ -7,8 +7,7 @@ use super::packing::{PackedTimer, number_after};
 use super::{Centralized, Message, Timer, send};
 use crate::base::units::time::Time;
 use crate::engine::monitoring::grid_at_or_after;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::DueTime;
 
 /// What a member knows about the replies to its heartbeats.

@@ -2,8 +2,7 @@
 
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Properties;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Cluster, Properties};
 use crate::model::topologies::shared::monitors::Monitors;
 use crate::model::topologies::{HeartbeatSchedule, IntervalMode, NodePart, TopologyReadContext};
 

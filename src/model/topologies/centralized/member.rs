@@ -3,8 +3,7 @@
 
 use super::acknowledgements::Acknowledgements;
 use super::{Centralized, Message, Timer, heartbeat_timer, send, standbys};
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::DueTime;
 
 #[derive(Debug)]

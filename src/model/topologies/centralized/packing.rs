@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::{Message, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::MonitorMessage;
 use crate::model::topologies::shared::quorum::Vote;

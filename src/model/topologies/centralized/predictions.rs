@@ -1,7 +1,7 @@
 //! What formulas can say about a central monitor, and what simulating it costs.
 
 use super::{Centralized, Role};
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 use crate::model::topologies::{
     Cost, Initiator, Predictable, TopologyModel, TrafficPattern, WaitsFor,
 };

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 
 use super::{Centralized, Message, send};
 use crate::base::units::time::Time;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::shared::monitors::{MonitorMessage, RoleChange};
 
 /// The members that have sent no heartbeat since this monitor took over. They may have missed its

@@ -3,11 +3,10 @@
 use super::packing::{MESSAGE_KINDS, PackedMessage, PackedTimer};
 use super::{Centralized, Message, Role, State, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{
-    ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes,
+use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
+use crate::engine::protocol::{
+    ClusterView, Context, Exchange, NodeId, RoundTimes, Shortcuts, Traffic,
 };
-use crate::engine::protocol::{Context, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::{MonitorMessage, MonitoredTopology};
 

@@ -9,9 +9,7 @@ use std::cmp::Ordering;
 
 use super::counters::{Counters, counter_in};
 use super::{Gossip, Message, my_entry};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::followed::FollowedMembers;
-use crate::engine::protocol::{Context, PayloadId};
+use crate::engine::protocol::{Context, FollowedMembers, NodeId, PayloadId};
 
 /// What a reply says about an entry.
 const SAME: u16 = 0;

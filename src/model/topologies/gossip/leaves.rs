@@ -4,8 +4,7 @@
 use super::keys::ExcludedPartners;
 use super::{Gossip, Member};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Context, EntrySet};
+use crate::engine::protocol::{Context, EntrySet, NodeId};
 
 impl Gossip {
     /// Reports the members whose counter has risen to say that they have left. Returns the others.

@@ -2,8 +2,7 @@
 
 use smallvec::SmallVec;
 
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::Random;
+use crate::engine::protocol::{NodeId, Random};
 
 /// Usually three partners, or one excluded member.
 type Members = SmallVec<[u32; 4]>;

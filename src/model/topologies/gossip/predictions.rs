@@ -2,7 +2,7 @@
 
 use super::Gossip;
 use super::keys::{ExchangeMode, ExcludedPartners};
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 use crate::model::topologies::{
     Cost, DetectionModel, EventTraffic, Predictable, TopologyModel, TrafficPattern, WaitsFor,
 };

@@ -8,8 +8,7 @@ use super::reported_deaths::ReportedDeaths;
 use super::uplink::Reporting;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::{Context, Opinion, SuspicionReason};
+use crate::engine::protocol::{Context, NodeId, NodeRole, Opinion, SuspicionReason};
 use crate::model::topologies::shared::failover::{FailoverAction, FailoverState};
 use crate::model::topologies::shared::quorum::Vote;
 
@@ -211,8 +210,11 @@ impl Coordinator {
         }
     }
 
-    fn other_coordinators(&self, me: NodeId) -> impl Iterator<Item = NodeId> {
-        self.failover_state.iter().flat_map(move |state| state.others(me))
+    fn other_coordinators(&self, me: NodeId) -> Vec<NodeId> {
+        match &self.failover_state {
+            Some(state) => state.others(me).collect(),
+            None => Vec::new(),
+        }
     }
 
     fn is_standby(&self) -> bool {

@@ -8,8 +8,7 @@ use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::base::config::Keyword;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{Context, SuspicionReason};
+use crate::engine::protocol::{Cluster, Context, NodeId, NodeRole, SuspicionReason};
 use crate::model::topologies::shared::quorum::{QuorumState, Vote};
 
 /// A region that has crashed is as silent as one that is cut off. So each policy is wrong for one

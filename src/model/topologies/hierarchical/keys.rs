@@ -7,8 +7,9 @@ use super::uplink::Uplink;
 use crate::base::config::{TableReader, default, keys_of, optional};
 use crate::base::units::numbers::counted;
 use crate::base::units::time::Span;
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::protocol::{Authority, Capacity, ObserverGroup, Properties, Watches};
+use crate::engine::protocol::{
+    Authority, Capacity, Cluster, NodeId, NodeRole, ObserverGroup, Properties, Watches,
+};
 use crate::model::topologies::shared::failover::Failover;
 use crate::model::topologies::shared::quorum::Quorum;
 use crate::model::topologies::{HeartbeatSchedule, MAX_ENTRY_BYTES, TopologyReadContext};

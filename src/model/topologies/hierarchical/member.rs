@@ -2,8 +2,7 @@
 
 use super::{Hierarchical, Message};
 use crate::base::units::time::Time;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 
 /// The state of a member.
 #[derive(Clone, Copy, Debug)]

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// The members that another node considers dead.
 #[derive(Clone, Debug)]

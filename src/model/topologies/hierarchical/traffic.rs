@@ -2,9 +2,7 @@
 
 use super::{Hierarchical, Message, Node, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{ClusterView, Exchange};
-use crate::engine::protocol::{PayloadId, Shortcuts, Traffic};
+use crate::engine::protocol::{ClusterView, Exchange, NodeId, PayloadId, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;
 
 /// The names of the kinds of messages. That of a leave comes last.

@@ -4,9 +4,7 @@ use super::state::MemberState;
 use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Context, ElectionRole, SuspicionReason};
+use crate::engine::protocol::{Context, ElectionRole, NodeId, RandomPurpose, SuspicionReason};
 
 impl Leader {
     /// Starts the election timeout again, with a new random duration.

@@ -4,11 +4,10 @@ use super::state::MemberState;
 use super::{DueTime, Leader, Message, Timer, majority, others};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{
-    ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, RoundTimes,
+use crate::engine::protocol::exchange::{Reply, ReplyMeaning, RoundDeadline};
+use crate::engine::protocol::{
+    ClusterView, Context, ElectionRole, Exchange, NodeId, RoundTimes, Traffic,
 };
-use crate::engine::protocol::{Context, ElectionRole, Traffic};
 
 impl Leader {
     /// The exchange of a leader whom all living members follow, if they agree which members are

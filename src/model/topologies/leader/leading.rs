@@ -3,8 +3,7 @@
 use super::state::MemberState;
 use super::{DeadNodes, DueTime, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Context, ElectionRole, SuspicionReason};
+use crate::engine::protocol::{Context, ElectionRole, NodeId, SuspicionReason};
 
 impl Leader {
     /// Every message shows that its sender is alive.

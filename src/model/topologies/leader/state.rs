@@ -1,8 +1,7 @@
 //! The state of a member.
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::ElectionRole;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{ElectionRole, NodeId};
 use crate::model::topologies::DueTime;
 
 /// The state of a member. A restart deletes all of it.

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Lease, Message, Record};
 use crate::base::units::time::Time;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 
 /// The state of the store.
 #[derive(Debug)]

@@ -8,10 +8,9 @@ use serde::de::DeserializeOwned;
 
 use super::{Own, Packet};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::node_map::NodeMap;
-use crate::engine::protocol::rng::{Random, RandomPurpose};
-use crate::engine::protocol::{Context, Opinion, SuspicionReason};
+use crate::engine::protocol::{
+    Context, NodeId, NodeMap, Opinion, Random, RandomPurpose, SuspicionReason,
+};
 
 /// One process of a protocol of your own. [`Session::protocol`](crate::Session::protocol) adds it
 /// to the topologies, and `docs/guides/own-protocol.md` shows a complete program.

@@ -5,8 +5,7 @@ use std::fmt;
 use super::node::HostState;
 use super::{Detection, Host, Node, Own};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Context, Opinion, PayloadId};
+use crate::engine::protocol::{Context, NodeId, Opinion, PayloadId};
 
 /// A protocol with its settings.
 pub(super) struct Protocol<N: Node>(pub N::Settings);

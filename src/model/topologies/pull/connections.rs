@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{Pull, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, NodeId};
 
 /// When the last probe of each subject got its connection. It stays empty without that key.
 #[derive(Debug, Default)]

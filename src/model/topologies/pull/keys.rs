@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::config::{Keyword, TableReader, optional};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Properties;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Cluster, Properties};
 use crate::model::topologies::shared::monitors::Monitors;
 use crate::model::topologies::{HeartbeatSchedule, IntervalMode, NodePart, TopologyReadContext};
 

@@ -1,7 +1,7 @@
 //! What formulas can say about pull, and what simulating it costs.
 
 use super::Pull;
-use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::Cluster;
 use crate::model::topologies::shared::probes::Probes;
 use crate::model::topologies::{
     Cost, EventTraffic, Initiator, NodePart, Predictable, TopologyModel, TrafficPattern, WaitsFor,

@@ -4,11 +4,8 @@ use super::keys::LeaveBy;
 use super::prober::schedule_owner;
 use super::{Message, Pull, State, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{
-    ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning,
-};
-use crate::engine::protocol::{Shortcuts, Traffic};
+use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
+use crate::engine::protocol::{ClusterView, Exchange, NodeId, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::{MonitorMessage, MonitoredTopology};
 

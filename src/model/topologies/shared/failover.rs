@@ -11,8 +11,7 @@ use std::ops::Range;
 
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Context, Topology};
+use crate::engine::protocol::{Context, NodeId, Topology};
 use crate::model::topologies::TopologyReadContext;
 
 crate::table! {

@@ -6,10 +6,10 @@ use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::exchange::{Exchange, IntervalStart, JitteredInterval};
-use crate::engine::protocol::rng::RandomPurpose;
-use crate::engine::protocol::{Context, MissedTimers, Properties, ResumeOrder, Topology};
+use crate::engine::protocol::exchange::{IntervalStart, JitteredInterval};
+use crate::engine::protocol::{
+    Context, Exchange, MissedTimers, NodeId, Properties, RandomPurpose, ResumeOrder, Topology,
+};
 
 crate::table! {
     /// The keys that all topologies have.

@@ -11,9 +11,9 @@ use super::quorum::{Quorum, QuorumState, Vote};
 use crate::base::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{
-    Capacity, Context, ObserverGroup, Opinion, Properties, Topology, Watches,
+    Capacity, Cluster, Context, NodeId, NodeRole, ObserverGroup, Opinion, Properties, Topology,
+    Watches,
 };
 use crate::model::topologies::{
     DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern,

@@ -10,8 +10,7 @@ use serde::Serialize;
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::key_numbers::KeyNumbers;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Authority, Context, Opinion, Topology};
+use crate::engine::protocol::{Authority, Context, NodeId, Opinion, Topology};
 use crate::model::topologies::TopologyReadContext;
 
 /// How many observers must agree.

@@ -7,9 +7,7 @@ use super::timing::retransmit_limit;
 use super::{Swim, Timer};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::grid_at_or_after;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::RandomPurpose;
+use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 
 impl Swim {

@@ -11,8 +11,7 @@ use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Context, PayloadId, SuspicionReason};
+use crate::engine::protocol::{Context, NodeId, PayloadId, SuspicionReason};
 
 impl Swim {
     /// Applies the updates that came with a message.

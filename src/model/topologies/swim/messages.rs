@@ -3,8 +3,7 @@
 use std::fmt;
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::PayloadId;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{NodeId, PayloadId};
 use crate::model::topologies::DueTime;
 
 /// A message, which can carry updates in a payload.

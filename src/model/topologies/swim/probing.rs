@@ -6,9 +6,7 @@ use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberState, Probe, ProbeCursor, RelayedProbe};
 use super::{MAX_HEALTH_SCORE, ProbeOrder, Swim, TCP_FALLBACK_RTO, Timer};
 use crate::base::units::time::Span;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::{Random, RandomPurpose};
+use crate::engine::protocol::{Context, NodeId, Random, RandomPurpose};
 use crate::model::topologies::DueTime;
 
 /// A few different members. memberlist picks three.

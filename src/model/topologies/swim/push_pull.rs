@@ -9,9 +9,7 @@ use super::state::MemberState;
 use super::timing::push_pull_scaled;
 use super::{Swim, TCP_TIMEOUT, Timer};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::RandomPurpose;
+use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 
 impl Swim {
     pub(super) fn schedule_push_pull(

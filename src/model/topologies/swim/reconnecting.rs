@@ -8,9 +8,7 @@ use super::state::MemberState;
 use super::{Swim, TCP_TIMEOUT, Timer};
 use crate::base::units::time::Span;
 use crate::engine::network::tcp::handshake_timeout;
-use crate::engine::protocol::Context;
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::rng::RandomPurpose;
+use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 
 impl Swim {
     /// Tries a random dead member. The living ones share this work, so that each dead one is tried

@@ -6,9 +6,8 @@
 
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
-use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::node_map::NodeMap;
 use crate::engine::protocol::prefetch::prefetch;
+use crate::engine::protocol::{NodeId, NodeMap};
 
 /// Summaries are kept if this part of the members has a record. Then they need about as much memory
 /// as the records.

@@ -10,7 +10,7 @@ use super::messages::MemberStatus;
 use super::records::Records;
 use super::timing::SuspicionTimeoutRange;
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::NodeId;
 
 /// The state of one member.
 #[derive(Clone, Debug)]

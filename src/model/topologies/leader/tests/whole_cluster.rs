@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use super::*;
 use crate::base::units::range::MinMax;
-use crate::engine::protocol::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::protocol::{
-    Deciding, EntrySet, MissedReply, MissedTimers, Surroundings, SuspicionReason, Watching,
+    Deciding, EntrySet, MissedReply, MissedTimers, Random, RandomPurpose, RandomStreams,
+    Surroundings, SuspicionReason, Watching,
 };
 
 /// A small simulation of a cluster.

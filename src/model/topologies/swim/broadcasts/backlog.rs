@@ -10,7 +10,7 @@ use std::num::NonZeroU32;
 use smallvec::SmallVec;
 
 use super::{Broadcast, USUAL_UPDATES, Updates};
-use crate::engine::protocol::node_map::NodeMap;
+use crate::engine::protocol::NodeMap;
 use crate::model::topologies::swim::messages::Update;
 
 /// The updates of a block: one for each bit of a word.

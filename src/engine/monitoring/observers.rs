@@ -12,13 +12,13 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange, Silence};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::{Scorer, SilenceEvidence};
-use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
-use crate::engine::protocol::rng::RandomStreams;
-use crate::engine::protocol::{Detector, Opinion, Properties};
+use crate::engine::protocol::{
+    Cluster, Detector, NodeId, Opinion, Pair, Properties, RandomStreams,
+};
 use crate::engine::run_facts::RunFacts;
 
-/// The part of a failure detector that does not depend on how its subjects are stored.
-pub(crate) struct Common<D: Detector> {
+/// All observers, apart from what they know of their subjects.
+pub(crate) struct Observers<D: Detector> {
     pub(super) policy: MonitoringPolicy<D>,
     pub(super) cluster: Cluster,
     /// Shared with the event loop and the other detectors.
@@ -40,7 +40,7 @@ pub(crate) struct Common<D: Detector> {
     pub(super) missing_messages: MissingMessageLog,
 }
 
-impl<D: Detector> Common<D> {
+impl<D: Detector> Observers<D> {
     pub(super) fn new(
         policy: &MonitoringPolicy<D>,
         properties: &Properties,
@@ -48,9 +48,9 @@ impl<D: Detector> Common<D> {
         facts: RunFacts,
         random_streams: RandomStreams,
         scorer: Scorer,
-    ) -> Common<D> {
+    ) -> Observers<D> {
         let (cluster, verdict) = (facts.node_order.cluster(), &policy.verdict);
-        Common {
+        Observers {
             policy: policy.clone(),
             cluster,
             facts,
