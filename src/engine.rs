@@ -5,7 +5,8 @@
 //! only the traits in [`protocol`]. So a new one cannot change the results of the others, and all
 //! are measured by the same code.
 //!
-//! - [`protocol`]: what those four provide, and what a topology sees. Begin here.
+//! - [`protocol`]: what those four provide, and what a topology sees. Begin here: it uses no other
+//!   part of the engine.
 //! - [`simulation`]: the event loop, timers, the effects of faults, and the fast path.
 //! - [`network`]: whether and when a message arrives.
 //! - [`monitoring`]: what observers believe.

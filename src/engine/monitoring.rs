@@ -34,17 +34,18 @@ mod watched_pairs;
 use std::rc::Rc;
 
 use super::event_log::Event;
-use super::node_order::{NodeIndex, NodeOrder};
+use super::node_order::{IndexPair, NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::prefetch::prefetch;
 use super::protocol::{
-    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Pair, Properties, RandomStreams,
+    Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Properties, RandomStreams,
 };
 use super::run_facts::RunFacts;
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
 use closed_connections::ClosedConnections;
 pub(crate) use membership::Check;
+pub(crate) use observers::Notification;
 use observers::Observers;
 pub(crate) use policy::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after,
@@ -104,38 +105,6 @@ pub(crate) struct FailureDetector<D: Detector> {
     closed_connections: ClosedConnections,
     /// Whether a heartbeat after the deadline is too late, even before the next check.
     expiry_is_final: bool,
-}
-
-/// What the simulation must do after the detector has come to a conclusion.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Notification {
-    /// Notify the observer of its new opinion.
-    OpinionChanged(Pair, Opinion),
-    /// Call [`FailureDetector::declare_deaths`] at a given time.
-    DeclareDeaths {
-        /// The observer that declares.
-        observer: NodeIndex,
-        /// When to call it.
-        time: Time,
-    },
-}
-
-/// An observer and a subject, by [`NodeIndex`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct IndexPair {
-    /// The node that watches.
-    pub observer: NodeIndex,
-    /// The node that is watched.
-    pub subject: NodeIndex,
-}
-
-impl IndexPair {
-    fn ids(self, node_order: &NodeOrder) -> Pair {
-        Pair {
-            observer: node_order.node_at(self.observer),
-            subject: node_order.node_at(self.subject),
-        }
-    }
 }
 
 impl<D: Detector> FailureDetector<D> {

@@ -9,7 +9,7 @@
 
 use std::ops::{Index, IndexMut};
 
-use super::protocol::{Cluster, NodeId};
+use super::protocol::{Cluster, NodeId, Pair};
 
 /// The position of a node in the engine's arrays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,6 +39,23 @@ impl<T> IndexMut<NodeIndex> for Vec<T> {
     }
 }
 
+/// An observer and a subject, by [`NodeIndex`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct IndexPair {
+    /// The node that watches.
+    pub observer: NodeIndex,
+    /// The node that is watched.
+    pub subject: NodeIndex,
+}
+impl IndexPair {
+    #[inline]
+    pub(super) fn ids(self, node_order: &NodeOrder) -> Pair {
+        Pair {
+            observer: node_order.node_at(self.observer),
+            subject: node_order.node_at(self.subject),
+        }
+    }
+}
 /// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as
 /// in the numbering.
 #[derive(Debug)]

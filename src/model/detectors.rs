@@ -6,7 +6,7 @@
 //!    [`timeout`] is the shortest example.
 //! 2. Add a line to the list below. This also declares the module.
 //!
-//! `docs/internals/architecture.md` contains a complete example.
+//! `CONTRIBUTING.md` contains a complete example.
 //!
 //! [`Detector`]: crate::engine::protocol::Detector
 

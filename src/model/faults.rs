@@ -5,7 +5,7 @@
 //! 1. Create a file beside this one. [`crash`] is a short example.
 //! 2. Add a line to the list `crate::family! { … }` below.
 //!
-//! `docs/internals/architecture.md` contains a complete example.
+//! `CONTRIBUTING.md` contains a complete example.
 
 mod channel;
 mod duration;

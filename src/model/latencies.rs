@@ -6,7 +6,7 @@
 //!    shortest example.
 //! 2. Add a line to the list `distributions! { … }` below.
 //!
-//! `docs/internals/architecture.md` contains a complete example.
+//! `CONTRIBUTING.md` contains a complete example.
 //!
 //! `cdf`, `quantile` and the mean must describe exactly what `draw` draws. All functions come from
 //! `libm`, directly or through `rand_distr`, so that results are the same on every machine.

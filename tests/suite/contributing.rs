@@ -10,10 +10,8 @@ use serde_json::Value;
 use crate::program::{project, run, scratch};
 
 /// The pages, and the sections of them in which the examples are.
-const RECIPES: [(&str, &str); 2] = [
-    ("CONTRIBUTING.md", "Adding a topology"),
-    ("docs/internals/architecture.md", "How to add something"),
-];
+const RECIPES: [(&str, &str); 2] =
+    [("CONTRIBUTING.md", "Adding a topology"), ("CONTRIBUTING.md", "Adding other parts")];
 
 /// What a build needs of the project.
 const SOURCES: [&str; 8] = [

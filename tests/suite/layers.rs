@@ -18,9 +18,9 @@ const NOT_USED: [(&str, &[&str]); 4] = [
     // An answer describes results. It never simulates.
     ("answers", &["analysis/runner", "analysis/cost", "analysis/single_run"]),
     // A format can write any report, so it knows nothing about simulations.
-    ("answers/formats", &["analysis/", "model/", "engine", "base/config", "base/files"]),
+    ("answers/formats", &["analysis/", "model/", "engine/", "base/config", "base/files"]),
     // Logs are measurements of the real world.
-    ("model/logs", &["engine"]),
+    ("model/logs", &["engine/"]),
 ];
 
 /// The row of each module in the diagram, from the top. A module is a folder, or a part of one:
@@ -48,7 +48,11 @@ impl Diagram {
 
     /// The module that contains a path such as `model/faults/pause`, and its row.
     fn module_of(&self, path: &str) -> (&str, usize) {
-        let path = if MACROS.contains(&folder_of(path)) { "base/config" } else { path };
+        let path = match path {
+            "engine/ENGINE_REVISION" => "engine/protocol",
+            _ if MACROS.contains(&folder_of(path)) => "base/config",
+            _ => path,
+        };
         let folder_and_part = path.split('/').take(2).collect::<Vec<_>>().join("/");
         let found =
             self.0.get_key_value(&folder_and_part).or(self.0.get_key_value(folder_of(path)));

@@ -4,9 +4,10 @@
 //! latencies. The histories are stored apart from the pairs, so that the usual run with one channel
 //! pays nothing for them.
 
-use super::{FailureDetector, IndexPair};
+use super::FailureDetector;
 use crate::base::units::time::Time;
 use crate::engine::network::Network;
+use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// The history of each channel of each pair.

@@ -5,9 +5,10 @@
 //! is a local time for each node. Then every detector would have to convert times, although few
 //! scenarios have a drifting clock.
 
-use super::{AtDeadline, FailureDetector, IndexPair};
+use super::FailureDetector;
+use super::policy::AtDeadline;
 use crate::base::units::time::{Span, Time};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// The clocks of all nodes.

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use super::IndexPair;
 use crate::base::units::time::Time;
+use crate::engine::node_order::IndexPair;
 
 /// For each pair whose connection was closed: when the subject crashed.
 #[derive(Default)]

@@ -1,9 +1,10 @@
 //! Checks deadlines, and suspects or declares a subject dead when its deadline has passed.
 
-use super::{CheckSchedule, FailureDetector, IndexPair, WatchedSubject};
+use super::policy::CheckSchedule;
+use super::{FailureDetector, WatchedSubject};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, Opinion, Pair};
 
 impl<D: Detector> FailureDetector<D> {

@@ -1,10 +1,10 @@
 //! Collects the evidence for a suspicion: the last heartbeat, and the messages that went missing
 //! since. The scorer derives the cause of a wrong opinion from it.
 
-use super::{FailureDetector, IndexPair};
+use super::FailureDetector;
 use crate::base::units::time::Time;
 use crate::engine::network::DropReason;
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::SilenceEvidence;
 use crate::engine::protocol::{Detector, SuspicionReason};
 

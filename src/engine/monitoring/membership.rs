@@ -7,9 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{FailureDetector, IndexPair};
+use super::FailureDetector;
 use crate::base::units::time::{Span, Time};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, Opinion};
 
 /// What an observer must check.

@@ -1,9 +1,8 @@
 //! Remembers messages that did not arrive, to find the cause of wrong opinions.
 
-use super::IndexPair;
 use crate::base::units::time::Time;
 use crate::engine::network::DropReason;
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::run_outcome::MissingCounts;
 
 /// How many messages are remembered per reason and pair (or node), and how many delayed actions per

@@ -6,11 +6,11 @@ use super::clocks::Clocks;
 use super::membership::Returns;
 use super::missing_messages::MissingMessageLog;
 use super::pause_guard::PauseGuards;
+use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
 use super::rate_limit::VerdictQueues;
-use super::{HeartbeatTimestamp, IndexPair, MonitoringPolicy, Notification};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange, Silence};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::{Scorer, SilenceEvidence};
 use crate::engine::protocol::{
     Cluster, Detector, NodeId, Opinion, Pair, Properties, RandomStreams,
@@ -40,6 +40,19 @@ pub(crate) struct Observers<D: Detector> {
     pub(super) missing_messages: MissingMessageLog,
 }
 
+/// What the simulation must do after the detector has come to a conclusion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Notification {
+    /// Notify the observer of its new opinion.
+    OpinionChanged(Pair, Opinion),
+    /// Call `FailureDetector::declare_deaths` at a given time.
+    DeclareDeaths {
+        /// The observer that declares.
+        observer: NodeIndex,
+        /// When to call it.
+        time: Time,
+    },
+}
 impl<D: Detector> Observers<D> {
     pub(super) fn new(
         policy: &MonitoringPolicy<D>,

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::PauseGuard;
+use super::verdict_policy::PauseGuard;
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
 

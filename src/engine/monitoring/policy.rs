@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::VerdictPolicy;
+use super::verdict_policy::VerdictPolicy;
 use crate::base::units::time::{Span, Time};
 
 /// When an observer checks its deadlines.

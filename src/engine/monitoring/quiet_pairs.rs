@@ -1,8 +1,9 @@
 //! Lets the fast path report heartbeats before they are due, as long as they cannot change an
 //! opinion.
 
-use super::{FailureDetector, IndexPair};
+use super::FailureDetector;
 use crate::base::units::time::{Span, Time};
+use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// A pair and its slot, which is the same for all detectors.

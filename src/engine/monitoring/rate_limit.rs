@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::VerdictLimit;
+use super::verdict_policy::VerdictLimit;
 use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::NodeId;

@@ -1,8 +1,10 @@
 //! How a suspected or dead subject becomes trusted again.
 
-use super::{FailureDetector, IndexPair, VerdictPolicy};
+use super::FailureDetector;
+use super::verdict_policy::VerdictPolicy;
 use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
+use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, Opinion};
 
 /// The heartbeats received from a dead subject so far.

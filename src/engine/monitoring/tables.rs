@@ -14,12 +14,13 @@ mod last_messages;
 
 use std::collections::BTreeMap;
 
+use super::FailureDetector;
 use super::observers::Observers;
+use super::policy::MonitoringPolicy;
 use super::recovery::{NOT_RECOVERING, Recovery};
-use super::{FailureDetector, IndexPair, MonitoringPolicy};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::SilenceEvidence;
 use crate::engine::protocol::entry_set::SetBits;
 use crate::engine::protocol::prefetch::prefetch;

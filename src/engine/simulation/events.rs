@@ -1,9 +1,9 @@
 //! Everything that can wait in the event queue.
 
 use crate::base::units::time::Time;
-use crate::engine::monitoring::{DetectorId, IndexPair};
+use crate::engine::monitoring::DetectorId;
 use crate::engine::network::tcp::{ConnectionId, Direction};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{NodeId, Topology};
 
 /// An event in the queue. `M` is a message, `T` a timer of the topology.

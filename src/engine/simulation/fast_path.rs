@@ -26,10 +26,10 @@ use super::node_state::NodeFlag;
 use super::state::{InFlightUntil, SimulationState};
 use super::tcp::requests_need_handshake;
 use crate::base::units::time::{Span, Time};
-use crate::engine::monitoring::{FailureDetector, IndexPair};
+use crate::engine::monitoring::FailureDetector;
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
 use crate::engine::network::{StableLink, Transport};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::exchange::{ReceiverTimes, ReplyMeaning, RoundDeadline};
 use crate::engine::protocol::{
     ClusterView, Detector, Exchange, FullTopology, NodeId, RandomPurpose, RoundTimes,

@@ -8,8 +8,7 @@ use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
-use crate::engine::monitoring::IndexPair;
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
     MissedReply, MissedTimers, NodeId, Opinion, Pair, PayloadId, Random, RandomPurpose,

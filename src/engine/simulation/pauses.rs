@@ -7,8 +7,7 @@ use super::paused_nodes::PausedNode;
 use super::state::SimulationState;
 use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
-use crate::engine::monitoring::IndexPair;
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{
     Detector, FaultId, FullTopology, NodeId, PauseEffect, PauseScope, ResumeOrder,
 };

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::RestartPolicy;
 use super::events::{RestartStep, ScheduledEvent};
+use super::setup::RestartPolicy;
 use super::state::{SimulationState, only};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{Detector, FaultEffect, FullTopology, NodeId};

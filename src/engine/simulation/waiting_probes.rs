@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
+use super::setup::{Backlogs, Load, Work};
 use super::state::{SimulationState, only};
-use super::{Backlogs, Load, Work};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::DropReason;

@@ -211,11 +211,11 @@ impl Centralized {
         receivers: impl Iterator<Item = NodeId>,
     ) {
         let me = context.me();
-        self.heartbeat_schedule.on_timer(context, me, due_time, heartbeat_timer);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, heartbeat_timer);
         for receiver in receivers {
             context.send(receiver, Message::Heartbeat(0).packed());
         }
-        self.heartbeat_schedule.on_completed(context, me, heartbeat_timer);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
     }
 
     /// Plain heartbeats are nearly all messages of a large run, so the rest stays out of line.

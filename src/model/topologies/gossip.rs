@@ -89,7 +89,7 @@ impl Topology for Gossip {
 
     fn on_timer(&self, state: &mut Member, context: &mut impl Context<Self>, timer: RoundTimer) {
         let (me, Member { counters, partners }) = (context.me(), state);
-        self.heartbeat_schedule.on_timer(context, me, timer.0, RoundTimer);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, timer.0, RoundTimer);
 
         if let Some(entry) = my_entry(context) {
             if self.has_leaves && context.is_leaving() {
@@ -112,7 +112,7 @@ impl Topology for Gossip {
             }
         }
 
-        self.heartbeat_schedule.on_completed(context, me, RoundTimer);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, RoundTimer);
     }
 
     #[inline]

@@ -121,19 +121,24 @@ impl Topology for Hierarchical {
         let me = context.me();
         match (timer, node) {
             (Timer::Periodic(due_time), Node::Member(member)) => {
-                self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Periodic);
+                self.heartbeat_schedule.repeat_at_fixed_rate(
+                    context,
+                    me,
+                    due_time,
+                    Timer::Periodic,
+                );
                 member.send_heartbeat(self, context);
-                self.heartbeat_schedule.on_completed(context, me, Timer::Periodic);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
             }
             (Timer::Periodic(due_time), Node::Coordinator(coordinator)) => {
-                self.report_schedule.on_timer(context, me, due_time, Timer::Periodic);
+                self.report_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Periodic);
                 coordinator.send_report(context);
-                self.report_schedule.on_completed(context, me, Timer::Periodic);
+                self.report_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
             }
             (Timer::Periodic(due_time), Node::Global(global)) => {
-                self.report_schedule.on_timer(context, me, due_time, Timer::Periodic);
+                self.report_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Periodic);
                 global.send_votes(self, context);
-                self.report_schedule.on_completed(context, me, Timer::Periodic);
+                self.report_schedule.repeat_after_fixed_delay(context, me, Timer::Periodic);
             }
             (Timer::Failover, Node::Coordinator(coordinator)) => {
                 coordinator.on_failover_timer(self, context)

@@ -113,13 +113,18 @@ impl Topology for Lease {
         let (Node::Member(member), me) = (node, context.me()) else { return };
         match timer {
             Timer::Heartbeat(due_time) => {
-                self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Heartbeat);
+                self.heartbeat_schedule.repeat_at_fixed_rate(
+                    context,
+                    me,
+                    due_time,
+                    Timer::Heartbeat,
+                );
                 if member.leads {
                     self.renew(member, context);
                 } else if self.store_watches() {
                     send_to_store(context, Message::Read);
                 }
-                self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
             }
             Timer::Poll => {
                 self.schedule_poll(context);

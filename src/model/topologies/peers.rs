@@ -93,14 +93,23 @@ impl Topology for Peers {
         let me = context.me();
         match timer {
             Timer::Heartbeat(due_time) => {
-                self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Heartbeat);
+                self.heartbeat_schedule.repeat_at_fixed_rate(
+                    context,
+                    me,
+                    due_time,
+                    Timer::Heartbeat,
+                );
                 match self.probe_timeout {
                     Some(timeout) => self.send_probes(state, context, timeout),
                     None => {
                         for number in 0..self.observers_per_member() {
                             context.send(self.observer(state, me, number), Message::Heartbeat);
                         }
-                        self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
+                        self.heartbeat_schedule.repeat_after_fixed_delay(
+                            context,
+                            me,
+                            Timer::Heartbeat,
+                        );
                     }
                 }
             }
@@ -112,7 +121,7 @@ impl Topology for Peers {
                         context.reply_missed(subject, MissedReply { requested_at, since });
                     }
                 }
-                self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
             }
             Timer::RefreshVotes => {
                 for vote in

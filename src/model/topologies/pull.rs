@@ -82,12 +82,12 @@ impl Topology for Pull {
             Timer::Probe(subject, due_time) => {
                 let owner = schedule_owner(context.me(), subject);
                 let next = |due_time| Timer::Probe(subject, due_time);
-                self.heartbeat_schedule.on_timer(context, owner, due_time, next);
+                self.heartbeat_schedule.repeat_at_fixed_rate(context, owner, due_time, next);
                 if prober.is_active() {
                     prober.send_probe(self, context, subject);
                 } else {
                     // A standby keeps its timers running, because it may become active again.
-                    self.heartbeat_schedule.on_completed(context, owner, next);
+                    self.heartbeat_schedule.repeat_after_fixed_delay(context, owner, next);
                 }
             }
             Timer::ProbeTimeout(subject, requested_at) => {

@@ -4,10 +4,10 @@ use super::*;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, IndexPair, MonitoringPolicy,
-    Notification, PauseGuard, VerdictPolicy,
+    AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, MonitoringPolicy, Notification,
+    PauseGuard, VerdictPolicy,
 };
-use crate::engine::node_order::NodeOrder;
+use crate::engine::node_order::{IndexPair, NodeOrder};
 use crate::engine::outcome::Scorer;
 use crate::engine::protocol::{Cluster, Opinion, Properties, RandomStreams, Watches};
 use crate::engine::run_facts::RunFacts;

@@ -3,10 +3,9 @@
 
 use super::connecting::reconnect_delay;
 use crate::base::units::time::Span;
-use crate::engine::monitoring::IndexPair;
 use crate::engine::network::tcp::retransmission_timeout;
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
-use crate::engine::node_order::NodeIndex;
+use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, DisconnectPolicy, FullTopology};
 use crate::engine::simulation::events::{ConnectionClose, PackedTime, ScheduledEvent};
 use crate::engine::simulation::state::SimulationState;

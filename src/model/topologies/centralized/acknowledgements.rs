@@ -92,7 +92,9 @@ impl Acknowledgements {
             let next = context.now() + schedule.draw_interval(context, me, sent);
             context.wake_at(next, self.expect(Timer::Heartbeat(DueTime(next))));
         } else if config.ack_timeout.is_some() {
-            schedule.on_completed(context, me, |due_time| self.expect(Timer::Heartbeat(due_time)));
+            schedule.repeat_after_fixed_delay(context, me, |due_time| {
+                self.expect(Timer::Heartbeat(due_time))
+            });
         }
     }
 

@@ -46,7 +46,7 @@ impl Member {
         due_time: DueTime,
     ) {
         let me = context.me();
-        config.heartbeat_schedule.on_timer(context, me, due_time, heartbeat_timer);
+        config.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, heartbeat_timer);
 
         let mut number = 0;
         if let Some(acknowledgements) = &mut self.acknowledgements {
@@ -67,7 +67,7 @@ impl Member {
 
         let acknowledgements = self.acknowledgements.as_mut();
         if !acknowledgements.is_some_and(|known| known.wait_for_reply(config, context)) {
-            config.heartbeat_schedule.on_completed(context, me, heartbeat_timer);
+            config.heartbeat_schedule.repeat_after_fixed_delay(context, me, heartbeat_timer);
         }
     }
 }

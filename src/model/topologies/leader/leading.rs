@@ -114,14 +114,14 @@ impl Leader {
         due_time: DueTime,
     ) {
         let me = context.me();
-        self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Heartbeat);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Heartbeat);
         if state.role == ElectionRole::Leader {
             self.broadcast_leadership(state, context);
         } else {
             others(context.cluster(), me)
                 .for_each(|other| context.send(other, Message::MemberHeartbeat(state.term)));
         }
-        self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
     }
 
     /// Whether a message is no reason to trust its sender. If all members send heartbeats, a

@@ -176,7 +176,9 @@ impl Prober {
     ) {
         let schedule = HeartbeatSchedule { interval, ..config.heartbeat_schedule };
         let owner = schedule_owner(context.me(), subject);
-        schedule.on_completed_at(context, owner, end, |due_time| Timer::Probe(subject, due_time));
+        schedule.repeat_after_delay_from(context, owner, end, |due_time| {
+            Timer::Probe(subject, due_time)
+        });
 
         // At a fixed rate, the next probe may be overdue already.
         if self.waiting.remove(&subject) && self.is_active() {

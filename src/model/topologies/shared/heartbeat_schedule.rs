@@ -125,10 +125,10 @@ impl HeartbeatSchedule {
         DueTime(first)
     }
 
-    /// Sets the next timer when one expires, if the schedule does not depend on the completion of
-    /// the heartbeat.
+    /// With a fixed rate, sets the next timer when one expires. Without jitter, the timer is
+    /// periodic and needs nothing.
     #[inline(always)]
-    pub(crate) fn on_timer<T: Topology>(
+    pub(crate) fn repeat_at_fixed_rate<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -151,20 +151,20 @@ impl HeartbeatSchedule {
         context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
     }
 
-    /// Sets the next timer when a heartbeat is complete, if the schedule depends on that.
+    /// With a fixed delay, sets the next timer when a heartbeat is complete.
     #[inline]
-    pub(crate) fn on_completed<T: Topology>(
+    pub(crate) fn repeat_after_fixed_delay<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) {
         let now = context.now();
-        self.on_completed_at(context, member, now, timer);
+        self.repeat_after_delay_from(context, member, now, timer);
     }
 
     /// The same if the heartbeat was complete at `end`, which can be in the past.
-    pub(crate) fn on_completed_at<T: Topology>(
+    pub(crate) fn repeat_after_delay_from<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,

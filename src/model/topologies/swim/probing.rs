@@ -22,7 +22,7 @@ impl Swim {
         due_time: DueTime,
     ) {
         let me = context.me();
-        self.heartbeat_schedule.on_timer(context, me, due_time, Timer::Probe);
+        self.heartbeat_schedule.repeat_at_fixed_rate(context, me, due_time, Timer::Probe);
         if state.probe.in_progress {
             if context.now() < state.probe.deadline {
                 return;
@@ -31,7 +31,7 @@ impl Swim {
         }
         match self.next_target(state, context) {
             Some(target) => self.start_probe(state, context, target),
-            None => self.heartbeat_schedule.on_completed(context, me, Timer::Probe),
+            None => self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Probe),
         }
     }
 
@@ -197,7 +197,7 @@ impl Swim {
         if state.probe.is_running(probe_number) {
             state.probe.in_progress = false;
             state.health_score = state.health_score.saturating_sub(1);
-            self.heartbeat_schedule.on_completed(context, context.me(), Timer::Probe);
+            self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
         }
     }
 
@@ -217,7 +217,7 @@ impl Swim {
             let points = if helpers > 0 { helpers - nacks } else { 1 };
             state.health_score = state.worse_health_score(points);
         }
-        self.heartbeat_schedule.on_completed(context, context.me(), Timer::Probe);
+        self.heartbeat_schedule.repeat_after_fixed_delay(context, context.me(), Timer::Probe);
     }
 
     /// A random position in a shuffled list of the other members. If all members started at the
