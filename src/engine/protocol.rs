@@ -44,5 +44,5 @@ pub(crate) use payloads::PayloadId;
 pub(crate) use properties::{Capacity, Properties};
 pub(crate) use rng::{Random, RandomPurpose, RandomStreams};
 pub(crate) use topology::{
-    DisconnectPolicy, FullTopology, MessageRole, Shortcuts, Topology, Traffic,
+    ConnectionEvent, DisconnectPolicy, FullTopology, MessageRole, Shortcuts, Topology, Traffic,
 };

@@ -306,7 +306,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                 Notification::OpinionChanged(Pair { observer, subject }, opinion) => {
                     let node_index = self.state.node_order.index_of(observer);
                     self.act(node_index, |topology, node, context| {
-                        topology.on_verdict(node, context, subject, opinion)
+                        topology.on_opinion(node, context, subject, opinion)
                     });
                 }
                 Notification::DeclareDeaths { observer, time } => {

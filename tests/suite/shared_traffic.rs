@@ -231,7 +231,7 @@ fn shared_traffic_gives_the_same_results_for_every_topology() {
                 "{topology}: {} detectors\n{conditions}",
                 scenarios.len()
             );
-            assert!(!scenarios[0].topology_properties().reacts_to_verdicts, "{topology}");
+            assert!(!scenarios[0].topology_properties().reacts_to_opinions, "{topology}");
             totals.compare(topology, &scenarios);
         }
         assert!(
@@ -277,7 +277,7 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     let mut by_topology: BTreeMap<&str, Totals> = BTreeMap::new();
     for (name, scenarios) in &groups {
         if let Some(first) = scenarios.first()
-            && !first.topology_properties().reacts_to_verdicts
+            && !first.topology_properties().reacts_to_opinions
         {
             match verdicts_change_the_run(first) {
                 true => assert!(!first.shares_traffic_with(first), "{name}"),

@@ -69,7 +69,7 @@ impl<D: Detector> Observers<D> {
             facts,
             scorer,
             notifications: Vec::new(),
-            notifies_observers: properties.reacts_to_verdicts,
+            notifies_observers: properties.reacts_to_opinions,
             check_times: CheckTimes::new(policy.check, cluster.nodes(), random_streams),
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::new(verdict.local_pause_guard),

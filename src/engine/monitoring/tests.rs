@@ -62,7 +62,7 @@ fn failure_detector<D: Detector>(
     watches: Watches,
     channels: u8,
 ) -> FailureDetector<D> {
-    let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
+    let properties = Properties { watches, reacts_to_opinions: true, ..Properties::default() };
     let scorer = Scorer::new(cluster, &properties, Default::default(), Time::ZERO);
     FailureDetector::new(
         policy,

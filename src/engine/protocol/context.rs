@@ -71,7 +71,7 @@ pub(crate) trait Surroundings {
     fn random_streams(&self) -> RandomStreams;
 }
 
-/// What a node tells its failure detector. `Topology::on_verdict` receives the conclusions.
+/// What a node tells its failure detector. `Topology::on_opinion` receives the conclusions.
 pub(crate) trait Watching {
     /// Starts to watch a node: from now on, its silence counts.
     fn watch(&mut self, subject: NodeId);

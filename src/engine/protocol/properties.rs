@@ -17,9 +17,9 @@ pub struct Properties {
     pub watches: Watches,
     /// Who can declare a node dead for the cluster.
     pub authority: Authority,
-    /// Whether opinions about nodes change what is sent. If not, `Topology::on_verdict` is never
+    /// Whether opinions about nodes change what is sent. If not, `Topology::on_opinion` is never
     /// called, and several detectors can share one simulation.
-    pub reacts_to_verdicts: bool,
+    pub reacts_to_opinions: bool,
     /// Whether a node can consider another dead because a third node said so.
     pub relays_opinions: bool,
     /// Whether members elect a leader.

@@ -56,9 +56,9 @@ pub(crate) trait Topology: Sync {
         message: Self::Message,
     );
 
-    /// The detector has changed its opinion of a node that this node watches. Needs
-    /// [`Properties::reacts_to_verdicts`].
-    fn on_verdict(
+    /// The detector now considers a node dead that this node watches, or trusts it again. A mere
+    /// suspicion is not passed on. Needs [`Properties::reacts_to_opinions`].
+    fn on_opinion(
         &self,
         _node: &mut Self::Node,
         _context: &mut impl Context<Self>,
@@ -67,31 +67,14 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
-    /// The message that this node sent to `to` at `sent` was answered with "connection refused":
-    /// the process has crashed, but its host is up.
-    fn on_connection_refused(
-        &self,
-        _node: &mut Self::Node,
-        _context: &mut impl Context<Self>,
-        _to: NodeId,
-        _sent: Time,
-        _message: Self::Message,
-    ) {
-    }
-
-    /// The host of `peer` has closed its connection to this node, which reacts as `policy` says.
-    fn on_connection_closed(
+    /// Something has happened to the TCP connection between this node and `peer`.
+    fn on_connection(
         &self,
         _node: &mut Self::Node,
         _context: &mut impl Context<Self>,
         _peer: NodeId,
-        _policy: DisconnectPolicy,
+        _event: ConnectionEvent<Self::Message>,
     ) {
-    }
-
-    /// A handshake is complete: the connection that this node has opened to `to` can carry
-    /// messages.
-    fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {
     }
 
     /// This node tells its observers that it leaves. Needs [`Properties::process`] or
@@ -99,7 +82,7 @@ pub(crate) trait Topology: Sync {
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
     /// This node has just started, and a member is away as planned.
-    fn begin_without(
+    fn on_planned_absence(
         &self,
         _node: &mut Self::Node,
         context: &mut impl Context<Self>,
@@ -216,6 +199,18 @@ pub(crate) trait Shortcuts: Topology {
 pub(crate) trait FullTopology: Topology + Traffic + Shortcuts {}
 
 impl<T: Topology + Traffic + Shortcuts> FullTopology for T {}
+
+/// What a node learns about a connection. `M` is a message.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ConnectionEvent<M> {
+    /// The handshake is complete, so the connection that this node has opened can carry messages.
+    Opened,
+    /// A message of this node was answered with "connection refused": the process of the peer has
+    /// crashed, but its host is up.
+    Refused { sent: Time, message: M },
+    /// The host of the peer has closed it. The node reacts as the policy says.
+    Closed(DisconnectPolicy),
+}
 
 /// What an observer does when the connection to a node is closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

@@ -33,7 +33,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         if has_left {
             self.announce_leave(node, node_index);
         } else {
-            self.begin_without(node);
+            self.tell_of_absence(node);
         }
         if stops_at == self.state.now {
             self.stop(node);
@@ -72,7 +72,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         let has_stopped = |node: &NodeId| state.faults.by_id.contains_key(&FaultId::Stop(*node));
         for member in Vec::from_iter(state.faults.absences.nodes().filter(has_stopped)) {
             self.act(node_index, |topology, node, context| {
-                topology.begin_without(node, context, member)
+                topology.on_planned_absence(node, context, member)
             });
         }
     }
@@ -179,14 +179,14 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    fn begin_without(&mut self, member: NodeId) {
+    fn tell_of_absence(&mut self, member: NodeId) {
         for other in
             (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member)
         {
             let other = self.state.node_order.index_of(other);
             if self.state.node_states[other].is_up() {
                 self.act(other, |topology, node, context| {
-                    topology.begin_without(node, context, member)
+                    topology.on_planned_absence(node, context, member)
                 });
                 self.notify_observers();
             }

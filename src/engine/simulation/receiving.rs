@@ -9,7 +9,9 @@ use crate::base::units::time::Time;
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::ConnectionId;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope};
+use crate::engine::protocol::{
+    ConnectionEvent, Detector, DisconnectPolicy, FaultId, FullTopology, PauseScope,
+};
 
 impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
     /// A message arrives while there is a partition, or at a node that does not act as usual.
@@ -124,7 +126,12 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             let receiver = self.state.node_order.node_at(to);
             self.state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
             self.act(from, |topology, node, context| {
-                topology.on_connection_refused(node, context, receiver, sent, message)
+                topology.on_connection(
+                    node,
+                    context,
+                    receiver,
+                    ConnectionEvent::Refused { sent, message },
+                )
             });
             self.notify_observers();
         }
@@ -160,10 +167,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
                     Delivered::Message(channel, in_flight) => {
                         self.message_reached_host(channel, in_flight, self.state.now)
                     }
-                    Delivered::Connected { client, server } => self
-                        .act(client, |topology, node, context| {
-                            topology.on_connected(node, context, server)
-                        }),
+                    Delivered::Connected { client, server } => {
+                        self.act(client, |topology, node, context| {
+                            topology.on_connection(node, context, server, ConnectionEvent::Opened)
+                        })
+                    }
                     Delivered::Nothing => (),
                 }
             }
@@ -183,7 +191,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
         let subject = self.state.node_order.node_at(close.pair.subject);
         self.act(close.pair.observer, |topology, node, context| {
-            topology.on_connection_closed(node, context, subject, policy)
+            topology.on_connection(node, context, subject, ConnectionEvent::Closed(policy))
         });
         self.notify_observers();
     }

@@ -11,8 +11,8 @@ use crate::engine::network::{LinkModel, Network};
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::protocol::properties::Process;
 use crate::engine::protocol::{
-    Cluster, Context, ElectionRole, FaultEffect, FaultEvent, FaultTarget, HeartbeatArrival,
-    MissedTimers, NodeId, RandomStreams, Shortcuts, Topology, Traffic,
+    Cluster, ConnectionEvent, Context, ElectionRole, FaultEffect, FaultEvent, FaultTarget,
+    HeartbeatArrival, MissedTimers, NodeId, RandomStreams, Shortcuts, Topology, Traffic,
 };
 use crate::model::latencies::LatencyDistribution;
 
@@ -77,16 +77,17 @@ impl Topology for RecordingTopology {
         }
     }
 
-    fn on_connection_refused(
+    fn on_connection(
         &self,
         _: &mut (),
         context: &mut impl Context<Self>,
-        to: NodeId,
-        _: Time,
-        message: u8,
+        peer: NodeId,
+        event: ConnectionEvent<u8>,
     ) {
-        let to = context.cluster().name(to);
-        self.record(context, &format!("receives refusal of {message} from {to}"));
+        if let ConnectionEvent::Refused { message, .. } = event {
+            let to = context.cluster().name(peer);
+            self.record(context, &format!("receives refusal of {message} from {to}"));
+        }
     }
 }
 

@@ -8,7 +8,7 @@ impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if
     /// the traffic depends on verdicts.
     pub(crate) fn traffic_key(&self) -> Option<String> {
-        if self.topology_properties().reacts_to_verdicts
+        if self.topology_properties().reacts_to_opinions
             || self.restart_policy().is_some()
             || self.load().is_some()
         {

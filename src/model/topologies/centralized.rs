@@ -10,11 +10,13 @@
 //! handle the messages of all members, and a single monitor is a single point of failure.
 //!
 //! Real systems add `acknowledgements` and `standbys`, and several monitors can vote
-//! (`shared::monitors`). The plain protocol needs none of these.
+//! (`shared::monitors`). The plain protocol needs none of these, so this file only passes their
+//! messages and timers on to `member` and `monitor`.
 
 mod acknowledgements;
 mod keys;
 mod member;
+mod monitor;
 mod packing;
 mod predictions;
 mod standbys;
@@ -23,16 +25,18 @@ mod tests;
 mod traffic;
 
 use super::DueTime;
-use super::shared::monitors::{MonitorGroupState, MonitorMessage};
+use super::shared::monitors::MonitorMessage;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{
     Cluster, Context, NodeId, Opinion, Properties, ResumeOrder, Topology,
 };
 pub(crate) use keys::Centralized;
 use member::Member;
+use monitor::Monitor;
 use packing::{PackedMessage, PackedTimer};
-use standbys::Takeover;
 
+/// Messages and timers wait in the event queue by the million. So `packing` stores a message in four
+/// bytes and a timer in eight, and each new variant needs its bits there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Message {
     /// A heartbeat. It has a number if the monitor replies, otherwise 0.
@@ -55,21 +59,13 @@ enum Timer {
     Monitor,
 }
 
-/// What a node remembers. A plain member needs nothing.
+/// What a node remembers. It is `None` for a plain member, which needs no memory.
 pub(crate) type State = Option<Box<Role>>;
 
 #[derive(Debug)]
 pub(crate) enum Role {
     Member(Member),
     Monitor(Monitor),
-}
-
-/// The heartbeats themselves are remembered by the detector.
-#[derive(Debug)]
-pub(crate) struct Monitor {
-    /// What it knows about the other monitors.
-    group: MonitorGroupState,
-    takeover: Takeover,
 }
 
 impl Topology for Centralized {
@@ -79,31 +75,34 @@ impl Topology for Centralized {
     type PayloadItem = ();
 
     fn start(&self, context: &mut impl Context<Self>) -> State {
-        if context.cluster().is_member(context.me()) {
-            self.start_member(context)
-        } else {
-            self.start_monitor(context)
+        if !context.cluster().is_member(context.me()) {
+            // Unless this monitor is a standby, it now watches all members.
+            return Some(Box::new(Role::Monitor(Monitor::start(self, context))));
         }
+
+        // With `watch_monitors`, heartbeats go both ways.
+        if self.monitors.are_watched() {
+            for monitor in context.cluster().all_monitors() {
+                context.watch(monitor);
+            }
+        }
+        let first = self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
+        if self.is_plain() {
+            return None;
+        }
+        Some(Box::new(Role::Member(Member::start(self, context, first))))
     }
 
     fn on_timer(&self, state: &mut State, context: &mut impl Context<Self>, timer: PackedTimer) {
         match (timer.unpack(), state.as_deref_mut()) {
+            // A plain member sends its heartbeat. It sets no other timers.
             (Timer::Heartbeat(due_time), None) => {
                 self.send_heartbeats(context, due_time, context.cluster().all_monitors())
             }
-            // Members can watch the monitors, too.
-            (Timer::Heartbeat(due_time), Some(Role::Monitor(_))) => {
-                self.send_heartbeats(context, due_time, context.cluster().all_members())
-            }
-            (
-                timer @ (Timer::Heartbeat(due_time) | Timer::AckTimeout(due_time)),
-                Some(Role::Member(member)),
-            ) if !member.is_outdated(self, timer) => member.send_heartbeat(self, context, due_time),
-            (Timer::Monitor, Some(Role::Monitor(Monitor { group, takeover }))) => {
-                let change = self.monitors.on_timer(group, context);
-                takeover.follow_role(self, context, change);
-            }
-            _ => (),
+            (Timer::AckTimeout(_) | Timer::Monitor, None) => (),
+
+            (timer, Some(Role::Member(member))) => member.on_timer(self, context, timer),
+            (timer, Some(Role::Monitor(monitor))) => monitor.on_timer(self, context, timer),
         }
     }
 
@@ -116,28 +115,29 @@ impl Topology for Centralized {
         message: PackedMessage,
     ) {
         match message.unpack() {
-            Message::Heartbeat(_) if !self.members_keep_state() => {
-                context.heartbeat_received(from, sent)
-            }
+            // The detector does the rest: it moves the deadline of the sender.
+            Message::Heartbeat(_) if self.is_plain() => context.heartbeat_received(from, sent),
             message => self.on_other_message(state, context, (from, sent), message),
         }
     }
 
-    fn on_verdict(
+    /// The opinion of a single monitor is the verdict already, so this is only called if monitors
+    /// vote or have standbys.
+    fn on_opinion(
         &self,
         state: &mut State,
         context: &mut impl Context<Self>,
         subject: NodeId,
         opinion: Opinion,
     ) {
-        let Some(Role::Monitor(Monitor { group, takeover })) = state.as_deref_mut() else {
-            return self.monitors.on_verdict(None, context, subject, opinion);
-        };
-        self.monitors.on_verdict(Some(group), context, subject, opinion);
-        if opinion == Opinion::Dead {
-            takeover.on_death(context, subject);
+        match state.as_deref_mut() {
+            Some(Role::Monitor(monitor)) => monitor.on_opinion(self, context, subject, opinion),
+            // A member that watches the monitors belongs to no group of them.
+            _ => self.monitors.on_opinion(None, context, subject, opinion),
         }
     }
+
+    // The rest is about planned leaves and pauses, and what the engine must know before the run.
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         for monitor in context.cluster().all_monitors() {
@@ -145,12 +145,17 @@ impl Topology for Centralized {
         }
     }
 
-    fn begin_without(&self, state: &mut State, context: &mut impl Context<Self>, member: NodeId) {
+    fn on_planned_absence(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         let group = match state.as_deref_mut() {
             Some(Role::Monitor(monitor)) => Some(&mut monitor.group),
             _ => None,
         };
-        self.monitors.begin_without(group, context, member);
+        self.monitors.on_planned_absence(group, context, member);
     }
 
     fn on_resumed(
@@ -160,7 +165,8 @@ impl Topology for Centralized {
         _: Span,
         order: ResumeOrder,
     ) {
-        // If timers come first, the member checks its connection before it reads what has arrived.
+        // A member that has read no reply for too long gives up. If its timers come first, it
+        // notices that before it reads the replies that have arrived during its pause.
         if let Some(Role::Member(Member { acknowledgements: Some(known), .. })) = state.as_deref()
             && order == ResumeOrder::TimersFirst
             && known.is_giving_up(self, context)
@@ -179,30 +185,7 @@ impl Topology for Centralized {
 }
 
 impl Centralized {
-    fn start_member(&self, context: &mut impl Context<Self>) -> State {
-        if self.monitors.are_watched() {
-            for monitor in context.cluster().all_monitors() {
-                context.watch(monitor);
-            }
-        }
-        let first = self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
-        self.members_keep_state()
-            .then(|| Box::new(Role::Member(Member::start(self, context, first))))
-    }
-
-    fn start_monitor(&self, context: &mut impl Context<Self>) -> State {
-        // Unless this monitor is a standby, it now watches all members.
-        let (group, change) = self.monitors.start(context);
-        let mut takeover = Takeover::default();
-        takeover.follow_role(self, context, change);
-        if self.monitors.are_watched() {
-            self.heartbeat_schedule.start(context, context.me(), heartbeat_timer);
-        }
-        Some(Box::new(Role::Monitor(Monitor { group, takeover })))
-    }
-
-    /// The schedule sets the next timer: before the heartbeats at a fixed rate, and after them with
-    /// a fixed delay.
+    /// Sends a heartbeat to each receiver, and sets the timer for the next ones.
     #[inline]
     fn send_heartbeats(
         &self,
@@ -228,53 +211,15 @@ impl Centralized {
         message: Message,
     ) {
         match (message, state.as_deref_mut()) {
-            (Message::Heartbeat(number), Some(Role::Monitor(monitor))) => {
-                self.on_heartbeat(monitor, context, (from, sent), number)
-            }
-            // It is from a monitor that members watch.
-            (Message::Heartbeat(_), _) => context.heartbeat_received(from, sent),
             (Message::Leave, _) => context.subject_left(from, sent),
-            (Message::Reply(number), Some(Role::Member(member))) => {
-                if let Some(acknowledgements) = &mut member.acknowledgements {
-                    acknowledgements.on_reply(self, context, sent, number);
-                }
+            (_, Some(Role::Member(member))) => {
+                member.on_message(self, context, (from, sent), message)
             }
-            (
-                Message::Monitor(MonitorMessage::ActiveMonitor(active)),
-                Some(Role::Member(member)),
-            ) => member.active_monitor = Some(active),
-            (Message::Monitor(message), Some(Role::Monitor(Monitor { group, takeover }))) => {
-                let change =
-                    self.monitors.on_monitor_message(group, context, (from, sent), message);
-                takeover.follow_role(self, context, change);
+            (_, Some(Role::Monitor(monitor))) => {
+                monitor.on_message(self, context, (from, sent), message)
             }
-            _ => (),
-        }
-    }
-
-    /// A monitor that replies, or that has standbys, receives a heartbeat.
-    fn on_heartbeat(
-        &self,
-        monitor: &mut Monitor,
-        context: &mut impl Context<Self>,
-        (from, sent): (NodeId, Time),
-        number: u32,
-    ) {
-        // A standby watches nobody. It names the active monitor, if it knows that.
-        if let Some(active) = monitor.group.standby_for() {
-            if let Some(active) = active {
-                standbys::name_active_monitor(context, from, active);
-            }
-            return;
-        }
-        monitor.takeover.on_heartbeat(from);
-
-        if acknowledgements::has_given_up(self, context, (from, sent)) {
-            return context.subject_left(from, context.now());
-        }
-        context.heartbeat_received(from, sent);
-        if self.acknowledge {
-            acknowledgements::acknowledge(self, context, (from, sent), number);
+            // Nobody sends these to a plain member.
+            (Message::Heartbeat(_) | Message::Reply(_) | Message::Monitor(_), None) => (),
         }
     }
 }

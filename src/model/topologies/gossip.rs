@@ -12,9 +12,14 @@
 //!
 //! There is no special node, and packet loss hardly matters. But each message contains the table of
 //! all members, or a digest of it.
+//!
+//! With thousands of members, tables would take too long to simulate. They then only have entries
+//! for the *followed* members: all that crash, and a random sample of the rest, each of which stands
+//! for a group of similar ones. In a smaller cluster, all members are followed.
 
 mod counters;
 mod digests;
+mod exchanges;
 mod keys;
 mod leaves;
 mod partners;
@@ -34,7 +39,7 @@ pub(crate) use keys::Gossip;
 use keys::{ExchangeMode, ExcludedPartners};
 use partners::Partners;
 
-/// Plain gossip only sends `Table`. The others belong to the other values of `exchange`.
+/// Plain gossip only sends `Table`. The others belong to the variants in `exchanges`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Message {
     /// The table of the sender.
@@ -43,7 +48,7 @@ pub(crate) enum Message {
     TableExchange(PayloadId),
     /// A request for the table of the receiver.
     TableRequest,
-    /// The table of the receiver has arrived.
+    /// Confirms a table. It only adds traffic.
     Ack,
     /// The counters of the sender, for a comparison.
     Digest(PayloadId),
@@ -60,8 +65,7 @@ pub(crate) struct RoundTimer(DueTime);
 /// What a member remembers.
 #[derive(Debug)]
 pub(crate) struct Member {
-    /// The highest known counter of each member. In a large cluster, only a sample of the members
-    /// is followed, and has an entry.
+    /// The highest known counter of each followed member.
     counters: Counters,
     /// The partners of this round, and the members that are never chosen.
     partners: Partners,
@@ -71,6 +75,7 @@ impl Topology for Gossip {
     type Node = Member;
     type Message = Message;
     type Timer = RoundTimer;
+    /// Counters have 32 bits, but tables carry them in halves: see `counters`.
     type PayloadItem = u16;
 
     fn start(&self, context: &mut impl Context<Self>) -> Member {
@@ -103,7 +108,8 @@ impl Topology for Gossip {
         let message = self.first_message(context, counters.words());
         self.send_to_partners(partners, context, message);
 
-        // Seeds and dead members get extra messages, so that the parts of a split cluster meet.
+        // Seeds are a few members that all others contact now and then. They and the dead members
+        // get extra messages, so that the parts of a split cluster meet again.
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
             for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten()
@@ -124,7 +130,7 @@ impl Topology for Gossip {
         sent: Time,
         message: Message,
     ) {
-        // A further heartbeat would overrule the news that this member has left.
+        // Some systems also raise their counter with each message, unless they are leaving.
         if self.counts_messages
             && !context.is_leaving()
             && let Some(entry) = my_entry(context)
@@ -133,36 +139,17 @@ impl Topology for Gossip {
         }
 
         match message {
-            Message::Digest(theirs) => {
-                digests::reply_to_digest(&mut state.counters, context, from, theirs)
+            Message::Table(table) => {
+                self.merge_table(state, context, (table, 0), sent);
+                if self.exchange == ExchangeMode::PushPullAck {
+                    context.send(from, Message::Ack);
+                }
             }
-            Message::DigestReply(_, payload_id) => {
-                // The table follows the marks that say which entries are wanted.
-                let offset = state.counters.members();
-                self.merge_table(state, context, (payload_id, offset), sent);
-                digests::send_wanted_entries(&state.counters, context, from, payload_id);
-            }
-            Message::Table(payload_id)
-            | Message::TableExchange(payload_id)
-            | Message::Delta(_, payload_id) => {
-                self.merge_table(state, context, (payload_id, 0), sent)
-            }
-            Message::TableRequest | Message::Ack => {}
-        }
-
-        match message {
-            Message::TableExchange(_) | Message::TableRequest => {
-                let table = Message::Table(context.store_payload(state.counters.words()));
-                context.send(from, table);
-            }
-            Message::Table(_) if self.exchange == ExchangeMode::PushPullAck => {
-                context.send(from, Message::Ack)
-            }
-            _ => (),
+            _ => self.continue_exchange(state, context, (from, sent), message),
         }
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         state: &mut Member,
         context: &mut impl Context<Self>,
@@ -170,7 +157,7 @@ impl Topology for Gossip {
         opinion: Opinion,
     ) {
         if self.avoid == ExcludedPartners::Dead {
-            // In a partition, a followed member must also stand for the others on its side.
+            // Members without an entry are avoided together with the one that stands for them.
             for member in
                 context.followed().group_of(subject).filter(|member| *member != context.me())
             {
@@ -178,6 +165,8 @@ impl Topology for Gossip {
             }
         }
     }
+
+    // The rest is about planned leaves, and what the engine must know before the run.
 
     /// It does not wait for its next round, because it may stop before.
     fn leave(&self, state: &mut Member, context: &mut impl Context<Self>) {
@@ -189,7 +178,12 @@ impl Topology for Gossip {
         self.send_to_partners(partners, context, table);
     }
 
-    fn begin_without(&self, state: &mut Member, context: &mut impl Context<Self>, member: NodeId) {
+    fn on_planned_absence(
+        &self,
+        state: &mut Member,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         self.set_away(state, member, true);
         context.subject_left(member, Time::ZERO);
     }
@@ -221,18 +215,6 @@ impl Gossip {
         }
 
         context.heartbeats_received(&risen, sent);
-    }
-
-    /// The message that a member sends to the partners of a round.
-    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
-        match self.exchange {
-            ExchangeMode::Push => Message::Table(context.store_payload(counters)),
-            ExchangeMode::PushPull | ExchangeMode::PushPullAck => {
-                Message::TableExchange(context.store_payload(counters))
-            }
-            ExchangeMode::Pull => Message::TableRequest,
-            ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
-        }
     }
 
     #[inline]

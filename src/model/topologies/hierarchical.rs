@@ -1,15 +1,20 @@
 //! A hierarchy: each region has a coordinator that watches its members, and reports the dead ones
-//! to a global monitor. Only that declares a member dead for the cluster.
+//! to a global monitor. Only the global monitor declares a member dead for the cluster.
 //!
 //! ```text
-//! n0 ──Heartbeat──▶ ┌─────────────┐ ──Verdict: n1 is dead──▶ ┌────────────────┐
+//! n0 ──Heartbeat──▶ ┌─────────────┐ ──Change: n1 is dead───▶ ┌────────────────┐
 //! n1 ✕              │ coordinator │                          │ global monitor │
 //! n2 ──Heartbeat──▶ └─────────────┘ ──Report: [n1]─────────▶ └────────────────┘
 //! ```
 //!
-//! A coordinator sends a `Verdict` as soon as its opinion changes. Because that can be lost, it
-//! also sends a `Report` of all dead members in every interval. Regions can have standby
-//! coordinators, and several global monitors can vote.
+//! 1. The coordinator passes each heartbeat to its detector, as a central monitor does.
+//! 2. When the detector finds a member dead or alive again, `on_opinion` sends a `Change`. Because
+//!    that can be lost, a `Report` of all dead members follows in every interval.
+//! 3. The global monitor adopts these opinions, and calls `declare_dead` or `declare_alive`. If
+//!    there are several global monitors, they vote first.
+//!
+//! A region can also have standby coordinators, one of which takes over when reports stay away.
+//! This file shows which role gets which message. Each role then has a file of its own.
 //!
 //! Heartbeats stay in their region, so no node must handle all of them, and there is little traffic
 //! between regions. But a crash takes longer to reach the global monitors, and if the coordinators
@@ -52,7 +57,7 @@ pub(crate) enum Message {
     Report(DeadList),
     /// From the active coordinator to global monitors and standbys: a member has died or is alive
     /// again.
-    Verdict(Vote),
+    Change(Vote),
     /// From a global monitor to another: its opinion about a member has changed.
     Vote(Vote),
     /// From a global monitor to another: all members that it considers dead.
@@ -75,13 +80,14 @@ pub(crate) struct DeadList {
 pub(crate) enum Timer {
     /// The next heartbeat, report or list of votes is due, depending on the kind of node.
     Periodic(DueTime),
-    /// The timer of `Failover`.
+    /// A standby checks whether the active coordinator is silent, and it should take over.
     Failover,
-    /// The report of this region may be late.
+    /// A global monitor checks whether this region has stopped reporting. With `silent_region =
+    /// "dead"`, it then considers all members of the region dead.
     ReportTimeout(u32),
 }
 
-/// What a node remembers. Each role has a file of its own.
+/// What a node remembers.
 #[derive(Clone, Debug)]
 pub(crate) enum Node {
     Member(Member),
@@ -98,7 +104,8 @@ impl Topology for Hierarchical {
     fn start(&self, context: &mut impl Context<Self>) -> Node {
         let (me, cluster) = (context.me(), context.cluster());
         match cluster.role(me) {
-            NodeRole::Member | NodeRole::Monitor => {
+            NodeRole::Monitor => unreachable!("a hierarchy has no plain monitors"),
+            NodeRole::Member => {
                 self.heartbeat_schedule.start(context, me, Timer::Periodic);
                 Node::Member(Member::start(self, context))
             }
@@ -163,11 +170,9 @@ impl Topology for Hierarchical {
                 member.on_active_coordinator(active_node, sent)
             }
 
-            (Node::Coordinator(coordinator), Message::Heartbeat) => {
-                coordinator.on_heartbeat(self, context, from, sent, false)
-            }
-            (Node::Coordinator(coordinator), Message::HeartbeatQuery) => {
-                coordinator.on_heartbeat(self, context, from, sent, true)
+            (Node::Coordinator(coordinator), Message::Heartbeat | Message::HeartbeatQuery) => {
+                let is_query = matches!(message, Message::HeartbeatQuery);
+                coordinator.on_heartbeat(self, context, from, sent, is_query)
             }
             (Node::Coordinator(_), Message::Leave) => context.subject_left(from, sent),
             (Node::Coordinator(coordinator), Message::ActiveCoordinator(active_node)) => {
@@ -176,17 +181,17 @@ impl Topology for Hierarchical {
             (Node::Coordinator(coordinator), Message::Report(list)) => {
                 coordinator.on_report(context, sent, list);
             }
-            (Node::Coordinator(coordinator), Message::Verdict(vote)) => {
-                coordinator.on_reported_verdict(context, sent, vote);
+            (Node::Coordinator(coordinator), Message::Change(vote)) => {
+                coordinator.on_reported_change(context, sent, vote);
             }
 
             (Node::Global(global), Message::Report(list)) => {
                 global.on_coordinator_alive(self, context, from);
                 global.on_report(self, context, from, sent, list);
             }
-            (Node::Global(global), Message::Verdict(vote)) => {
+            (Node::Global(global), Message::Change(vote)) => {
                 global.on_coordinator_alive(self, context, from);
-                global.on_reported_verdict(self, context, from, sent, vote);
+                global.on_reported_change(self, context, from, sent, vote);
             }
             (Node::Global(global), Message::Vote(vote)) => {
                 global.on_vote(self, context, from, sent, vote)
@@ -199,7 +204,7 @@ impl Topology for Hierarchical {
         }
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         node: &mut Node,
         context: &mut impl Context<Self>,
@@ -207,9 +212,11 @@ impl Topology for Hierarchical {
         opinion: Opinion,
     ) {
         if let Node::Coordinator(coordinator) = node {
-            coordinator.on_verdict(self, context, member, opinion);
+            coordinator.on_opinion(self, context, member, opinion);
         }
     }
+
+    // The rest is about planned leaves, and what the engine must know before the run.
 
     fn leave(&self, _: &mut Node, context: &mut impl Context<Self>) {
         for coordinator in self.coordinators_of(context.cluster(), context.me()) {
@@ -217,10 +224,16 @@ impl Topology for Hierarchical {
         }
     }
 
-    fn begin_without(&self, node: &mut Node, context: &mut impl Context<Self>, member: NodeId) {
+    fn on_planned_absence(
+        &self,
+        node: &mut Node,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         match node {
+            // At the start of the run, no report has come yet. Later, the reports say who is away.
             Node::Global(global) if context.now() == Time::ZERO => {
-                global.begin_without(self, context, member)
+                global.on_planned_absence(self, context, member)
             }
             _ => context.subject_left(member, Time::ZERO),
         }

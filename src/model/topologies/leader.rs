@@ -37,7 +37,7 @@ use crate::base::config::{
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::{
-    Authority, Cluster, ClusterView, Context, DisconnectPolicy, ElectionRole, Exchange,
+    Authority, Cluster, ClusterView, ConnectionEvent, Context, ElectionRole, Exchange,
     MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, ResumeOrder, RoundTimes,
     Shortcuts, Topology, Traffic, Watches,
 };
@@ -148,14 +148,17 @@ impl Topology for Leader {
         }
     }
 
-    fn on_connection_closed(
+    fn on_connection(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
         peer: NodeId,
-        _: DisconnectPolicy,
+        event: ConnectionEvent<Message>,
     ) {
-        if state.leader == Some(peer) && self.may_vote(state, context) {
+        if let ConnectionEvent::Closed(_) = event
+            && state.leader == Some(peer)
+            && self.may_vote(state, context)
+        {
             self.look_for_leader(state, context);
         }
     }
@@ -175,7 +178,7 @@ impl Topology for Leader {
         }
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
@@ -203,7 +206,7 @@ impl Topology for Leader {
         // Only the leader watches, but every member can become leader.
         properties.watches = Watches::group(members.clone(), members);
         properties.authority = Authority::Protocol;
-        properties.reacts_to_verdicts = true;
+        properties.reacts_to_opinions = true;
         // Followers only reply to the leader, unless all members send heartbeats.
         properties.heartbeats.are_replies = !all_send;
         properties.relays_opinions = true;

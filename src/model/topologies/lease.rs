@@ -168,7 +168,7 @@ impl Topology for Lease {
         }
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         node: &mut Node,
         context: &mut impl Context<Self>,
@@ -194,7 +194,7 @@ impl Topology for Lease {
         properties.watches =
             Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
         properties.authority = Authority::Protocol;
-        properties.reacts_to_verdicts = true;
+        properties.reacts_to_opinions = true;
         properties.heartbeats.are_relayed = !self.store_watches();
         properties.elects_leader = true;
         // In the order of their phases, the member with the earliest one would always get the

@@ -173,7 +173,7 @@ impl Topology for Own {
         properties.process.on_resume = self.on_resume;
         properties.authority =
             self.verdict_by.map_or(Authority::FirstObserver, VerdictBy::authority);
-        properties.reacts_to_verdicts = true;
+        properties.reacts_to_opinions = true;
         // The protocol is not known, so any of these can be the cause of a silence.
         properties.heartbeats.are_replies = true;
         properties.heartbeats.are_relayed = watches == Watches::Nobody;
@@ -201,7 +201,7 @@ impl Topology for Own {
         handle(&mut **process, context, Event::Packet { from, sent, payload_id });
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         process: &mut Self::Node,
         context: &mut impl Context<Self>,

@@ -22,8 +22,8 @@ use crate::base::units::numbers::counted;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{
-    Cluster, ClusterView, Context, Exchange, MissedReply, NodeId, NodeRole, Opinion, Properties,
-    RandomPurpose, Shortcuts, Topology, Traffic, Watches,
+    Cluster, ClusterView, ConnectionEvent, Context, Exchange, MissedReply, NodeId, NodeRole,
+    Opinion, Properties, RandomPurpose, Shortcuts, Topology, Traffic, Watches,
 };
 
 /// The state of a member.
@@ -163,7 +163,7 @@ impl Topology for Peers {
         }
     }
 
-    fn on_verdict(
+    fn on_opinion(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
@@ -178,18 +178,17 @@ impl Topology for Peers {
         }
     }
 
-    fn on_connection_refused(
+    fn on_connection(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        to: NodeId,
-        requested_at: Time,
-        message: Message,
+        peer: NodeId,
+        event: ConnectionEvent<Message>,
     ) {
-        if matches!(message, Message::Request)
-            && self.close_probe(state, context.me(), to, requested_at)
+        if let ConnectionEvent::Refused { sent: requested_at, message: Message::Request } = event
+            && self.close_probe(state, context.me(), peer, requested_at)
         {
-            context.reply_missed(to, MissedReply { requested_at, since: context.now() });
+            context.reply_missed(peer, MissedReply { requested_at, since: context.now() });
         }
     }
 
@@ -202,7 +201,7 @@ impl Topology for Peers {
         };
         properties.speed.has_exchanges = true;
         properties.authority = self.quorum.authority();
-        properties.reacts_to_verdicts = self.quorum.needs_votes();
+        properties.reacts_to_opinions = self.quorum.needs_votes();
         properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
         properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;
         properties

@@ -8,7 +8,10 @@
 //! m0: ProbeTimeout           the detector learns that a reply is missing
 //! ```
 //!
-//! This needs twice as many messages as heartbeats that members push. But the monitor knows which
+//! A failed probe is not repeated. The detector decides how many failures, or how much silence, mean
+//! death.
+//!
+//! Pull needs twice as many messages as heartbeats that members push. But the monitor knows which
 //! reply is missing, and it detects a crashed process at once if the host refuses the connection.
 
 mod connections;
@@ -19,11 +22,11 @@ mod prober;
 mod tests;
 mod traffic;
 
+use super::DueTime;
 use super::shared::monitors::MonitorMessage;
-use super::{DueTime, NodePart};
 use crate::base::units::time::Time;
 use crate::engine::protocol::{
-    Cluster, Context, DisconnectPolicy, NodeId, Opinion, Properties, Topology,
+    Cluster, ConnectionEvent, Context, MissedReply, NodeId, Opinion, Properties, Topology,
 };
 use keys::LeaveBy;
 pub(crate) use keys::Pull;
@@ -51,7 +54,8 @@ pub(crate) enum Timer {
     Probe(NodeId, DueTime),
     /// The reply of this node to the probe that was sent at this time is late.
     ProbeTimeout(NodeId, Time),
-    /// The same, counted from the time at which its connection was open.
+    /// With `connect_within`, `ProbeTimeout` only limits the TCP handshake. This timer then limits
+    /// the wait for the reply.
     ReplyTimeout(NodeId, Time),
     /// A monitor must vote again, or check whether it is the active one.
     Monitor,
@@ -84,6 +88,7 @@ impl Topology for Pull {
                 let next = |due_time| Timer::Probe(subject, due_time);
                 self.heartbeat_schedule.repeat_at_fixed_rate(context, owner, due_time, next);
                 if prober.is_active() {
+                    // With a fixed delay, the next timer is set when this probe has ended.
                     prober.send_probe(self, context, subject);
                 } else {
                     // A standby keeps its timers running, because it may become active again.
@@ -93,7 +98,7 @@ impl Topology for Pull {
             Timer::ProbeTimeout(subject, requested_at) => {
                 // Once a connection with a timeout of its own is open, `ReplyTimeout` decides.
                 if prober.connections.reply_deadline(self, subject).is_none() {
-                    let end = requested_at + self.first_timeout();
+                    let end = requested_at + self.timeout_of_request();
                     prober.fail_probe(self, context, subject, (requested_at, end));
                 }
             }
@@ -151,7 +156,9 @@ impl Topology for Pull {
         }
     }
 
-    fn on_verdict(
+    /// The opinion of a single monitor is the verdict already, so this is only called if monitors
+    /// vote.
+    fn on_opinion(
         &self,
         state: &mut State,
         context: &mut impl Context<Self>,
@@ -159,48 +166,20 @@ impl Topology for Pull {
         opinion: Opinion,
     ) {
         let group = state.as_mut().and_then(|prober| prober.group.as_mut());
-        self.monitors.on_verdict(group, context, subject, opinion);
+        self.monitors.on_opinion(group, context, subject, opinion);
     }
 
-    // The rest is about TCP and planned leaves.
+    // The rest is about TCP and planned leaves, and what the engine must know before the run.
 
-    fn on_connection_refused(
-        &self,
-        state: &mut State,
-        context: &mut impl Context<Self>,
-        to: NodeId,
-        requested_at: Time,
-        message: Message,
-    ) {
-        let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
-        let now = context.now();
-        if self.answered_by != NodePart::Machine {
-            prober.fail_probe(self, context, to, (requested_at, now));
-        } else if prober.complete_probe(self, context, to, requested_at) {
-            // Only a machine that is up can refuse.
-            context.reply_received(to, requested_at, now);
-        }
-    }
-
-    fn on_connected(&self, state: &mut State, context: &mut impl Context<Self>, to: NodeId) {
-        // Without `connect_within`, one timeout covers the connection and the reply.
-        if self.connect_within.is_some()
-            && let Some(prober) = state
-            && let Some(requested_at) = prober.last_probe(to)
-        {
-            prober.connections.opened(self, context, to, requested_at);
-        }
-    }
-
-    fn on_connection_closed(
+    fn on_connection(
         &self,
         state: &mut State,
         context: &mut impl Context<Self>,
         peer: NodeId,
-        policy: DisconnectPolicy,
+        event: ConnectionEvent<Message>,
     ) {
-        if let (DisconnectPolicy::Probe, Some(prober)) = (policy, state) {
-            prober.send_probe(self, context, peer);
+        if let Some(prober) = state {
+            connections::on_event(self, prober, context, peer, event);
         }
     }
 
@@ -212,9 +191,14 @@ impl Topology for Pull {
         }
     }
 
-    fn begin_without(&self, state: &mut State, context: &mut impl Context<Self>, member: NodeId) {
+    fn on_planned_absence(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
         let group = state.as_mut().and_then(|prober| prober.group.as_mut());
-        self.monitors.begin_without(group, context, member);
+        self.monitors.on_planned_absence(group, context, member);
     }
 
     fn cluster(&self, members: u32) -> Cluster {
@@ -223,5 +207,64 @@ impl Topology for Pull {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         self.properties_of_keys(cluster)
+    }
+}
+
+/// The three steps of a probe. `prober.rs` has the bookkeeping.
+impl Prober {
+    /// Sends a request, and sets the timer for its timeout.
+    fn send_probe(&mut self, config: &Pull, context: &mut impl Context<Pull>, subject: NodeId) {
+        let (now, number) = (context.now(), self.number_of(subject));
+        if config.probes_can_wait() && self.has_open_probe(subject) {
+            // Some systems never have two open probes. They send this one when the last has ended.
+            self.waiting.insert(subject);
+            return;
+        }
+
+        self.probes[number].open(now);
+        self.connections.forget(subject);
+        context.send(subject, Message::ProbeRequest);
+        // A reply exactly at the timeout is still in time.
+        let timeout = (now + config.timeout_of_request()).just_after();
+        context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
+    }
+
+    /// A reply has arrived. Returns false if its probe has ended already.
+    #[inline]
+    fn complete_probe(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let (number, now) = (self.number_of(subject), context.now());
+        let was_open = self.probes[number].close(requested_at);
+        if was_open {
+            self.plan_next_probe(
+                config,
+                context,
+                subject,
+                (now, config.heartbeat_schedule.interval),
+            );
+        }
+        was_open
+    }
+
+    /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
+    /// The detector learns of that.
+    fn fail_probe(
+        &mut self,
+        config: &Pull,
+        context: &mut impl Context<Pull>,
+        subject: NodeId,
+        (requested_at, end): (Time, Time),
+    ) {
+        let number = self.number_of(subject);
+        if self.probes[number].close(requested_at) {
+            let interval = config.retry_interval.unwrap_or(config.heartbeat_schedule.interval);
+            self.plan_next_probe(config, context, subject, (end, interval));
+            context.reply_missed(subject, MissedReply { requested_at, since: end });
+        }
     }
 }

@@ -181,7 +181,7 @@ impl Topology for Swim {
         );
     }
 
-    fn begin_without(
+    fn on_planned_absence(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
@@ -195,7 +195,7 @@ impl Topology for Swim {
     fn properties(&self, _: Cluster) -> Properties {
         let mut properties = self.heartbeat_schedule.properties();
         properties.watches = Watches::Nobody;
-        properties.reacts_to_verdicts = true;
+        properties.reacts_to_opinions = true;
         properties.heartbeats.are_replies = true;
         properties.authority = self.verdict_by.authority();
         properties.heartbeats.are_relayed = true;

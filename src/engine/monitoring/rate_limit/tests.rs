@@ -49,7 +49,7 @@ impl RateLimitTest {
             verdict,
         };
         let watches = Watches::group(5..6, 0..5);
-        let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
+        let properties = Properties { watches, reacts_to_opinions: true, ..Properties::default() };
         let scorer = Scorer::new(CLUSTER, &properties, Default::default(), Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(

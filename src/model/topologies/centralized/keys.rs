@@ -91,7 +91,7 @@ impl Centralized {
         // The fast path does not know that a heartbeat can be too late for the connection.
         properties.speed.has_exchanges =
             properties.speed.has_exchanges && self.connection_check.is_none();
-        properties.reacts_to_verdicts = self.monitors.need_votes() || self.monitors.have_standbys();
+        properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
         properties.heartbeats.expiry_is_final = self.expiry_is_final;
         properties.process.stall_limit = self.stall_limit;
         properties.process.leave_takes = Some(Span::ZERO);
@@ -100,9 +100,9 @@ impl Centralized {
         properties
     }
 
-    /// Whether members need memory: for the active monitor, or for replies.
+    /// Whether there are neither acknowledgements nor standbys. Then a member needs no memory.
     #[inline]
-    pub(super) fn members_keep_state(&self) -> bool {
-        self.acknowledge || self.monitors.have_standbys()
+    pub(super) fn is_plain(&self) -> bool {
+        !self.acknowledge && !self.monitors.have_standbys()
     }
 }

@@ -3,8 +3,10 @@
 
 use super::acknowledgements::Acknowledgements;
 use super::{Centralized, Message, Timer, heartbeat_timer, send, standbys};
+use crate::base::units::time::Time;
 use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::DueTime;
+use crate::model::topologies::shared::monitors::MonitorMessage;
 
 #[derive(Debug)]
 pub(crate) struct Member {
@@ -31,7 +33,44 @@ impl Member {
         }
     }
 
-    /// Whether a reply has replaced this timer by another one.
+    #[inline]
+    pub(super) fn on_timer(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        timer: Timer,
+    ) {
+        if let Timer::Heartbeat(due_time) | Timer::AckTimeout(due_time) = timer
+            && !self.is_outdated(config, timer)
+        {
+            self.send_heartbeat(config, context, due_time);
+        }
+    }
+
+    #[inline]
+    pub(super) fn on_message(
+        &mut self,
+        config: &Centralized,
+        context: &mut impl Context<Centralized>,
+        (from, sent): (NodeId, Time),
+        message: Message,
+    ) {
+        match message {
+            // It is from a monitor that members watch.
+            Message::Heartbeat(_) => context.heartbeat_received(from, sent),
+            Message::Reply(number) => {
+                if let Some(acknowledgements) = &mut self.acknowledgements {
+                    acknowledgements.on_reply(config, context, sent, number);
+                }
+            }
+            Message::Monitor(MonitorMessage::ActiveMonitor(active)) => {
+                self.active_monitor = Some(active)
+            }
+            Message::Monitor(_) | Message::Leave => (),
+        }
+    }
+
+    /// Timers cannot be cancelled, so one that a reply has replaced still expires.
     #[inline]
     pub(super) fn is_outdated(&self, config: &Centralized, timer: Timer) -> bool {
         config.ack_timeout.is_some()
@@ -39,7 +78,7 @@ impl Member {
     }
 
     #[inline(never)]
-    pub(super) fn send_heartbeat(
+    fn send_heartbeat(
         &mut self,
         config: &Centralized,
         context: &mut impl Context<Centralized>,

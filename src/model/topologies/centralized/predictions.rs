@@ -53,7 +53,7 @@ impl Centralized {
                 + replies
                 + 2.0 * announcements,
             timers: if self.ack_timeout.is_some() { 2.0 } else { 0.0 },
-            bytes: if self.members_keep_state() { size_of::<Role>() as f64 } else { 0.0 },
+            bytes: if self.is_plain() { 0.0 } else { size_of::<Role>() as f64 },
             watches,
             reserved_watches: standbys,
             ..Cost::default()

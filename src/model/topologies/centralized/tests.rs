@@ -69,7 +69,7 @@ impl TestNode {
     }
 
     fn verdict(&mut self, subject: NodeId, opinion: Opinion) -> String {
-        self.config.on_verdict(&mut self.state, &mut self.recorder, subject, opinion);
+        self.config.on_opinion(&mut self.state, &mut self.recorder, subject, opinion);
         self.recorder.take_output()
     }
 }

@@ -114,7 +114,7 @@ impl Gossip {
     pub(super) fn properties_of_keys(&self) -> Properties {
         let mut properties = self.heartbeat_schedule.properties();
         properties.watches = Watches::AllMembers;
-        properties.reacts_to_verdicts = self.avoid == ExcludedPartners::Dead;
+        properties.reacts_to_opinions = self.avoid == ExcludedPartners::Dead;
         properties.heartbeats.are_replies = self.exchange == ExchangeMode::Pull;
         properties.authority = self.verdict_by.authority();
         properties.heartbeats.are_relayed = true;

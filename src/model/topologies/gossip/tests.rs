@@ -168,10 +168,10 @@ fn messages_with_digests_have_the_size_of_their_entries() {
 #[test]
 fn a_member_that_avoids_dead_members_contacts_the_trusted_ones() {
     let config = Gossip { avoid: ExcludedPartners::Dead, ..config(ExchangeMode::Push) };
-    assert!(config.properties(Cluster::of_peers(4)).reacts_to_verdicts);
+    assert!(config.properties(Cluster::of_peers(4)).reacts_to_opinions);
     let (mut member, mut state) = with_counters(&config, [0; 4]);
-    config.on_verdict(&mut state, &mut member, NodeId(0), Opinion::Dead);
-    config.on_verdict(&mut state, &mut member, NodeId(2), Opinion::Suspected);
+    config.on_opinion(&mut state, &mut member, NodeId(0), Opinion::Dead);
+    config.on_opinion(&mut state, &mut member, NodeId(2), Opinion::Suspected);
     for millis in 0..20 {
         config.on_timer(&mut state, member.at(millis), RoundTimer(DueTime(Time::ZERO)));
         let output = member.take_output();
@@ -180,7 +180,7 @@ fn a_member_that_avoids_dead_members_contacts_the_trusted_ones() {
         assert_eq!((to("to n2"), to("to n3")), (1, 1), "{output}");
         assert!(to("to n0") <= 1, "{output}");
     }
-    config.on_verdict(&mut state, &mut member, NodeId(0), Opinion::Trusted);
+    config.on_opinion(&mut state, &mut member, NodeId(0), Opinion::Trusted);
     let output: String = (20..40)
         .map(|millis| {
             config.on_timer(&mut state, member.at(millis), RoundTimer(DueTime(Time::ZERO)));

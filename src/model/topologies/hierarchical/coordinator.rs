@@ -119,7 +119,7 @@ impl Coordinator {
     }
 
     /// The detector has changed its opinion about a member.
-    pub(super) fn on_verdict(
+    pub(super) fn on_opinion(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
@@ -149,7 +149,7 @@ impl Coordinator {
         }
 
         if config.uplink.report == Reporting::Event {
-            self.send_to_observers(context, Message::Verdict(Vote { subject, dead }));
+            self.send_to_observers(context, Message::Change(Vote { subject, dead }));
         }
     }
 
@@ -199,13 +199,13 @@ impl Coordinator {
     }
 
     /// A standby receives a changed opinion of the active coordinator.
-    pub(super) fn on_reported_verdict(
+    pub(super) fn on_reported_change(
         &mut self,
         context: &mut impl Context<Hierarchical>,
         sent: Time,
         vote: Vote,
     ) {
-        if self.is_standby() && self.reported_deaths.apply_verdict(sent, vote.subject, vote.dead) {
+        if self.is_standby() && self.reported_deaths.apply_change(sent, vote.subject, vote.dead) {
             adopt_opinion(context, vote.subject, vote.dead);
         }
     }

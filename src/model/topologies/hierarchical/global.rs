@@ -87,7 +87,7 @@ impl Global {
 
     /// The run begins without a member, and everybody knows that. Reports and votes could arrive
     /// after it has joined.
-    pub(super) fn begin_without(
+    pub(super) fn on_planned_absence(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
@@ -96,7 +96,7 @@ impl Global {
         let (me, cluster, vote) =
             (context.me(), context.cluster(), Vote { subject: member, dead: true });
         let coordinator = NodeId(config.coordinators_of(cluster, member).start);
-        self.on_reported_verdict(config, context, coordinator, Time::ZERO, vote);
+        self.on_reported_change(config, context, coordinator, Time::ZERO, vote);
         if config.quorum.needs_votes() {
             for voter in other_globals(cluster, me) {
                 self.on_vote(config, context, voter, Time::ZERO, vote);
@@ -185,7 +185,7 @@ impl Global {
     }
 
     /// A coordinator has changed its opinion about a member.
-    pub(super) fn on_reported_verdict(
+    pub(super) fn on_reported_change(
         &mut self,
         config: &Hierarchical,
         context: &mut impl Context<Hierarchical>,
@@ -194,7 +194,7 @@ impl Global {
         vote: Vote,
     ) {
         let region = config.region_number(context.cluster(), coordinator);
-        if self.regions[region].reported_deaths.apply_verdict(sent, vote.subject, vote.dead) {
+        if self.regions[region].reported_deaths.apply_change(sent, vote.subject, vote.dead) {
             self.adopt_opinion(config, context, vote);
         }
     }
@@ -267,7 +267,7 @@ impl Global {
     ) {
         let number = context.cluster().number(voter) as usize;
         self.last_vote_at[number] = context.now();
-        if self.votes_by_global[number].apply_verdict(sent, vote.subject, vote.dead) {
+        if self.votes_by_global[number].apply_change(sent, vote.subject, vote.dead) {
             config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
         }
     }

@@ -110,7 +110,7 @@ impl Hierarchical {
         let mut properties = self.heartbeat_schedule.properties();
         properties.watches = Watches::Groups(self.regions.iter().map(region).collect());
         properties.authority = Authority::Protocol;
-        properties.reacts_to_verdicts = true;
+        properties.reacts_to_opinions = true;
         properties.relays_opinions = true;
         // Otherwise members also receive messages from coordinators.
         properties.heartbeats.are_one_way = self.failover.is_none();

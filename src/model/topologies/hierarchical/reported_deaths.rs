@@ -27,7 +27,7 @@ impl ReportedDeaths {
     }
 
     /// Applies a verdict on one member. Returns whether its status has changed.
-    pub(super) fn apply_verdict(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
+    pub(super) fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
         let newest = self.changed_at.get(&subject).copied().or(self.last_full_list);
         if newest.is_some_and(|newest| sent < newest) {
             return false;
@@ -101,16 +101,16 @@ mod tests {
     #[test]
     fn the_message_that_was_sent_last_counts() {
         let mut reported_deaths = ReportedDeaths::new();
-        assert!(reported_deaths.apply_verdict(at(10), A, true));
-        assert!(!reported_deaths.apply_verdict(at(10), A, true), "no change");
-        assert!(!reported_deaths.apply_verdict(at(9), A, false), "an old verdict");
+        assert!(reported_deaths.apply_change(at(10), A, true));
+        assert!(!reported_deaths.apply_change(at(10), A, true), "no change");
+        assert!(!reported_deaths.apply_change(at(9), A, false), "an old verdict");
         let changes = reported_deaths.apply_list(at(8), &[B], true);
         assert_eq!(changes, [(B, true)], "the verdict on A is newer than the list");
         assert_eq!(reported_deaths.apply_list(at(10), &[A], true), [(B, false)]);
-        assert!(!reported_deaths.apply_verdict(at(9), B, true), "the list is newer");
+        assert!(!reported_deaths.apply_change(at(9), B, true), "the list is newer");
         assert_eq!(reported_deaths.apply_list(at(9), &[B], true), [], "an old list");
         assert!(
-            reported_deaths.apply_verdict(at(10), A, false),
+            reported_deaths.apply_change(at(10), A, false),
             "sent at the same time, but arrived later"
         );
         let changes = reported_deaths.apply_list(at(11), &[A, B], true);
@@ -121,7 +121,7 @@ mod tests {
     #[test]
     fn an_incomplete_list_does_not_change_other_members() {
         let mut reported_deaths = ReportedDeaths::new();
-        reported_deaths.apply_verdict(at(1), A, true);
+        reported_deaths.apply_change(at(1), A, true);
         assert_eq!(reported_deaths.apply_list(at(5), &[B], false), [(B, true)]);
         assert_eq!(reported_deaths.apply_list(at(6), &[B], true), [(A, false)]);
     }

@@ -83,7 +83,7 @@ impl TestNode {
     }
 
     fn verdict(&mut self, millis: u64, member: NodeId, opinion: Opinion) -> &mut TestNode {
-        self.config.on_verdict(&mut self.node, self.recorder.at(millis), member, opinion);
+        self.config.on_opinion(&mut self.node, self.recorder.at(millis), member, opinion);
         self
     }
 
@@ -107,7 +107,7 @@ const N2: NodeId = NodeId(2);
 const PERIODIC_TIMER: Timer = Timer::Periodic(DueTime(Time::ZERO));
 
 fn verdict_on(subject: NodeId, dead: bool) -> Message {
-    Message::Verdict(Vote { subject, dead })
+    Message::Change(Vote { subject, dead })
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_member_sends_heartbeats_to_the_coordinator_of_its_region() {
 #[test]
 fn a_coordinator_reports_a_dead_member_at_once_or_with_the_next_report() {
     for (keys, at_once) in
-        [(UPLINK, "to g0: Verdict(Vote { subject: NodeId(1), dead: true })"), (PERIODIC, "")]
+        [(UPLINK, "to g0: Change(Vote { subject: NodeId(1), dead: true })"), (PERIODIC, "")]
     {
         let mut coordinator = TestNode::start(keys, "c0", 0);
         assert_eq!(
@@ -278,7 +278,7 @@ fn a_standby_takes_over_and_members_send_their_heartbeats_to_it() {
         "Report(DeadList { dead: PayloadId(0), count: 1, complete: false }) with [NodeId(1)]";
     let report = format!("to g0: {list}; to c0: {list}; to n1: ActiveCoordinator({c1:?})");
     assert_eq!(second.timer(10_000, PERIODIC_TIMER).output(), report);
-    let verdict = "Verdict(Vote { subject: NodeId(1), dead: false })";
+    let verdict = "Change(Vote { subject: NodeId(1), dead: false })";
     let expected =
         format!("heartbeat from n1, sent 10.19s; trust n1; to g0: {verdict}; to c0: {verdict}");
     assert_eq!(

@@ -17,7 +17,7 @@ impl Traffic for Hierarchical {
         match message {
             Message::Heartbeat | Message::HeartbeatQuery => 0,
             Message::Report(_) => 1,
-            Message::Verdict(_) => 2,
+            Message::Change(_) => 2,
             Message::Vote(_) | Message::VoteList(_) => 3,
             Message::ActiveCoordinator(_) => 4,
             Message::Leave => 5,

@@ -105,7 +105,7 @@ impl TestNode {
     }
 
     fn verdict(&mut self, subject: NodeId, opinion: Opinion) -> String {
-        self.config.on_verdict(&mut self.state, &mut self.member, subject, opinion);
+        self.config.on_opinion(&mut self.state, &mut self.member, subject, opinion);
         self.member.take_output()
     }
 }

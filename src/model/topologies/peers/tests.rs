@@ -65,12 +65,11 @@ fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let (mut member, mut state) = started(&config, N[2]);
     member.take_output();
     for expected in ["no reply from n1 since 1.05s", ""] {
-        config.on_connection_refused(
+        config.on_connection(
             &mut state,
             member.at(1_050),
             N[1],
-            time(1_000),
-            Message::Request,
+            ConnectionEvent::Refused { sent: time(1_000), message: Message::Request },
         );
         assert_eq!(member.take_output(), expected);
     }
@@ -81,7 +80,7 @@ fn observers_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees() {
     let config = config(HeartbeatDirection::Push, 2);
     let (mut member, mut state) = started(&config, N[2]);
     member.take_output();
-    config.on_verdict(&mut state, &mut member, N[1], Opinion::Dead);
+    config.on_opinion(&mut state, &mut member, N[1], Opinion::Dead);
     let vote = "Vote(Vote { subject: NodeId(1), dead: ";
     let expected = format!("to n3: {vote}true }})\nwake at 1s for RefreshVotes");
     assert_eq!(member.take_output(), expected, "n1 is watched by n2 and n3");
@@ -95,7 +94,7 @@ fn observers_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees() {
     assert_eq!(member.take_output(), expected, "the vote of n3 has expired, but was not revoked");
     config.on_message(&mut state, &mut member, N[3], time(0), second_vote);
     assert_eq!(member.take_output(), "", "n1 was declared dead already");
-    config.on_verdict(&mut state, &mut member, N[1], Opinion::Trusted);
+    config.on_opinion(&mut state, &mut member, N[1], Opinion::Trusted);
     let expected = format!("declare n1 alive\nto n3: {vote}false }})");
     assert_eq!(member.take_output(), expected);
 }
@@ -104,7 +103,7 @@ fn observers_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees() {
 fn a_vote_that_arrives_after_its_withdrawal_does_not_count() {
     let config = config(HeartbeatDirection::Push, 2);
     let (mut member, mut state) = started(&config, N[2]);
-    config.on_verdict(&mut state, &mut member, N[1], Opinion::Dead);
+    config.on_opinion(&mut state, &mut member, N[1], Opinion::Dead);
     member.take_output();
     for (sent, dead, expected) in
         [(200, false, ""), (100, true, ""), (300, true, "declare n1 dead")]

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::{Pull, Timer};
+use super::prober::Prober;
+use super::{Message, Pull, Timer};
 use crate::base::units::time::Time;
-use crate::engine::protocol::{Context, NodeId};
+use crate::engine::protocol::{ConnectionEvent, Context, DisconnectPolicy, NodeId};
+use crate::model::topologies::NodePart;
 
 /// When the last probe of each subject got its connection. It stays empty without that key.
 #[derive(Debug, Default)]
@@ -36,5 +38,38 @@ impl Connections {
     #[inline]
     pub(super) fn reply_deadline(&self, config: &Pull, subject: NodeId) -> Option<Time> {
         Some(*self.0.get(&subject)? + config.probe_timeout)
+    }
+}
+
+/// A prober learns what has happened to its connection to `peer`.
+pub(super) fn on_event(
+    config: &Pull,
+    prober: &mut Prober,
+    context: &mut impl Context<Pull>,
+    peer: NodeId,
+    event: ConnectionEvent<Message>,
+) {
+    let now = context.now();
+    match event {
+        // Without `connect_within`, one timeout covers the connection and the reply.
+        ConnectionEvent::Opened if config.connect_within.is_some() => {
+            if let Some(requested_at) = prober.last_probe(peer) {
+                prober.connections.opened(config, context, peer, requested_at);
+            }
+        }
+        ConnectionEvent::Refused { sent, message: Message::ProbeRequest } => {
+            if config.answered_by != NodePart::Machine {
+                prober.fail_probe(config, context, peer, (sent, now));
+            } else if prober.complete_probe(config, context, peer, sent) {
+                // Only a machine that is up can refuse.
+                context.reply_received(peer, sent, now);
+            }
+        }
+        ConnectionEvent::Closed(DisconnectPolicy::Probe) => {
+            prober.send_probe(config, context, peer)
+        }
+        ConnectionEvent::Opened | ConnectionEvent::Refused { .. } | ConnectionEvent::Closed(_) => {
+            ()
+        }
     }
 }

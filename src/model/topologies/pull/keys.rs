@@ -95,7 +95,7 @@ impl Pull {
     }
 
     /// How long a probe of a machine that is down takes.
-    pub(super) fn first_timeout(&self) -> Span {
+    pub(super) fn timeout_of_request(&self) -> Span {
         self.connect_within.unwrap_or(self.probe_timeout)
     }
 

@@ -9,7 +9,7 @@ use crate::model::topologies::{
 
 impl Predictable for Pull {
     fn model(&self, cluster: Cluster) -> TopologyModel {
-        let longer_timeout = self.probe_timeout.max(self.first_timeout());
+        let longer_timeout = self.probe_timeout.max(self.timeout_of_request());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(longer_timeout),

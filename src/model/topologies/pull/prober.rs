@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::connections::Connections;
-use super::{Message, Pull, Timer};
+use super::{Pull, Timer};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::{Context, MissedReply, NodeId, NodeRole};
+use crate::engine::protocol::{Context, NodeId, NodeRole};
 use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::shared::monitors::{MonitorGroupState, RoleChange};
 use crate::model::topologies::shared::probes::Probes;
@@ -25,9 +25,9 @@ pub(crate) struct Prober {
     /// The id of the first node that it probes.
     first_subject: u32,
     /// By subject.
-    probes: Vec<Probes>,
+    pub(super) probes: Vec<Probes>,
     /// The subjects whose next probe is due, and waits for the end of the last one.
-    waiting: BTreeSet<NodeId>,
+    pub(super) waiting: BTreeSet<NodeId>,
 }
 
 impl Prober {
@@ -101,73 +101,12 @@ impl Prober {
     }
 
     #[inline]
-    fn number_of(&self, subject: NodeId) -> usize {
+    pub(super) fn number_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize
     }
 
-    /// Sends a request, and sets the timer for its timeout.
-    pub(super) fn send_probe(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-    ) {
-        let (now, number) = (context.now(), self.number_of(subject));
-        if config.probes_can_wait() && self.has_open_probe(subject) {
-            // `plan_next_probe` sends it when the open probe has ended.
-            self.waiting.insert(subject);
-            return;
-        }
-
-        self.probes[number].open(now);
-        self.connections.forget(subject);
-        context.send(subject, Message::ProbeRequest);
-        // A reply exactly at the timeout is still in time.
-        let timeout = (now + config.first_timeout()).just_after();
-        context.wake_at(timeout, Timer::ProbeTimeout(subject, now));
-    }
-
-    /// A reply has arrived. Returns false if its probe has ended already.
-    #[inline]
-    pub(super) fn complete_probe(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        requested_at: Time,
-    ) -> bool {
-        let (number, now) = (self.number_of(subject), context.now());
-        let was_open = self.probes[number].close(requested_at);
-        if was_open {
-            self.plan_next_probe(
-                config,
-                context,
-                subject,
-                (now, config.heartbeat_schedule.interval),
-            );
-        }
-        was_open
-    }
-
-    /// The probe that was sent at `requested_at` has failed at `end`, unless it has ended already.
-    /// The detector learns of that.
-    pub(super) fn fail_probe(
-        &mut self,
-        config: &Pull,
-        context: &mut impl Context<Pull>,
-        subject: NodeId,
-        (requested_at, end): (Time, Time),
-    ) {
-        let number = self.number_of(subject);
-        if self.probes[number].close(requested_at) {
-            let interval = config.retry_interval.unwrap_or(config.heartbeat_schedule.interval);
-            self.plan_next_probe(config, context, subject, (end, interval));
-            context.reply_missed(subject, MissedReply { requested_at, since: end });
-        }
-    }
-
     /// A probe was over at `end`. With a fixed delay, the next one follows after `interval`.
-    fn plan_next_probe(
+    pub(super) fn plan_next_probe(
         &mut self,
         config: &Pull,
         context: &mut impl Context<Pull>,

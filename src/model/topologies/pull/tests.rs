@@ -1,10 +1,10 @@
 use super::*;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Traffic;
-use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::recorder::Recorder;
 use crate::model::topologies::shared::failover::Failover;
 use crate::model::topologies::shared::monitors::Monitors;
+use crate::model::topologies::{HeartbeatSchedule, NodePart};
 
 const CLUSTER: Cluster = Cluster::monitored(2, 1);
 const N1: NodeId = NodeId(1);
@@ -95,12 +95,11 @@ fn a_probe_without_a_reply_is_missed_after_its_timeout() {
 fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let (mut monitor, mut state) = probing();
     monitor.take_output();
-    config().on_connection_refused(
+    config().on_connection(
         &mut state,
         monitor.at(5_020),
         N1,
-        time(5_000),
-        Message::ProbeRequest,
+        ConnectionEvent::Refused { sent: time(5_000), message: Message::ProbeRequest },
     );
     assert_eq!(monitor.take_output(), "no reply from n1 since 5.02s");
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
@@ -113,12 +112,11 @@ fn a_late_refusal_does_not_end_a_later_probe() {
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
     config().on_timer(&mut state, monitor.at(10_000), Timer::Probe(N1, DueTime(time(10_000))));
     monitor.take_output();
-    config().on_connection_refused(
+    config().on_connection(
         &mut state,
         monitor.at(10_100),
         N1,
-        time(5_000),
-        Message::ProbeRequest,
+        ConnectionEvent::Refused { sent: time(5_000), message: Message::ProbeRequest },
     );
     assert_eq!(monitor.take_output(), "", "that probe has timed out already");
     config().on_timer(&mut state, monitor.at(11_000), Timer::ProbeTimeout(N1, time(10_000)));
@@ -129,12 +127,11 @@ fn a_late_refusal_does_not_end_a_later_probe() {
     );
     let mut restarted = config().start(monitor.at(20_000));
     monitor.take_output();
-    config().on_connection_refused(
+    config().on_connection(
         &mut restarted,
         monitor.at(20_100),
         N1,
-        time(19_900),
-        Message::ProbeRequest,
+        ConnectionEvent::Refused { sent: time(19_900), message: Message::ProbeRequest },
     );
     let reply = Message::ProbeReply(time(19_900));
     config().on_message(&mut restarted, monitor.at(20_100), N1, time(20_000), reply);
@@ -280,7 +277,7 @@ fn members_do_not_need_a_quorum_to_declare_a_monitor_dead() {
         for (opinion, expected) in
             [(Opinion::Suspected, ""), (Opinion::Dead, dead), (Opinion::Trusted, alive)]
         {
-            config.on_verdict(&mut state, &mut member, cluster.monitor(0), opinion);
+            config.on_opinion(&mut state, &mut member, cluster.monitor(0), opinion);
             assert_eq!(member.take_output(), expected, "{opinion:?}");
         }
     }

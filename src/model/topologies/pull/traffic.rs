@@ -67,7 +67,7 @@ impl Shortcuts for Pull {
 
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
-        let timeout = Some(self.probe_timeout.min(self.first_timeout()));
+        let timeout = Some(self.probe_timeout.min(self.timeout_of_request()));
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout }),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),

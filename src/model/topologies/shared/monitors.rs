@@ -236,7 +236,7 @@ impl Monitors {
         let mut properties = heartbeat_schedule.properties();
         properties.watches = Watches::Groups(groups);
         properties.authority = self.quorum.authority();
-        properties.reacts_to_verdicts = self.quorum.needs_votes();
+        properties.reacts_to_opinions = self.quorum.needs_votes();
         // A standby can take over at any time.
         properties.speed.has_exchanges = !self.have_standbys();
         properties
@@ -379,7 +379,7 @@ impl Monitors {
 
     /// An observer has just started, and a member is away as planned. `group` is `None` for a
     /// member.
-    pub(in crate::model::topologies) fn begin_without<T: MonitoredTopology>(
+    pub(in crate::model::topologies) fn on_planned_absence<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
         context: &mut impl Context<T>,
@@ -404,9 +404,10 @@ impl Monitors {
         }
     }
 
-    /// An observer has changed its opinion. `group` is `None` for a member that watches the
-    /// monitors.
-    pub(in crate::model::topologies) fn on_verdict<T: MonitoredTopology>(
+    /// An observer has changed its opinion. If monitors vote, it tells the others, and declares the
+    /// subject dead once the quorum agrees. Otherwise its opinion is the verdict already. `group` is
+    /// `None` for a member that watches the monitors.
+    pub(in crate::model::topologies) fn on_opinion<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
         context: &mut impl Context<T>,
