@@ -3,10 +3,9 @@
 
 use serde::Serialize;
 
-use super::Summary;
-use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
 use super::uncertainty::with_interval;
+use super::{Summary, predicted_detection};
 use crate::analysis::theory::{
     ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
 };

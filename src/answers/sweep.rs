@@ -1,11 +1,10 @@
 //! What a sweep says, and the columns of its keys.
 
-use super::Summary;
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::conditions_notes;
 use super::formats::{Block, Report, column_name};
 use super::metric_columns::SETTING_COLUMNS;
 use super::setup::{author_notes, list_text, places_text};
+use super::{Summary, conditions_notes};
 use crate::base::units::numbers::{counted, exact_seconds};
 use crate::model::faults::FaultConfig;
 use crate::model::metrics::Metric;

@@ -7,8 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::execute::{lock, on_threads};
 use super::{RunId, Shard};
-use crate::analysis::cost::DetectorCost;
-use crate::analysis::cost::RunCost;
+use crate::analysis::cost::{DetectorCost, RunCost};
 use crate::analysis::single_run::MAX_TOGETHER;
 use crate::base::config::{Document, InputFile, InputFiles};
 use crate::base::error::Error;

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use super::*;
 use crate::base::config::{Document, FileLoader};
 use crate::engine::event_log::{Event, MessageStep, OpinionChange, RecordedEvents, TimedEvent};
-use crate::engine::protocol::Opinion;
-use crate::engine::protocol::{FaultEffect, NodeId};
+use crate::engine::protocol::{FaultEffect, NodeId, Opinion};
 use crate::model::scenario::built_in;
 
 /// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios

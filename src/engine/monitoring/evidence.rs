@@ -6,29 +6,30 @@ use crate::base::units::time::Time;
 use crate::engine::network::DropReason;
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::SilenceEvidence;
-use crate::engine::protocol::{Detector, SuspicionReason};
+use crate::engine::protocol::{Detector, Opinion, SuspicionReason};
 
 impl<D: Detector> FailureDetector<D> {
-    /// The topology's protocol declares a subject dead, instead of the detector.
-    pub(crate) fn declare_by_protocol(
+    /// The topology's protocol suspects a subject or considers it dead, instead of the detector.
+    pub(crate) fn opinion_of_protocol(
         &mut self,
         pair: IndexPair,
+        opinion: Opinion,
         reason: SuspicionReason,
         now: Time,
     ) {
-        let evidence = self.evidence(pair, reason);
-        self.observers.scorer.declare(pair.ids(&self.node_order), now, &evidence);
-    }
-
-    /// The topology's protocol suspects a subject, instead of the detector.
-    pub(crate) fn suspect_by_protocol(
-        &mut self,
-        pair: IndexPair,
-        reason: SuspicionReason,
-        now: Time,
-    ) {
-        let evidence = self.evidence(pair, reason);
-        self.observers.scorer.suspect(pair.ids(&self.node_order), now, &evidence);
+        let evidence = match reason {
+            // Includes the request sent at `since`, which may be the message that went missing.
+            SuspicionReason::Silence(since) => {
+                self.observers.evidence_from(pair, self.slot(pair), (Some(since), since))
+            }
+            SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
+        };
+        let (scorer, pair) = (&mut self.observers.scorer, pair.ids(&self.node_order));
+        if opinion == Opinion::Dead {
+            scorer.declare(pair, now, &evidence);
+        } else {
+            scorer.suspect(pair, now, &evidence);
+        }
     }
 
     /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a
@@ -82,18 +83,6 @@ impl<D: Detector> FailureDetector<D> {
         let last_heartbeat = subject.has_heartbeat.then_some(subject.newest_sent);
         let silent_from = self.channels_silent_from(slot).unwrap_or_else(|| subject.silent_from());
         self.observers.evidence_from(pair, Some(slot), (last_heartbeat, silent_from))
-    }
-
-    /// The evidence for a decision of the protocol.
-    fn evidence(&self, pair: IndexPair, reason: SuspicionReason) -> SilenceEvidence {
-        match reason {
-            // Includes the request sent at `since`, which may be the message that went missing.
-            SuspicionReason::Silence(since) => {
-                let slot = self.watched_pairs.slot(&self.node_order, pair.observer, pair.subject);
-                self.observers.evidence_from(pair, slot, (Some(since), since))
-            }
-            SuspicionReason::ReportedByOther => SilenceEvidence::REPORTED_BY_OTHER,
-        }
     }
 }
 

@@ -62,14 +62,17 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
 
     #[inline(always)]
     fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
-        let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in
-            detectors.iter_mut().filter(|detector| !is_late || detector.counts_late_replies())
-        {
-            let check = detector.heartbeat_received(indices, channel, times, now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
+        let channel = self.channel;
+        self.state.tell_detectors(
+            self.index_pair(subject),
+            #[inline(always)]
+            |detector, pair, now| {
+                if is_late && !detector.counts_late_replies() {
+                    return None;
+                }
+                detector.heartbeat_received(pair, channel, times, now)
+            },
+        );
     }
 
     /// The true time at which the clock of this node will show `at`.
@@ -86,6 +89,15 @@ impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
 
     fn pair(&self, subject: NodeId) -> Pair {
         Pair { observer: self.me, subject }
+    }
+
+    /// The protocol has found a subject silent by itself, or has heard so from others.
+    fn adopt_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: SuspicionReason) {
+        self.log_opinion(subject, opinion, Some(reason));
+        let (pair, now) = (self.index_pair(subject), self.state.now);
+        for detector in &mut self.state.detectors {
+            detector.opinion_of_protocol(pair, opinion, reason, now);
+        }
     }
 
     /// Records an opinion of the protocol, if this run records events.
@@ -199,11 +211,9 @@ impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
 
 impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     fn watch(&mut self, subject: NodeId) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            scheduler.check_deadline(detector.id, indices, detector.watch(indices, now));
-        }
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.watch(pair, now)
+        });
     }
 
     fn unwatch(&mut self, subject: NodeId) {
@@ -230,12 +240,9 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.next_heartbeat_announced(indices, (sent, period), now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.next_heartbeat_announced(pair, (sent, period), now)
+        });
     }
 
     #[inline(always)]
@@ -249,12 +256,9 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
     }
 
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.reply_missed(indices, missed, now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.reply_missed(pair, missed, now)
+        });
     }
 
     fn followed(&self) -> &FollowedMembers {
@@ -291,19 +295,11 @@ impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
 
 impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
-        self.log_opinion(subject, Opinion::Suspected, Some(reason));
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        for detector in &mut self.state.detectors {
-            detector.suspect_by_protocol(indices, reason, now);
-        }
+        self.adopt_opinion(subject, Opinion::Suspected, reason);
     }
 
     fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason) {
-        self.log_opinion(subject, Opinion::Dead, Some(reason));
-        let (indices, now) = (self.index_pair(subject), self.state.now);
-        for detector in &mut self.state.detectors {
-            detector.declare_by_protocol(indices, reason, now);
-        }
+        self.adopt_opinion(subject, Opinion::Dead, reason);
     }
 
     fn trust(&mut self, subject: NodeId) {

@@ -360,14 +360,26 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         scheduler.check_deadline(detector_id, indices, next);
     }
 
-    /// An observer suspects a subject whose connection has ended at `closed_at`.
-    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
+    /// Tells each detector some news of a pair, and schedules the check that it asks for.
+    #[inline(always)]
+    pub(super) fn tell_detectors(
+        &mut self,
+        pair: IndexPair,
+        tell: impl Fn(&mut FailureDetector<D>, IndexPair, Time) -> Option<Time>,
+    ) {
         let now = self.now;
         let (detectors, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.connection_closed(pair, closed_at, now);
+            let check = tell(detector, pair, now);
             scheduler.check_deadline(detector.id, pair, check);
         }
+    }
+
+    /// An observer suspects a subject whose connection has ended at `closed_at`.
+    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
+        self.tell_detectors(pair, |detector, pair, now| {
+            detector.connection_closed(pair, closed_at, now)
+        });
     }
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {

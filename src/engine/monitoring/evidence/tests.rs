@@ -384,8 +384,8 @@ fn decisions_of_the_protocol_have_causes_too() {
         };
         let mut detector = failure_detector(&policy, &properties, (1, 1));
         detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
-        detector.suspect_by_protocol(PAIR, reason, at(8));
-        detector.declare_by_protocol(PAIR, reason, at(9));
+        detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
+        detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
         let outcome = detector.observers.scorer.finish(at(20), &[]);
         assert_eq!(outcome.wrong_opinions[0].cause, cause);
         assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause);
