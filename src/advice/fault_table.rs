@@ -10,7 +10,7 @@ use super::trials::{Effort, Harm, Injection, Run, Trials, one_by_one};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
 use crate::base::units::numbers::round_with;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::outcome::history::Status;
 use crate::engine::protocol::{FaultTarget, NodeId};
 use crate::engine::simulation::EngineOutput;

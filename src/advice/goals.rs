@@ -5,7 +5,7 @@ use std::fmt;
 use super::node_fault::NodeFault;
 use crate::base::config::{closest_match, written_as_text};
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::logs::ReplayKind;
 use crate::model::metrics::{DetectedBy, Statistic};
 use crate::model::scenario::Scenario;

@@ -8,8 +8,8 @@ use crate::analysis::settings::{INTERVAL, Line, Setting, Settings, own_axes};
 use crate::base::config::formula::{FormulaValue, PathLookup};
 use crate::base::config::{Assignment, parse_path};
 use crate::base::error::{Error, printable};
+use crate::base::units::Span;
 use crate::base::units::numbers::{precise_number, sort_by_number};
-use crate::base::units::time::Span;
 use crate::model::scenario::Scenario;
 
 /// The first three digits of the intervals that people choose.

@@ -1,6 +1,6 @@
 //! The faults that `tune` tries.
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{FaultEffect, PauseScope};
 use crate::model::scenario::Scenario;
 

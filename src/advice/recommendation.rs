@@ -12,8 +12,8 @@ use super::trials::Effort;
 use crate::analysis::search::{boundary, side};
 use crate::analysis::settings::{Line, Setting, Settings};
 use crate::base::error::Error;
+use crate::base::units::Span;
 use crate::base::units::numbers::sort_by_number;
-use crate::base::units::time::Span;
 
 /// Round values are about this factor apart. A smaller advantage may come from rounding.
 const CLEARLY: f64 = 1.1;

@@ -15,7 +15,7 @@ use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::scenario::Scenario;
 
 /// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.

@@ -7,7 +7,7 @@ use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::Network;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::rng::mix;

@@ -7,8 +7,8 @@ mod tests;
 mod updates;
 
 use crate::analysis::single_run::footprint_of;
+use crate::base::units::Span;
 use crate::base::units::numbers::format_bytes;
-use crate::base::units::time::Span;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::protocol::{FollowedMembers, Latency};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::single_run::run_in_detail;
 use super::topologies::short_runs;
 use crate::base::error::Error;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::{EventFilter, TimedEvent};
 use crate::model::scenario::Scenario;

@@ -8,8 +8,8 @@ use crate::analysis::search::{boundary, side};
 use crate::analysis::theory::is_overloaded;
 use crate::base::config::{Document, InputFiles};
 use crate::base::error::Error;
+use crate::base::units::Span;
 use crate::base::units::numbers::{precise_number, round_with};
-use crate::base::units::time::Span;
 use crate::model::scenario::{ParameterRole, Scenario};
 use axis::Axis;
 

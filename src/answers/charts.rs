@@ -2,7 +2,7 @@
 
 use crate::answers::formats::chart::{AxisUnit, BandPoint, Curve, ErrorBar, NumberAxis};
 use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::range::MinMax;
+use crate::base::units::MinMax;
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {

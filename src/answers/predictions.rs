@@ -7,8 +7,7 @@ use crate::answers::formats::{Block, DataTable, Report, ReportTable, push_wrappe
 use crate::base::units::numbers::{
     format_number, format_seconds, format_seconds_in_one_unit, precise_number,
 };
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
 

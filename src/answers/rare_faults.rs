@@ -2,8 +2,8 @@
 //! what that fault would cause.
 
 use super::setup::list_text;
+use crate::base::units::Span;
 use crate::base::units::numbers::round_with;
-use crate::base::units::time::Span;
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 

@@ -5,8 +5,7 @@ use crate::answers::formats::{Block, Remark, Section};
 use crate::base::units::numbers::{
     counted, format_bytes, format_number, format_seconds, percent, short_duration,
 };
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::protocol::{Authority, NodeRole};
 use crate::model::detectors::DetectorKind;

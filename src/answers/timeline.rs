@@ -17,9 +17,9 @@ use crate::answers::formats::Block;
 use crate::answers::formats::chart::{
     Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod,
 };
+use crate::base::units::Time;
 use crate::base::units::numbers::{counted, format_number, short_duration, sort_by_number};
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
 use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::Outcome;

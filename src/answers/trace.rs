@@ -6,8 +6,8 @@ use std::ops::Range;
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::base::units::Time;
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::Time;
 use crate::engine::ENGINE_REVISION;
 use crate::engine::event_log::{Event, RecordedEvents, TimedEvent};
 use crate::engine::protocol::{DegradedLinks, FaultEffect, NodeId};

@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use crate::answers::formats::{Block, Report, ReportTable};
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
     TimedEvent,

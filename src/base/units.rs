@@ -4,3 +4,6 @@ pub(crate) mod frequency;
 pub(crate) mod numbers;
 pub(crate) mod range;
 pub(crate) mod time;
+
+pub(crate) use range::MinMax;
+pub(crate) use time::{Span, Time};

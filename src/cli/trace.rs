@@ -8,7 +8,7 @@ use super::experiment::ExperimentOptions;
 use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
 use crate::base::error::Error;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::commands::{self, ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
 /// These would have no effect on a trace.

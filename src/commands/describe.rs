@@ -11,7 +11,7 @@ use crate::analysis::runner::Plan;
 use crate::answers::formats::Report;
 use crate::base::config::{Assignment, ValueKind};
 use crate::base::error::Error;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::ENGINE_REVISION;
 use crate::model::scenario::Scenario;
 use crate::model::sweep::Sweep;

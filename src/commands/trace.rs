@@ -11,7 +11,7 @@ use crate::answers::Trace;
 use crate::base::error::Error;
 use crate::base::units::numbers::exact_seconds;
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
 use crate::engine::protocol::NodeId;
 use crate::model::scenario::Scenario;

@@ -8,7 +8,7 @@ use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::Report;
 use crate::answers::{Incident, IncidentKind};
 use crate::base::error::Error;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::EventFilter;
 use crate::engine::outcome::history::History;
 use crate::engine::outcome::run_outcome::{Cause, Outcome};

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use lasting_events::LastingEvents;
 pub(crate) use lasting_events::Period;
 

@@ -31,8 +31,6 @@ mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
-use std::rc::Rc;
-
 use super::event_log::Event;
 use super::node_order::{IndexPair, NodeIndex, NodeOrder};
 use super::outcome::Scorer;
@@ -41,7 +39,7 @@ use super::protocol::{
     Detector, HeartbeatArrival, MissedReply, NodeId, Opinion, Properties, RandomStreams,
 };
 use super::run_facts::RunFacts;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use channels::Channels;
 use closed_connections::ClosedConnections;
 pub(crate) use membership::Check;
@@ -54,7 +52,7 @@ pub(crate) use quiet_pairs::QuietPair;
 pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
 pub(crate) use tables::Tables;
-pub(crate) use verdict_policy::{PauseGuard, VerdictLimit, VerdictPolicy};
+pub(crate) use verdict_policy::{PauseGuard, VerdictPolicy};
 use watched_pairs::WatchedPairs;
 
 /// The number of a detector in its run.
@@ -89,7 +87,7 @@ struct WatchedSubject<M> {
 pub(crate) struct FailureDetector<D: Detector> {
     /// Its number in the run.
     pub id: DetectorId,
-    node_order: Rc<NodeOrder>,
+    node_order: NodeOrder,
     /// The slot of each pair that can be watched, and what its observer knows.
     watched_pairs: WatchedPairs,
     subjects: Vec<WatchedSubject<D::History>>,
@@ -129,7 +127,7 @@ impl<D: Detector> FailureDetector<D> {
         let recovery_count = if policy.verdict.requires_recovery() { pair_count } else { 0 };
         FailureDetector {
             id: DetectorId(0),
-            node_order: Rc::clone(&facts.node_order),
+            node_order: facts.node_order.clone(),
             watched_pairs,
             subjects: (0..pair_count)
                 .map(|_| WatchedSubject::unwatched(&policy.detector))

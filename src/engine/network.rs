@@ -25,7 +25,7 @@ use super::protocol::cluster::Region;
 use super::protocol::rng::mix;
 use super::protocol::{Latency, NodeId};
 use crate::base::config::{TableReader, default, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub(crate) use stable_link::StableLink;
 use tcp::ConnectionPolicy;

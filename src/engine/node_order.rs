@@ -8,6 +8,7 @@
 //! they send their heartbeats, so that the next event finds its data next to that of the last one.
 
 use std::ops::{Index, IndexMut};
+use std::rc::Rc;
 
 use super::protocol::{Cluster, NodeId, Pair};
 
@@ -57,14 +58,14 @@ impl IndexPair {
     }
 }
 /// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as
-/// in the numbering.
-#[derive(Debug)]
+/// in the numbering. Clones share their lists.
+#[derive(Clone, Debug)]
 pub(crate) struct NodeOrder {
     cluster: Cluster,
-    indices: Vec<NodeIndex>,
-    nodes: Vec<NodeId>,
+    indices: Rc<[NodeIndex]>,
+    nodes: Rc<[NodeId]>,
     /// Random stream numbers of the nodes that are not members.
-    non_member_stream_ids: Vec<u64>,
+    non_member_stream_ids: Rc<[u64]>,
 }
 
 impl NodeOrder {
@@ -83,7 +84,7 @@ impl NodeOrder {
         let non_member_stream_ids = (cluster.members..cluster.nodes())
             .map(|node| cluster.random_stream_id(NodeId(node)))
             .collect();
-        NodeOrder { cluster, indices, nodes, non_member_stream_ids }
+        NodeOrder { cluster, indices: indices.into(), nodes: nodes.into(), non_member_stream_ids }
     }
 
     pub(crate) fn cluster(&self) -> Cluster {

@@ -32,7 +32,7 @@ use std::rc::Rc;
 use super::protocol::{
     Authority, Cluster, ElectionRole, FollowedMembers, NodeId, NodeMap, Pair, Properties,
 };
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crashes::OpenCrash;
 use history::{History, Status};
 pub(crate) use leadership::Leaders;

@@ -7,7 +7,7 @@ use super::event_log::{Event, EventLog};
 use super::network::partitions::Partitions;
 use super::node_order::NodeOrder;
 use super::protocol::FollowedMembers;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// What both the event loop and the detectors need. It exists once in a run: all clones share it.
 ///
@@ -16,7 +16,7 @@ use crate::base::units::time::Time;
 #[derive(Clone)]
 pub(super) struct RunFacts {
     /// Where the data of each node is stored.
-    pub node_order: Rc<NodeOrder>,
+    pub node_order: NodeOrder,
     /// The members that have an entry in tables of heartbeats.
     pub followed: Rc<FollowedMembers>,
     /// Only the event loop changes them.
@@ -28,7 +28,6 @@ pub(super) struct RunFacts {
 impl RunFacts {
     /// A run without partitions and without an event log, in which all members are followed.
     pub(super) fn new(node_order: NodeOrder) -> RunFacts {
-        let node_order = Rc::new(node_order);
         RunFacts { node_order, followed: Rc::default(), partitions: Rc::default(), event_log: None }
     }
 

@@ -22,7 +22,7 @@ mod timeline;
 
 use std::ops::Range;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::outcome::history::History;
 pub(crate) use actions::Actions;
 pub use backlog::Collapse;

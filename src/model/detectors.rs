@@ -17,8 +17,7 @@ mod options;
 mod silence;
 mod window;
 
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 pub(crate) use any::{AnyDetector, DynDetector};
 pub(crate) use facts::{DetectorFacts, TimeoutKey, in_one_unit, rounded_up};
 pub(crate) use options::DetectorConfig;

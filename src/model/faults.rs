@@ -21,7 +21,7 @@ mod timing;
 use std::ops::Range;
 
 use crate::base::config::{FileLoader, TableReader};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::cluster::Region;
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEvent, RandomStreams};
 use crate::model::logs::ReplayKind;

@@ -14,7 +14,7 @@
 use std::fmt::{self, Display};
 
 use crate::base::config::FileLoader;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 mod distribution;

@@ -35,7 +35,7 @@ use crate::base::config::{
     optional, read_document,
 };
 use crate::base::error::{Diagnostics, Error, printable};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::VerdictPolicy;
 use crate::engine::protocol::{Cluster, NodeId, NodeRole, Properties};
 use crate::engine::simulation::{Load, RestartPolicy};

@@ -11,7 +11,7 @@ mod shared;
 use std::ops::Range;
 
 use crate::base::config::{AddedKind, Table, TableDeclaration, TableReader, defaults};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Capacity, Cluster, FullTopology, Properties};
 pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,

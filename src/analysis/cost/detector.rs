@@ -4,7 +4,7 @@
 use super::tables::TableCost;
 use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
 use crate::analysis::single_run::footprint_of;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
 use crate::engine::protocol::NodeId;

@@ -5,7 +5,7 @@
 //! often suspect living members, and these wrong opinions are most of the work. The numbers here
 //! were measured with 20 to 1000 members.
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::detectors::SteadyHeartbeats;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::Cost;

@@ -1,7 +1,7 @@
 //! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim
 //! wrote the record.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, LeavesAndJoins, Outcome, WrongOpinion};
 use crate::engine::protocol::NodeId;

@@ -1,7 +1,7 @@
 //! The values that a search tries for one key.
 
+use crate::base::units::Span;
 use crate::base::units::numbers::precise_number;
-use crate::base::units::time::Span;
 use crate::model::scenario::Parameter;
 
 /// Durations are multiples of this many seconds.

@@ -4,7 +4,7 @@ use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUni
 use super::observer::Observer;
 use super::swim::ProbedMembers;
 use super::{MinMeanMax, leader, swim};
-use crate::base::units::range::MinMax;
+use crate::base::units::MinMax;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::protocol::Latency;
 use crate::model::metrics::{DetectedBy, Metric};

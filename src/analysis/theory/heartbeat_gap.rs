@@ -1,7 +1,7 @@
 //! The time between two heartbeats of a node.
 
 use super::{MinMeanMax, latency_range};
-use crate::base::units::range::MinMax;
+use crate::base::units::MinMax;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::{IntervalMode, WaitsFor};
 

@@ -4,8 +4,7 @@ use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::sum::Sum;
 use super::{MinMeanMax, latency_range};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
 

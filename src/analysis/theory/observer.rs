@@ -4,7 +4,7 @@ use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::TimeoutModel;
 use super::{MinMeanMax, latency_range, may_restart_within};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::network::Transport;
 use crate::engine::protocol::Latency;

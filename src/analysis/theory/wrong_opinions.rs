@@ -5,8 +5,8 @@
 
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
+use crate::base::units::Span;
 use crate::base::units::numbers::{format_number, format_seconds};
-use crate::base::units::time::Span;
 use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::engine::network::BurstLoss;
 use crate::engine::protocol::Latency;

@@ -2,8 +2,7 @@
 //!
 //! They have no other faults. These hardly move a median, but would need long runs to occur.
 
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::model::faults::{FaultConfig, Target};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::*;
 use crate::base::config::Document;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::base::units::range::MinMax;
+use crate::base::units::MinMax;
 
 /// A chart.
 #[derive(Clone, Debug, Serialize)]

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use crate::base::units::Span;
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::Span;
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
 use crate::model::metrics::{RunRecord, RunSink};
 use crate::model::scenario::Scenario;

@@ -8,7 +8,7 @@ use crate::answers::uncertainty::NOTABLE_SHARE;
 use crate::base::units::numbers::{
     counted, format_number, how_often, percent, short_duration, short_number,
 };
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
 use crate::engine::protocol::{
     Authority, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, RandomStreams,

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::answers::formats::chart::NodeCondition;
+use crate::base::units::Time;
 use crate::base::units::numbers::format_number;
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::Time;
 use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
 use crate::engine::protocol::{
     Degradation, DegradedLinks, ElectionRole, FaultEffect, NodeId, Pair, PauseScope,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::{Event, EventFilter};
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::protocol::{

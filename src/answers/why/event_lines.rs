@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::repetitions::EventLine;
 use super::{IncidentContext, format_duration, format_time};
 use crate::answers::timeline::degradation_text;
+use crate::base::units::Time;
 use crate::base::units::numbers::format_number;
-use crate::base::units::time::Time;
 use crate::engine::event_log::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
 };

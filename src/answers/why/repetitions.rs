@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{IncidentEvent, format_time};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// A line about an event, before repetitions are collapsed.
 #[derive(Clone, Debug)]

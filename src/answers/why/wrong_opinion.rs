@@ -9,7 +9,7 @@ use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
     event_lines, format_duration, format_time,
 };
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
 use crate::engine::protocol::{Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion};

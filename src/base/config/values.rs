@@ -11,8 +11,7 @@ use super::table_reader::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType, is_share};
 use crate::base::error::printable;
 use crate::base::units::frequency::Frequency;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 
 /// A type that can be the value of a key. `Context` is what it needs to know about the rest of the
 /// scenario.

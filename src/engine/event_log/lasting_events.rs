@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{
     ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair, PauseScope,
 };

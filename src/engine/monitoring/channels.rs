@@ -5,7 +5,7 @@
 //! pays nothing for them.
 
 use super::FailureDetector;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::network::Network;
 use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
@@ -146,7 +146,7 @@ impl<D: Detector> FailureDetector<D> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::units::time::Span;
+    use crate::base::units::Span;
     use crate::engine::monitoring::AtDeadline;
     use crate::engine::monitoring::clocks::Clocks;
     use crate::engine::node_order::NodeIndex;

@@ -1,7 +1,7 @@
 //! When an observer notices that a deadline has passed: at once, or with its next scan.
 
 use super::policy::{CheckSchedule, grid_at_or_after};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::protocol::{RandomPurpose, RandomStreams};
 

@@ -7,7 +7,7 @@
 
 use super::FailureDetector;
 use super::policy::AtDeadline;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::IndexPair;
 
 /// For each pair whose connection was closed: when the subject crashed.

@@ -2,7 +2,7 @@
 //! since. The scorer derives the cause of a wrong opinion from it.
 
 use super::FailureDetector;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::network::DropReason;
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::SilenceEvidence;

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::FailureDetector;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{Detector, Opinion};
 

@@ -1,6 +1,6 @@
 //! Remembers messages that did not arrive, to find the cause of wrong opinions.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::network::DropReason;
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::run_outcome::MissingCounts;

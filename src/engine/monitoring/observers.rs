@@ -8,7 +8,7 @@ use super::missing_messages::MissingMessageLog;
 use super::pause_guard::PauseGuards;
 use super::policy::{HeartbeatTimestamp, MonitoringPolicy};
 use super::rate_limit::VerdictQueues;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange, Silence};
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::{Scorer, SilenceEvidence};

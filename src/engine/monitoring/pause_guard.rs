@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::verdict_policy::PauseGuard;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::NodeIndex;
 
 pub(crate) struct PauseGuards {

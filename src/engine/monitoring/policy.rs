@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::verdict_policy::VerdictPolicy;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// When an observer checks its deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //! opinion.
 
 use super::FailureDetector;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::verdict_policy::VerdictLimit;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::NodeId;
 

@@ -2,7 +2,7 @@
 
 use super::FailureDetector;
 use super::verdict_policy::VerdictPolicy;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::Event;
 use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::{Detector, Opinion};

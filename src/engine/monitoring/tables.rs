@@ -18,7 +18,7 @@ use super::FailureDetector;
 use super::observers::Observers;
 use super::policy::MonitoringPolicy;
 use super::recovery::{NOT_RECOVERING, Recovery};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{Event, Silence};
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::outcome::SilenceEvidence;

@@ -5,8 +5,8 @@ use serde::{Serialize, Serializer};
 use crate::base::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
 };
+use crate::base::units::Span;
 use crate::base::units::frequency::Frequency;
-use crate::base::units::time::Span;
 
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Degradation, DegradedLinks, FaultId, NodeId};
 
 /// All active degradations.

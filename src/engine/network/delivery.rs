@@ -7,7 +7,7 @@ use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
 use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::cluster::Region;
 use crate::engine::protocol::rng::{Bernoulli, RandomSource};
 use crate::engine::protocol::{

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{BlockedDirection, Cluster, FaultId, NetworkPartition, NodeId};
 
 /// The active partitions, and those that ended recently.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::Capacity;
 
 /// The receive queue of one node. `M` is a message.

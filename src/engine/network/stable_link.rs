@@ -1,7 +1,7 @@
 //! A link whose latency and packet loss depend only on the send time.
 
 use super::degradation::LinkQuality;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::rng::{Bernoulli, RandomByTime};
 use crate::engine::protocol::{Random, Sampler};
 

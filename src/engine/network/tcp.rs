@@ -11,8 +11,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::DropReason;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::DisconnectPolicy;
 

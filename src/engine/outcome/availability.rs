@@ -4,7 +4,7 @@ use super::Scorer;
 use super::history::Status;
 use super::uptime::counted_span;
 use super::wrong_opinions::Reason;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Authority, NodeId, Pair};
 
 impl Scorer {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Scorer;
 use super::dissemination::Dissemination;
 use super::run_outcome::{CrashRecord, WrongOpinionEnd};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Authority, NodeId, Pair};
 
 /// The crash of a node that has not restarted.

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::rng::mix;
 
 /// A 128-bit hash in two 64-bit halves.

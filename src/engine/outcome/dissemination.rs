@@ -1,6 +1,6 @@
 //! How the detection of a crash spread among the observers.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// When enough observers had detected a crash. Opinions that were corrected later do not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use std::ops::Range;
 use smallvec::SmallVec;
 
 use super::run_outcome::WrongOpinion;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{FollowedMembers, NodeId, PauseScope};
 
 /// Something that is true of a node for a while.

@@ -7,7 +7,7 @@
 use super::opinions::{Belief, LastOpinion, column_of};
 use super::run_outcome::WrongOpinionEnd;
 use super::{Scorer, SilenceEvidence};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{EntrySet, NodeId, Pair};
 
 /// What is left to do for a subject after the sums.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::run_outcome::Leadership;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{ElectionRole, NodeId};
 
 /// The nodes that consider themselves the leader.
@@ -95,7 +95,7 @@ impl Leaders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::units::time::Span;
+    use crate::base::units::Span;
 
     #[test]
     fn leaders_and_elections_are_counted_after_the_warm_up() {

@@ -7,7 +7,7 @@ use super::Scorer;
 use super::crashes::FailureKind;
 use super::history::Status;
 use super::run_outcome::{CrashRecord, LeavesAndJoins};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::NodeId;
 
 impl Scorer {

@@ -1,7 +1,7 @@
 //! Counts messages.
 
 use super::digest::Digest;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::protocol::NodeId;
 

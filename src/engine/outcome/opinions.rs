@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use super::FLAP_WITHIN;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
 
 /// Gossip has one for each of a million pairs, so it is packed into nine bytes.

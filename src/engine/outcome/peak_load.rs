@@ -1,7 +1,7 @@
 //! Finds the busiest second of any monitor or coordinator. In a cluster without them, all nodes
 //! count.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::Cluster;
 

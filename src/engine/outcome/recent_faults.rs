@@ -9,7 +9,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use super::run_outcome::Cause;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::partitions::Partitions;
 use crate::engine::protocol::{Cluster, NodeId, Pair, Properties};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::run_outcome::Restarts;
 use super::uptime::counted_span;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::NodeId;
 
 /// The verdicts and restarts of a run.

@@ -1,7 +1,7 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 
 use super::digest::Digest;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{NodeId, Pair};
 
 /// Why an observer suspected a living node or considered it dead, or why the cluster marked it

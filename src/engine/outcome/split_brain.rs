@@ -1,7 +1,7 @@
 //! A split brain: nodes that are up have marked each other down.
 
 use super::uptime::counted_span;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::Cluster;
 
 /// How many such pairs there are, and for how long there have been any.

@@ -1,7 +1,7 @@
 //! Which nodes are up and watched, and for how long. Rates are counts divided by these times.
 
 use super::run_outcome::Outcome;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, NodeId, Properties, Watches};
 
 /// The part of the time from `start` to `end` that is after the warm-up.

@@ -7,7 +7,7 @@ use super::opinions::{Belief, LastOpinion};
 use super::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
 use super::uptime::counted_span;
 use super::{Scorer, SilenceEvidence};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{NodeId, Pair};
 
 /// What a [`WrongOpinion`] says about its cause.

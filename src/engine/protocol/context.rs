@@ -4,7 +4,7 @@ use super::cluster::{Cluster, NodeId};
 use super::followed::FollowedMembers;
 use super::rng::{Random, RandomPurpose, RandomStreams};
 use super::{EntrySet, MissedReply, PayloadId, SuspicionReason, Topology};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// Everything that a node can learn and do. It sends messages and sets timers itself, and has three
 /// further parts: [`Surroundings`], [`Watching`] and [`Deciding`].

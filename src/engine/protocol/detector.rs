@@ -1,6 +1,6 @@
 //! What a failure detector must provide.
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// Decides how long a node may be silent.
 ///

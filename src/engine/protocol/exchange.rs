@@ -11,8 +11,7 @@
 
 use super::cluster::{Cluster, NodeId};
 use super::rng::Random;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 use super::FaultEvent;
 use super::cluster::Cluster;
 use super::rng::RandomStreams;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// Something that goes wrong. All faults are planned before the run.
 ///

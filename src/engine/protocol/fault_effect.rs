@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::Latency;
 use super::cluster::NodeId;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// A fault starts or ends.
 #[derive(Clone, Debug)]

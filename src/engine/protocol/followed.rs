@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 use super::cluster::NodeId;
 use super::rng::{RandomPurpose, RandomStreams};
 use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// A group has at most this share of all members, and of the members that are cut off or disturbed
 /// in the same way.

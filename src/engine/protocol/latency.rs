@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use super::rng::{Random, RandomByTime};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// How long messages travel.
 ///

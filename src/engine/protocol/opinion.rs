@@ -1,6 +1,6 @@
 //! What nodes conclude about others.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// Whether an observer considers a subject alive or dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]

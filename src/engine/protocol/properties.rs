@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::cluster::{Cluster, NodeId, NodeRole};
 use super::{Authority, ResumeOrder, Watches};
 use crate::base::config::{default, required};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// The facts about a topology. The defaults describe members that send heartbeats.
 ///

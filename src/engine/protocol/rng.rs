@@ -9,7 +9,7 @@
 
 use std::convert::Infallible;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// What random numbers are used for. Each purpose has its own streams.
 ///

@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use super::cluster::{Cluster, NodeId};
 use super::exchange::{ClusterView, Exchange, RoundTimes};
 use super::{Context, Opinion, PayloadId, Properties, ResumeOrder};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
 ///

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::properties::Process;
 use crate::engine::protocol::{FaultEffect, NodeId};
 

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use super::event_queue::Queue;
 use super::events::{EventOf, ScheduledEvent};
 use super::periodic_timers::PeriodicTimers;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::protocol::{FaultEvent, FullTopology, NodeId};
 
@@ -26,7 +26,9 @@ pub(super) struct Agenda<'a, T: FullTopology> {
     pub(super) has_simultaneous: bool,
 }
 
-/// An event, by its source.
+/// An event, by its source. With a tag of its own, the compiler jumps straight from where the event
+/// is found to where it is handled.
+#[repr(u8)]
 pub(super) enum NextEvent<'a, T: FullTopology> {
     Fault(&'a FaultEvent),
     RingTimer(NodeIndex, T::Timer),

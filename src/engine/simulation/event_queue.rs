@@ -13,7 +13,7 @@
 
 use std::ops::Range;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// Events, ordered by time.
 pub(crate) struct Queue<E> {

@@ -1,6 +1,6 @@
 //! Everything that can wait in the event queue.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::monitoring::DetectorId;
 use crate::engine::network::tcp::{ConnectionId, Direction};
 use crate::engine::node_order::{IndexPair, NodeIndex};

@@ -25,7 +25,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::state::{InFlightUntil, SimulationState};
 use super::tcp::requests_need_handshake;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::monitoring::FailureDetector;
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
 use crate::engine::network::{StableLink, Transport};

@@ -7,7 +7,7 @@ use super::events::{ConnectionClose, RestartStep};
 use super::node_state::NodeFlag;
 use super::restarts::RestartAction;
 use super::state::{SimulationState, scorers};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::event_log::{ActiveFault, Event};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::Leaders;

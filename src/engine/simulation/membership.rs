@@ -8,7 +8,7 @@ use super::EventLoop;
 use super::absences::Absence;
 use super::events::{MembershipStep, ScheduledEvent};
 use super::state::{only, scorers};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::Check;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::history::Status;

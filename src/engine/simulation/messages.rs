@@ -3,7 +3,7 @@
 
 use super::events::{InFlight, ScheduledEvent};
 use super::state::SimulationState;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::network::{Delivery, DropReason, Link, MessageKey, SendAttempt};
 use crate::engine::node_order::NodeIndex;

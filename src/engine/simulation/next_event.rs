@@ -4,7 +4,7 @@ use super::EventLoop;
 use super::agenda::{NextEvent, Rank};
 use super::events::{EventOf, InFlight, ScheduledEvent};
 use super::state::SimulationState;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::IndexPair;
 use crate::engine::protocol::prefetch::prefetch;
 use crate::engine::protocol::{Detector, FullTopology};

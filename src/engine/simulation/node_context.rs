@@ -6,7 +6,7 @@ use super::periodic_timers::PeriodicTimer;
 use super::sending;
 use super::state::{SimulationState, scorers};
 use super::tcp::Connections;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{FaultId, PauseEffect, ResumeOrder};
 

@@ -5,7 +5,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::paused_nodes::PausedNode;
 use super::state::SimulationState;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::Event;
 use crate::engine::node_order::{IndexPair, NodeIndex};
 use crate::engine::protocol::{

@@ -5,7 +5,7 @@
 //! restarted nodes, are *separate* timers: the event queue holds the next expiry of each. Where the
 //! fast path is possible, all timers are separate.
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::MissedTimers;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::state::SimulationState;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::DropReason;
 use crate::engine::network::receive_queue::{

@@ -5,7 +5,7 @@ use super::EventLoop;
 use super::events::{ConnectionClose, InFlight, PackedTime, ScheduledEvent, TcpEvent};
 use super::node_state::NodeFlag;
 use super::tcp::{Delivered, Tcp};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::ConnectionId;
 use crate::engine::node_order::NodeIndex;

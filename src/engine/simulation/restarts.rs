@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::events::{RestartStep, ScheduledEvent};
 use super::setup::RestartPolicy;
 use super::state::{SimulationState, only};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, FaultEffect, FullTopology, NodeId};
 
 /// The restarts of a run.

@@ -3,7 +3,7 @@
 use super::events::{InFlight, PackedTime, ScheduledEvent};
 use super::state::SimulationState;
 use super::tcp::{Connections, Tcp};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::packets::exceeds_datagram;
 use crate::engine::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};

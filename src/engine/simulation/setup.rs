@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{EventFilter, EventLog};
 use crate::engine::monitoring::{DetectorId, FailureDetector, MonitoringPolicy};
 use crate::engine::network::Network;

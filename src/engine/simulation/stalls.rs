@@ -7,7 +7,7 @@
 
 use super::EventLoop;
 use super::events::ScheduledEvent;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::{
     Detector, FaultEffect, FaultId, FaultTarget, FullTopology, NodeId, PauseEffect, PauseScope,

@@ -5,7 +5,6 @@
 
 use std::cell::Ref;
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
 use super::absences::Absences;
 use super::agenda::Agenda;
@@ -15,7 +14,7 @@ use super::events::{EventOf, ScheduledEvent};
 use super::node_state::{NodeFlag, NodeState};
 use super::paused_nodes::PausedNodes;
 use super::setup::RunSetup;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::{DetectorId, FailureDetector};
 use crate::engine::network::NetworkState;
@@ -37,7 +36,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) setup: &'a RunSetup<'a>,
     pub(super) now: Time,
     pub(super) agenda: Agenda<'a, T>,
-    pub(super) node_order: Rc<NodeOrder>,
+    pub(super) node_order: NodeOrder,
     pub(super) node_states: Vec<NodeState>,
     pub(super) network: NetworkState<'a>,
     pub(super) payloads: Payloads<T::PayloadItem>,
@@ -211,7 +210,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             setup,
             now: Time::ZERO,
             agenda: Agenda::new(setup.faults),
-            node_order: Rc::clone(&facts.node_order),
+            node_order: facts.node_order.clone(),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
             network: NetworkState::new(setup.network, setup.random_streams),
             payloads: Payloads::new(),

@@ -10,7 +10,7 @@ mod connecting;
 use super::events::{InFlight, ScheduledEvent, TcpEvent};
 use super::node_state::NodeFlag;
 use super::state::SimulationState;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::{
     CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, Segment, SegmentState,

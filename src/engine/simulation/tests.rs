@@ -5,7 +5,7 @@ mod faults;
 use std::sync::{Arc, Mutex};
 
 use super::*;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
 use crate::engine::network::{LinkModel, Network};
 use crate::engine::outcome::message_counts::MessageCounts;

@@ -9,7 +9,7 @@ use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
 use super::setup::{Backlogs, Load, Work};
 use super::state::{SimulationState, only};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::DropReason;
 use crate::engine::node_order::NodeIndex;

@@ -1,7 +1,7 @@
 //! The `[actions]` table: what the cluster does after a verdict.
 
 use crate::base::config::{TableReader, default, optional, required};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::FaultEffect;
 use crate::engine::simulation::RestartPolicy;
 

@@ -19,7 +19,7 @@ use std::ops::Range;
 
 use super::outcome::Tally;
 use super::{Clients, FailureCause};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::outcome::history::{History, Status, StatusChange};
 use crate::engine::protocol::NodeId;
 use crate::engine::simulation::{Backlogs, Load, Work};

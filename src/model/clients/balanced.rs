@@ -7,7 +7,7 @@ use super::outcome::Tally;
 use super::periods::Periods;
 use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failing_attempts};
 use super::{Clients, FailureCause};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// When clients avoid a node, and why if it has not crashed. A breaker opens without a verdict, so
 /// it makes no false positive.

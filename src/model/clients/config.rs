@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Actions;
 use crate::base::config::{Keyword, TableReader, default, optional, required};
+use crate::base::units::Span;
 use crate::base::units::frequency::Frequency;
-use crate::base::units::time::Span;
 
 crate::table! {
     /// Clients that send requests to the nodes.

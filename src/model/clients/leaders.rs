@@ -11,7 +11,7 @@ use super::outcome::Tally;
 use super::periods::{overlap, without_last};
 use super::timeline::{FOREVER, NodeTimeline, Trouble, Troubles, episodes, failing_attempts};
 use super::{Clients, FailureCause};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// The time in which one node considers itself the leader. It can last into the next term.
 struct Term<'a> {

@@ -3,7 +3,7 @@
 use super::outcome::FailureCause;
 use super::periods::Periods;
 use super::timeline::{FOREVER, NodeTimeline, Symptom, Trouble, Troubles};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// The periods in which a leader has no majority. Which nodes it reaches depends on its side of a
 /// partition.

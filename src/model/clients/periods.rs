@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// Sorted periods that are not empty. Two that touch have different values.
 #[derive(Clone, Debug, PartialEq)]

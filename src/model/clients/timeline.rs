@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::FailureCause;
 use super::periods::{Periods, without_last};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::outcome::history::{Status, StopReason};
 
 /// The end of everything that does not end in the run.

@@ -1,7 +1,7 @@
 //! One type for all detectors, so that the event loop is compiled only once for each topology.
 
 use super::{DetectorKind, Misses, Timeout, misses};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 
 /// Any detector. The two most common ones are called directly, and their histories need no

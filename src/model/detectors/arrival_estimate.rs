@@ -5,7 +5,7 @@
 //! agree: an offset between two clocks makes all heartbeats late by the same amount.
 
 use super::window::{Window, value_of};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::HeartbeatArrival;
 
 /// What is remembered of the heartbeats of one node.

@@ -17,7 +17,7 @@ use super::arrival_estimate::{ArrivalEstimate, offset_time};
 use super::window::Window;
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::base::config::default;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 /// The weight of the newest heartbeat in the moving averages, as in the paper.

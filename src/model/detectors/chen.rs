@@ -14,7 +14,7 @@ use super::arrival_estimate::ArrivalEstimate;
 use super::window::Window;
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::{default, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 crate::table! {

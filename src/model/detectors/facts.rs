@@ -1,8 +1,8 @@
 //! What predictions and reports need to know about a detector, and which of its settings to change.
 
 use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
+use crate::base::units::Span;
 use crate::base::units::numbers::exact_seconds;
-use crate::base::units::time::Span;
 
 /// From this many heartbeats, a standard deviation is known within a tenth.
 pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;

@@ -19,8 +19,7 @@ use super::{
     TimeoutKey,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 

@@ -6,7 +6,7 @@ use super::{DetectorKind, HeartbeatTiming, Timeout};
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
 use crate::engine::protocol::Detector;
 

@@ -15,7 +15,7 @@ mod latency_window;
 use self::latency_window::LatencyWindow;
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::base::config::{TableReader, default, optional, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 /// The percentile that is compared with the median.

@@ -26,7 +26,7 @@ use super::facts::HEARTBEATS_TO_LEARN;
 use super::window::{Window, value_of};
 use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 pub(crate) use model::Model;
 

@@ -1,6 +1,6 @@
 //! How long a crashed node is silent before it is suspected, for the formulas that predict results.
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// How heartbeats arrive when there are no faults.
 #[derive(Clone, Copy, Debug, PartialEq)]

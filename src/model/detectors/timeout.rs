@@ -5,7 +5,7 @@
 
 use super::{DetectorFacts, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
 use crate::base::config::required;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 crate::table! {

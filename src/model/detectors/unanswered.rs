@@ -9,7 +9,7 @@ use super::{
     TimeoutKey,
 };
 use crate::base::config::{TableReader, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 
 crate::table! {

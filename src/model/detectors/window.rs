@@ -2,7 +2,7 @@
 //!
 //! Sums are integers, so that adding and removing values never accumulates rounding errors.
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// The last durations, in nanoseconds. Values beyond ±[`Window::MAX_VALUE`] are clamped.
 #[derive(Clone, Debug, Default)]

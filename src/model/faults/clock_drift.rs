@@ -2,7 +2,7 @@
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::required;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{FaultReadContext, FaultSchedule, StartTimes};
 use crate::base::config::{Keyword, default};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::timing::fault_events;
 use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{TableReader, default, optional, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
 };

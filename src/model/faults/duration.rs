@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::FaultReadContext;
 use crate::base::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Latency, Random};
 use crate::model::latencies::LatencyDistribution;
 

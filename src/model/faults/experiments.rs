@@ -1,8 +1,7 @@
 //! The faults of an experiment that hbsim plans itself.
 
 use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Pause, Target};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::protocol::NodeId;
 
 impl FaultConfig {

@@ -4,7 +4,7 @@
 //! right.
 
 use super::{FaultReadContext, FaultSchedule};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

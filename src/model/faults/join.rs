@@ -6,7 +6,7 @@
 use super::timing::{FaultOccurrence, StartTime, fault_events};
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::base::config::{TableReader, optional, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

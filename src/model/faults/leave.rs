@@ -6,7 +6,7 @@
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{TableReader, default};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent, Latency};
 
 crate::table! {

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Cluster, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, PauseScope,
 };

@@ -14,7 +14,7 @@ use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::cluster::Region;
 use crate::engine::protocol::{
     BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,

@@ -7,7 +7,7 @@
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Cluster, Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
 };

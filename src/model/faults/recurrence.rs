@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::{FaultConfig, FaultTiming};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 impl FaultConfig {
     /// The timing of a fault that occurs again and again. Failures at fixed times are only

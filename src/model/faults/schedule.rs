@@ -3,7 +3,7 @@
 use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::base::config::{TableReader, required};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::duration::FaultDuration;
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::required;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::plan_all;
 use crate::base::config::Document;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{FaultEvent, FaultTarget, RandomStreams};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::TopologyConfig;

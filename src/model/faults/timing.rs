@@ -10,8 +10,7 @@ use super::{FaultReadContext, Target};
 use crate::base::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, optional, required,
 };
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::protocol::{
     FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, Random, RandomPurpose,
 };

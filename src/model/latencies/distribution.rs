@@ -5,7 +5,7 @@ use std::fmt;
 use super::constant::Constant;
 use super::{DistributionKind, DurationDistribution};
 use crate::base::config::{FileLoader, TableReader, default, optional};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Latency, Random, Sampler};
 
 // `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is

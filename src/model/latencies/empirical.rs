@@ -23,7 +23,7 @@ use crate::base::config::{
     FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType,
     default, optional, required,
 };
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 use crate::model::logs::{PauseLog, PingLog};
 use durations::DurationFileError;

@@ -10,7 +10,7 @@ use rand_distr::{Distribution, Exp1};
 
 use super::DurationDistribution;
 use crate::base::config::required;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 crate::table! {

@@ -12,7 +12,7 @@ use crate::base::config::required;
 use crate::base::statistics::special::{
     inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond,
 };
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 crate::table! {

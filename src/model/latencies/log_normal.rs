@@ -16,7 +16,7 @@ use rand_distr::{Distribution, StandardNormal};
 use super::{DurationDistribution, capped_share};
 use crate::base::config::{TableReader, optional};
 use crate::base::statistics::special::{normal_cdf, normal_quantile};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::rng::RandomByTime;
 use crate::engine::protocol::{Random, Sampler};
 

@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::{DurationDistribution, LatencyDistribution};
 use crate::base::config::{FileLoader, required};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Latency, Random};
 
 crate::table! {

@@ -14,7 +14,7 @@ use rand_distr::{Distribution, StandardNormal};
 use super::DurationDistribution;
 use crate::base::config::required;
 use crate::base::statistics::special::{normal_cdf, normal_quantile};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 crate::table! {

@@ -6,7 +6,7 @@ use std::fmt;
 
 use super::DurationDistribution;
 use crate::base::config::{TableReader, required};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 crate::table! {

@@ -11,7 +11,7 @@ use rand_distr::{Distribution, Exp1};
 use super::{DurationDistribution, capped_share};
 use crate::base::config::required;
 use crate::base::statistics::special::regularised_gamma;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Random;
 
 crate::table! {

@@ -2,8 +2,8 @@
 
 use super::round_trips::one_way_loss;
 use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, Timestamp};
+use crate::base::units::Span;
 use crate::base::units::numbers::{precise_number, short_duration, sort_by_number};
-use crate::base::units::time::Span;
 
 /// How many outages, and how many events of each other kind, fit into a conditions file. The
 /// longest ones are kept.

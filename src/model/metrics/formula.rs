@@ -1,7 +1,7 @@
 //! How a metric is computed from the records of runs, and its interval.
 
 use crate::base::statistics::{self, Estimate, Interval, PooledSamples};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::outcome::run_outcome::CrashRecord;
 
 use super::{DETECTION, RunRecord};

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::regions::{self, RegionNames, Regions};
 use crate::base::config::{TableReader, default, optional};
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::cluster::Region;
 use crate::engine::protocol::{Capacity, Cluster, NodeRole};
 use crate::model::topologies::{NodePart, TopologyReadContext};

@@ -7,7 +7,7 @@ use crate::base::config::{
     required,
 };
 use crate::base::error::{Error, SourceLocation, printable};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Latency;
 use crate::model::faults::{FaultConfig, FaultDuration, FaultReadContext};
 use crate::model::latencies::LatencyDistribution;

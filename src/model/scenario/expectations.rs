@@ -7,7 +7,7 @@ use crate::base::config::{
     required,
 };
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::metrics::Metric;
 
 crate::table! {

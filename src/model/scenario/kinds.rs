@@ -11,7 +11,7 @@ use crate::base::config::{
     Assignment, DefaultValue, Document, InputFiles, Table, TableDeclaration, ValueKind,
 };
 use crate::base::error::Error;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming, rounded_up};
 use crate::model::topologies::TopologyConfig;
 

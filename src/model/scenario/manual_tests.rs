@@ -179,7 +179,7 @@ mod a_new_key_needs_only_its_declaration {
     use super::{Anchors, rows};
     use crate::base::config::{Document, Table, default, read_table, required, schema};
     use crate::base::error::Diagnostics;
-    use crate::base::units::time::Span;
+    use crate::base::units::Span;
 
     crate::table! {
         /// A detector.

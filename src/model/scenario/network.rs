@@ -10,8 +10,7 @@ use crate::base::config::{
     ValueType, optional, required,
 };
 use crate::base::error::printable;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::network::packets::{MAX_DATAGRAM_BYTES, SMALLEST_MTU, USUAL_MTU};
 use crate::engine::network::tcp::ConnectionPolicy;
 use crate::engine::network::{LinkOverride, Network, Transport};

@@ -19,8 +19,8 @@ use crate::base::config::{
     parse_path, read_document, required,
 };
 use crate::base::error::{Diagnostics, Error, Misfit, MisfitCause, SourceLocation, printable};
+use crate::base::units::Span;
 use crate::base::units::numbers::precise_number;
-use crate::base::units::time::Span;
 pub(crate) use not_simulated::NotSimulated;
 
 /// A duration with a unit can have three decimals.

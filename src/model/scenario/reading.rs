@@ -8,7 +8,7 @@ use super::{
     own_protocol,
 };
 use crate::base::config::{Document, FileLoader, Table, TableReader, Value, ValueKind};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Cluster, Properties};
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};

@@ -1,8 +1,7 @@
 //! Heartbeats and timeouts without faults, for closed-form predictions.
 
 use super::Scenario;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::protocol::Latency;
 use crate::model::detectors::{HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::model::faults::FaultConfig;

@@ -4,8 +4,7 @@
 //! them: a protocol can have further timeouts, and only the engine knows which one expires first.
 
 use super::Scenario;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::model::faults::FaultConfig;
 use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};

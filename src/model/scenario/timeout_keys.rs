@@ -1,7 +1,7 @@
 //! Which keys make a cluster wait longer. That depends on its topology and its detector.
 
 use super::{ParameterRole, Scenario};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::detectors::{DetectorKind, TimeoutKey, in_one_unit, rounded_up};
 use crate::model::topologies::DetectionModel;
 

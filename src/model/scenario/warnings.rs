@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::Scenario;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::{AtDeadline, PauseGuard};
 use crate::engine::protocol::{Latency, NodeId, NodeRole};
 use crate::model::detectors::SilenceStart;

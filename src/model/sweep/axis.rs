@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::cases::NamedCase;
 use crate::base::config::{Value, ValueKind, kind_first};
 use crate::base::error::SourceLocation;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::scenario::with_kind;
 
 /// A path in the scenario and its values.

@@ -7,7 +7,7 @@
 use super::Sweep;
 use crate::base::config::ValueKind;
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// An error message, and what to write instead.
 pub(super) type RangeError = (String, String);

@@ -26,7 +26,7 @@ mod traffic;
 
 use super::DueTime;
 use super::shared::monitors::MonitorMessage;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Cluster, Context, NodeId, Opinion, Properties, ResumeOrder, Topology,
 };

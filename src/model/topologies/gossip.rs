@@ -29,7 +29,7 @@ mod tests;
 mod traffic;
 
 use super::DueTime;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{
     Cluster, Context, NodeId, Opinion, PayloadId, Properties, RandomPurpose, Topology,
 };

@@ -33,7 +33,7 @@ mod uplink;
 
 use super::DueTime;
 use super::shared::quorum::Vote;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{
     Cluster, Context, NodeId, NodeRole, Opinion, PayloadId, Properties, Topology,
 };

@@ -34,8 +34,7 @@ use super::{
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::protocol::{
     Authority, Cluster, ClusterView, ConnectionEvent, Context, ElectionRole, Exchange,
     MissedTimers, NodeId, NodeRole, Opinion, PayloadId, Properties, ResumeOrder, RoundTimes,

@@ -21,8 +21,7 @@ use super::{
     TopologyReadContext, WaitsFor,
 };
 use crate::base::config::{TableReader, default, optional};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::protocol::{
     Authority, Cluster, Context, ElectionRole, NodeId, NodeRole, Opinion, Properties,
     RandomPurpose, Shortcuts, Topology, Traffic, Watches,

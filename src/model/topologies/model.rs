@@ -2,8 +2,7 @@
 //! estimates and the formulas of `explain` use it.
 
 use super::HeartbeatSchedule;
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Span;
+use crate::base::units::{MinMax, Span};
 use crate::engine::protocol::Cluster;
 
 /// A topology whose cost and detection time can be predicted.

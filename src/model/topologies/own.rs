@@ -15,7 +15,7 @@ use super::shared::verdict_by::VerdictBy;
 use super::{Cost, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext};
 use crate::base::config::{AddedKind, TableReader, default};
 use crate::base::error::panic_message;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
 use crate::engine::protocol::{
     Authority, Cluster, Context, MessageRole, NodeId, NodeRole, Opinion, PayloadId, Properties,

@@ -8,7 +8,7 @@ use super::{
     Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{
     Cluster, ClusterView, Context, Exchange, NodeId, Properties, Shortcuts, Topology, Traffic,
     Watches,

@@ -19,7 +19,7 @@ use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::base::units::numbers::counted;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{
     Cluster, ClusterView, ConnectionEvent, Context, Exchange, MissedReply, NodeId, NodeRole,

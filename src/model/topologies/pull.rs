@@ -24,7 +24,7 @@ mod traffic;
 
 use super::DueTime;
 use super::shared::monitors::MonitorMessage;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{
     Cluster, ConnectionEvent, Context, MissedReply, NodeId, Opinion, Properties, Topology,
 };

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Cluster, Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, NodeId,
     PayloadId, Random, RandomPurpose, RandomStreams, Surroundings, SuspicionReason, Traffic,

@@ -41,8 +41,7 @@ use super::{
     TopologyModel, TopologyReadContext, TrafficPattern,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::network::packets::MAX_DATAGRAM_BYTES;
 use crate::engine::protocol::{
     Cluster, Context, NodeId, PayloadId, Properties, Shortcuts, SuspicionReason, Topology, Traffic,

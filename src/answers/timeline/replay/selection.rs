@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::answers::timeline::shown_nodes;
 use crate::base::units::range::TimeRange;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::event_log::{Event, EventFilter, MessageInfo, MessageStep};
 use crate::engine::protocol::rng::mix;
 use crate::engine::protocol::{Cluster, NodeId};

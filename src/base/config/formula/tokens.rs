@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::value::FormulaValue;
 use super::{FUNCTIONS, FormulaError};
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// A token of a condition.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,7 +2,7 @@
 
 use crate::base::config::ValueKind;
 use crate::base::error::printable;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// A value in a condition.
 #[derive(Clone, Debug, PartialEq)]

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
 };

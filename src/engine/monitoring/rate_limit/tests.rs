@@ -1,7 +1,7 @@
 //! An observer watches up to five subjects with a timeout of ten seconds.
 
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, FailureDetector, HeartbeatTimestamp, MonitoringPolicy, Notification,

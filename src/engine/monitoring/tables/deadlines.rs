@@ -1,7 +1,7 @@
 //! Until when each observer trusts each of the subjects in its table.
 
 use super::last_messages::{BYTES_PER_ENTRY, LastMessages};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::event_log::Silence;
 use crate::engine::monitoring::{HeartbeatTimestamp, MonitoringPolicy};
 use crate::engine::node_order::NodeIndex;

@@ -7,7 +7,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::entry_set::{EntrySet, for_each_word};
 use crate::engine::protocol::prefetch::prefetch;

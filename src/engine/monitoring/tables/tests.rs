@@ -1,10 +1,9 @@
 //! Compares a table with a detector that stores each pair separately. Both must find the same.
 
 use super::*;
-use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
+use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictLimit, VerdictRate};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictLimit,
-    VerdictPolicy,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictPolicy,
 };
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::{BurstLoss, LinkOverride};
 use crate::engine::protocol::{DegradedLinks, Latency, Random};
 use crate::model::latencies::LatencyDistribution;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::protocol::{
     DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties,

@@ -1,6 +1,6 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;

@@ -2,7 +2,7 @@
 //! once.
 
 use super::connecting::reconnect_delay;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::network::tcp::retransmission_timeout;
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::{IndexPair, NodeIndex};

@@ -1,8 +1,7 @@
 //! Opens connections, and replaces those that are stuck.
 
 use super::{Occasion, Tcp, TcpMessage};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::{ConnectionId, ConnectionPhase, Direction, Segment};
 use crate::engine::node_order::NodeIndex;

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// More than this share of the requests must fail, for at least this long. The end of one backlog
 /// is no collapse.

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 
 /// Latencies in nanoseconds, with the arrival time of each message.
 #[derive(Clone, Debug, Default)]

@@ -6,7 +6,7 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use super::durations::{DurationFileError, parse_duration, quoted};
 use super::{Column, Unit};
 use crate::base::config::closest_match;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// Reads one value per line.
 pub(super) fn read_lines(

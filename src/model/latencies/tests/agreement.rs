@@ -1,7 +1,7 @@
 //! Draws, cdf, quantile and mean of each distribution describe the same thing.
 
 use super::{DISTRIBUTIONS, distribution};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Latency, RandomPurpose, RandomStreams};
 
 const DRAWS: usize = 200_000;

@@ -1,7 +1,7 @@
 //! Expected values, computed with mpmath (thirty digits) and checked with scipy.
 
 use super::{DISTRIBUTIONS, distribution};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Latency, RandomPurpose, RandomStreams};
 
 /// Keys; a latency and its cdf; a level and its quantile; the mean.

@@ -6,7 +6,7 @@ use super::NetworkReadContext;
 use crate::base::config::{
     FromValue, Keyword, TableReader, Value, ValuePosition, ValueType, optional,
 };
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
 use crate::model::faults::FaultReadContext;
 use crate::model::latencies::LatencyDistribution;

@@ -5,7 +5,7 @@
 
 use super::packing::{PackedTimer, number_after};
 use super::{Centralized, Message, Timer, send};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::DueTime;

@@ -1,7 +1,7 @@
 //! The keys of `[topology]` for a central monitor, and what follows from them.
 
 use crate::base::config::{TableReader, default, optional};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Cluster, Properties};
 use crate::model::topologies::shared::monitors::Monitors;
 use crate::model::topologies::{HeartbeatSchedule, IntervalMode, NodePart, TopologyReadContext};

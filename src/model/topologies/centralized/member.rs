@@ -3,7 +3,7 @@
 
 use super::acknowledgements::Acknowledgements;
 use super::{Centralized, Message, Timer, heartbeat_timer, send, standbys};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::MonitorMessage;

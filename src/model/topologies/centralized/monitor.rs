@@ -2,7 +2,7 @@
 
 use super::standbys::{self, Takeover};
 use super::{Centralized, Message, Timer, acknowledgements, heartbeat_timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId, Opinion};
 use crate::model::topologies::shared::monitors::MonitorGroupState;
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{Message, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::NodeId;
 use crate::model::topologies::DueTime;
 use crate::model::topologies::shared::monitors::MonitorMessage;

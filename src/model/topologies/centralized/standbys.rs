@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::{Centralized, Message, send};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId};
 use crate::model::topologies::shared::monitors::{MonitorMessage, RoleChange};
 

@@ -2,7 +2,7 @@
 
 use super::packing::{MESSAGE_KINDS, PackedMessage, PackedTimer};
 use super::{Centralized, Message, Role, State, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{
     ClusterView, Context, Exchange, NodeId, RoundTimes, Shortcuts, Traffic,

@@ -3,7 +3,7 @@
 
 use super::keys::ExchangeMode;
 use super::{Gossip, Member, Message, digests};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId};
 
 impl Gossip {

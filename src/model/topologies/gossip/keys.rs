@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::partners::Seeds;
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Properties, Watches};
 use crate::model::topologies::shared::verdict_by::VerdictBy;
 use crate::model::topologies::{HeartbeatSchedule, MAX_ENTRY_BYTES, TopologyReadContext};

@@ -3,7 +3,7 @@
 
 use super::keys::ExcludedPartners;
 use super::{Gossip, Member};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, EntrySet, NodeId};
 
 impl Gossip {

@@ -2,7 +2,7 @@
 
 use super::keys::Follow;
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Traffic;
 use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::recorder::Recorder;

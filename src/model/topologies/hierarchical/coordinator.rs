@@ -7,7 +7,7 @@ use std::ops::Range;
 use super::reported_deaths::ReportedDeaths;
 use super::uplink::Reporting;
 use super::{DeadList, Hierarchical, Message, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId, NodeRole, Opinion, SuspicionReason};
 use crate::model::topologies::shared::failover::{FailoverAction, FailoverState};
 use crate::model::topologies::shared::quorum::Vote;

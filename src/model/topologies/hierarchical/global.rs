@@ -7,7 +7,7 @@ use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::base::config::Keyword;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Cluster, Context, NodeId, NodeRole, SuspicionReason};
 use crate::model::topologies::shared::quorum::{QuorumState, Vote};
 

@@ -5,8 +5,8 @@ use std::ops::Range;
 use super::SilentRegion;
 use super::uplink::Uplink;
 use crate::base::config::{TableReader, default, keys_of, optional};
+use crate::base::units::Span;
 use crate::base::units::numbers::counted;
-use crate::base::units::time::Span;
 use crate::engine::protocol::{
     Authority, Capacity, Cluster, NodeId, NodeRole, ObserverGroup, Properties, Watches,
 };

@@ -1,7 +1,7 @@
 //! A member of a region. It only needs to know which coordinator is active.
 
 use super::{Hierarchical, Message};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId};
 
 /// The state of a member.

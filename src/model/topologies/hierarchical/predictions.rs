@@ -2,7 +2,7 @@
 
 use super::uplink::{Reporting, Uplink};
 use super::{Coordinator, Global, Hierarchical};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Cluster;
 use crate::model::topologies::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern,

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::NodeId;
 
 /// The members that another node considers dead.

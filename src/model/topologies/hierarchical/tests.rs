@@ -2,7 +2,7 @@ use super::uplink::Reporting;
 use super::*;
 use crate::base::config::{Document, Table, read_table};
 use crate::base::error::Diagnostics;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::topologies::recorder::Recorder;
 use crate::model::topologies::{HeartbeatSchedule, TopologyReadContext};
 

@@ -1,7 +1,7 @@
 //! The kinds and the sizes of the messages of a hierarchy, and its heartbeats for the fast path.
 
 use super::{Hierarchical, Message, Node, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{ClusterView, Exchange, NodeId, PayloadId, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;
 

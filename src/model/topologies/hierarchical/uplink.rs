@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::config::{Keyword, default, optional, required};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::topologies::TopologyReadContext;
 
 crate::table! {

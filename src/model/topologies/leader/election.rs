@@ -2,8 +2,7 @@
 
 use super::state::MemberState;
 use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, others};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::protocol::{Context, ElectionRole, NodeId, RandomPurpose, SuspicionReason};
 
 impl Leader {

@@ -2,8 +2,7 @@
 
 use super::state::MemberState;
 use super::{DueTime, Leader, Message, Timer, majority, others};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::Time;
+use crate::base::units::{MinMax, Time};
 use crate::engine::protocol::exchange::{Reply, ReplyMeaning, RoundDeadline};
 use crate::engine::protocol::{
     ClusterView, Context, ElectionRole, Exchange, NodeId, RoundTimes, Traffic,

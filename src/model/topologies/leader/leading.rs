@@ -2,7 +2,7 @@
 
 use super::state::MemberState;
 use super::{DeadNodes, DueTime, HeartbeatSenders, Leader, Message, Timer, majority, others};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Context, ElectionRole, NodeId, SuspicionReason};
 
 impl Leader {

@@ -1,6 +1,6 @@
 //! The state of a member.
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{ElectionRole, NodeId};
 use crate::model::topologies::DueTime;
 

@@ -4,7 +4,7 @@ mod member_heartbeats;
 mod whole_cluster;
 
 use super::*;
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::model::topologies::recorder::Recorder;
 
 const CLUSTER: Cluster = Cluster::of_peers(3);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Lease, Message, Record};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId};
 
 /// The state of the store.

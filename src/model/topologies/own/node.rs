@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Own, Packet};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Context, NodeId, NodeMap, Opinion, Random, RandomPurpose, SuspicionReason,
 };

@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::node::HostState;
 use super::{Detection, Host, Node, Own};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId, Opinion, PayloadId};
 
 /// A protocol with its settings.

@@ -1,7 +1,7 @@
 //! What the members of a pair send.
 
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::model::topologies::recorder::Recorder;
 
 const CLUSTER: Cluster = Cluster::of_peers(3);

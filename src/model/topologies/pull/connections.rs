@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::prober::Prober;
 use super::{Message, Pull, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{ConnectionEvent, Context, DisconnectPolicy, NodeId};
 use crate::model::topologies::NodePart;
 

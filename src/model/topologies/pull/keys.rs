@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::config::{Keyword, TableReader, optional};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Cluster, Properties};
 use crate::model::topologies::shared::monitors::Monitors;
 use crate::model::topologies::{HeartbeatSchedule, IntervalMode, NodePart, TopologyReadContext};

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::connections::Connections;
 use super::{Pull, Timer};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Context, NodeId, NodeRole};
 use crate::model::topologies::HeartbeatSchedule;
 use crate::model::topologies::shared::monitors::{MonitorGroupState, RoleChange};

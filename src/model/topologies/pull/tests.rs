@@ -1,5 +1,5 @@
 use super::*;
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::Traffic;
 use crate::model::topologies::recorder::Recorder;
 use crate::model::topologies::shared::failover::Failover;

@@ -3,7 +3,7 @@
 use super::keys::LeaveBy;
 use super::prober::schedule_owner;
 use super::{Message, Pull, State, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{ClusterView, Exchange, NodeId, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;

@@ -10,7 +10,7 @@
 use std::ops::Range;
 
 use crate::base::config::{TableReader, default, optional};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Context, NodeId, Topology};
 use crate::model::topologies::TopologyReadContext;
 

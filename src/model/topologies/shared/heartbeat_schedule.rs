@@ -3,8 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::range::MinMax;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{MinMax, Span, Time};
 use crate::engine::network::packets::HEADER_BYTES;
 use crate::engine::protocol::exchange::{IntervalStart, JitteredInterval};
 use crate::engine::protocol::{

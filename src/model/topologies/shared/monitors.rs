@@ -10,7 +10,7 @@ use super::heartbeat_schedule::HeartbeatSchedule;
 use super::quorum::{Quorum, QuorumState, Vote};
 use crate::base::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::base::units::numbers::counted;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
     Capacity, Cluster, Context, NodeId, NodeRole, ObserverGroup, Opinion, Properties, Topology,
     Watches,

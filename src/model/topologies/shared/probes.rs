@@ -1,6 +1,6 @@
 //! Which probes of a subject still wait for a reply.
 
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 
 /// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout
 /// closes a probe and all earlier ones.

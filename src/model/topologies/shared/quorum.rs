@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::network::key_numbers::KeyNumbers;
 use crate::engine::protocol::{Authority, Context, NodeId, Opinion, Topology};
 use crate::model::topologies::TopologyReadContext;

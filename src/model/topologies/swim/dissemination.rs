@@ -5,7 +5,7 @@ use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberRecord, MemberState};
 use super::timing::retransmit_limit;
 use super::{Swim, Timer};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 use crate::model::topologies::shared::heartbeat_schedule::Phase;

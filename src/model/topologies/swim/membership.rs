@@ -10,7 +10,7 @@ use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
-use crate::base::units::time::Time;
+use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId, PayloadId, SuspicionReason};
 
 impl Swim {

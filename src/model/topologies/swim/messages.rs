@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{NodeId, PayloadId};
 use crate::model::topologies::DueTime;
 

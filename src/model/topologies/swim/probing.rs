@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberState, Probe, ProbeCursor, RelayedProbe};
 use super::{MAX_HEALTH_SCORE, ProbeOrder, Swim, TCP_FALLBACK_RTO, Timer};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::protocol::{Context, NodeId, Random, RandomPurpose};
 use crate::model::topologies::DueTime;
 

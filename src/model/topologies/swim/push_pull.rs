@@ -8,7 +8,7 @@ use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::MemberState;
 use super::timing::push_pull_scaled;
 use super::{Swim, TCP_TIMEOUT, Timer};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 
 impl Swim {

@@ -6,7 +6,7 @@
 use super::messages::{MemberStatus, Message, MessageKind};
 use super::state::MemberState;
 use super::{Swim, TCP_TIMEOUT, Timer};
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 use crate::engine::network::tcp::handshake_timeout;
 use crate::engine::protocol::{Context, NodeId, RandomPurpose};
 

@@ -9,7 +9,7 @@ use super::broadcasts::BroadcastQueue;
 use super::messages::MemberStatus;
 use super::records::Records;
 use super::timing::SuspicionTimeoutRange;
-use crate::base::units::time::{Span, Time};
+use crate::base::units::{Span, Time};
 use crate::engine::protocol::NodeId;
 
 /// The state of one member.

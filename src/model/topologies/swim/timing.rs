@@ -1,7 +1,7 @@
 //! How timeouts and intervals depend on the size of the cluster. These are the formulas of
 //! hashicorp/memberlist (`util.go`, `suspicion.go`), with the same integer arithmetic.
 
-use crate::base::units::time::Span;
+use crate::base::units::Span;
 
 /// How long a suspicion lasts. The timeout shrinks from `max` to `min` while other members confirm
 /// the suspicion.

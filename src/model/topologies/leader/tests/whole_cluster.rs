@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use super::*;
-use crate::base::units::range::MinMax;
+use crate::base::units::MinMax;
 use crate::engine::protocol::{
     Deciding, EntrySet, MissedReply, MissedTimers, Random, RandomPurpose, RandomStreams,
     Surroundings, SuspicionReason, Watching,
