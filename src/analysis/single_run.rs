@@ -168,7 +168,7 @@ pub(crate) fn with_monitor_lease(
     mut faults: Vec<(Time, FaultEvent)>,
     scenario: &Scenario,
 ) -> Vec<(Time, FaultEvent)> {
-    if let Some(lease) = scenario.topology.monitor_lease() {
+    if let Some(lease) = scenario.topology_properties().process.monitor_lease {
         apply_monitor_lease(&mut faults, lease, scenario.cluster());
     }
     faults

@@ -42,8 +42,8 @@ const OUT_OF_REACH: f64 = 0.1;
 /// A search with short runs usually needs this many steps.
 const USUAL_STEPS: usize = 3;
 
-/// Without a node, short runs last this many times as long, so that a slow detection does not count as
-/// none.
+/// Without a node, short runs last this many times as long, so that a slow detection does not count
+/// as none.
 const LONGER_WITH_DEAD_NODE: f64 = 2.0;
 
 /// Simulates the runs of scenarios.

@@ -1,5 +1,5 @@
-//! Says if the runs are too short for a fault that recurs. Their count of false positives then lacks
-//! what that fault would cause.
+//! Says if the runs are too short for a fault that recurs. Their count of false positives then
+//! lacks what that fault would cause.
 
 use super::setup::list_text;
 use crate::base::units::Span;

@@ -208,7 +208,8 @@ impl<'a> Timeline<'a> {
             Some((fault, old, new))
         });
 
-        // A fault that has moved the leadership is the story. Without one, the chart shows the whole run.
+        // A fault that has moved the leadership is the story. Without one, the chart shows the
+        // whole run.
         let (title, window) = match takeover {
             Some((fault, old, new)) => {
                 let [start, old_end, new_start] =

@@ -1,4 +1,5 @@
-//! `help KEY`: explains a key, a table or a kind, from the declarations that also make the reference.
+//! `help KEY`: explains a key, a table or a kind, from the declarations that also make the
+//! reference.
 
 use crate::answers::formats::{Block, Report, Section};
 use crate::answers::setup::list_text;

@@ -206,6 +206,7 @@ pub(crate) enum DropReason {
     /// A partition blocked it.
     Blocked,
 }
+
 /// A link between two nodes, given by the ids of their random streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {

@@ -48,6 +48,7 @@ pub(crate) struct IndexPair {
     /// The node that is watched.
     pub subject: NodeIndex,
 }
+
 impl IndexPair {
     #[inline]
     pub(super) fn ids(self, node_order: &NodeOrder) -> Pair {
@@ -57,6 +58,7 @@ impl IndexPair {
         }
     }
 }
+
 /// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as
 /// in the numbering. Clones share their lists.
 #[derive(Clone, Debug)]

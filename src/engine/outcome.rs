@@ -14,6 +14,7 @@ mod dissemination;
 pub(crate) mod history;
 mod in_bulk;
 mod leadership;
+pub(crate) mod load;
 mod membership;
 pub(crate) mod message_counts;
 mod opinions;

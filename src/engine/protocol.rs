@@ -41,7 +41,7 @@ pub(crate) use node_map::NodeMap;
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
-pub(crate) use properties::{Capacity, Properties};
+pub(crate) use properties::{Capacity, MonitorLease, Properties};
 pub(crate) use rng::{Random, RandomPurpose, RandomStreams};
 pub(crate) use topology::{
     ConnectionEvent, DisconnectPolicy, FullTopology, MessageRole, Shortcuts, Topology, Traffic,

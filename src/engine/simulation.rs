@@ -55,7 +55,7 @@ pub use output::EngineOutput;
 use receive_queues::ReceiveQueues;
 use restarts::Restarts;
 pub use setup::RunDetails;
-pub(crate) use setup::{Backlogs, Load, RestartPolicy, RunSetup, Work};
+pub(crate) use setup::{RestartPolicy, RunSetup};
 use setup::{failure_detector, run_facts};
 use state::SimulationState;
 use tcp::Connections;
@@ -254,6 +254,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             self.message_arrived_with_faults(channel, in_flight);
         }
     }
+
     /// The receiver of a message handles it.
     #[inline(always)]
     fn process_message(&mut self, channel: u8, in_flight: InFlight<T::Message>) {

@@ -35,6 +35,7 @@ pub(crate) trait DurationDistribution: Display {
     fn tail(&self, seconds: f64) -> f64 {
         1.0 - self.cdf(seconds)
     }
+
     /// The latency in seconds that a share `level` (0 to 1) of messages does not exceed. Level 0 is
     /// the lowest possible latency.
     fn quantile(&self, level: f64) -> f64;

@@ -37,8 +37,9 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::Span;
 use crate::engine::monitoring::VerdictPolicy;
+use crate::engine::outcome::load::Load;
 use crate::engine::protocol::{Cluster, NodeId, NodeRole, Properties};
-use crate::engine::simulation::{Load, RestartPolicy};
+use crate::engine::simulation::RestartPolicy;
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming};
 use crate::model::faults::{FaultConfig, FaultReadContext};
@@ -355,6 +356,7 @@ impl Scenario {
             left_out: document.left_out.clone(),
         })
     }
+
     /// What the logs of the conditions contain, and what they cannot show.
     pub(crate) fn conditions_notes(&self) -> &[String] {
         self.conditions.as_ref().map_or(&[], |conditions| &conditions.notes)
@@ -514,6 +516,7 @@ fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
 fn own_protocol(document: &Document) -> Option<&AddedKind> {
     document.added_kinds.iter().find(|kind| Some(kind.name) == document.text_at(TOPOLOGY_KIND))
 }
+
 fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
     HeartbeatTiming {
         interval: topology.heartbeat_schedule.interval,

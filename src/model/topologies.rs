@@ -19,7 +19,6 @@ pub(crate) use model::{
 };
 use shared::heartbeat_schedule::MAX_ENTRY_BYTES;
 pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
-pub(crate) use shared::monitors::MonitorLease;
 pub(crate) use shared::node_part::NodePart;
 
 crate::family! {
@@ -158,21 +157,6 @@ impl TopologyConfig {
             }
         }
         self.visit(PropertiesIn(cluster))
-    }
-
-    /// Set if a monitor loses its role in a long fault.
-    pub(crate) fn monitor_lease(&self) -> Option<MonitorLease> {
-        match self {
-            TopologyConfig::Centralized(centralized) => centralized.monitors.lease(),
-            TopologyConfig::Pull(pull) => pull.monitors.lease(),
-            _ => None,
-        }
-    }
-
-    /// Whether an observer can send a probe outside its schedule. With a fixed delay, each further
-    /// probe would start a second series.
-    pub(crate) fn probes_on_demand(&self) -> bool {
-        matches!(self, TopologyConfig::Pull(pull) if pull.heartbeat_schedule.schedule == IntervalMode::FixedRate)
     }
 
     /// The protocol of the user's program, if it is one.

@@ -122,8 +122,8 @@ impl Decision {
                 }
                 (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
                 (true, 1) => Ok(PredictedValue::AtMost),
-                // The formula includes the silences that were over before the crash. The results leave
-                // those crashes out, because the node is already marked down.
+                // The formula includes the silences that were over before the crash. The results
+                // leave those crashes out, because the node is already marked down.
                 (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
                 _ => Err("each observer detects the crash at another time"),
             };

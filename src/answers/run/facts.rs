@@ -21,8 +21,8 @@ impl RunReport<'_> {
         let dropped = if_any(Metric::MessagesDropped)
             .map(|total| percent(total / self.total(Metric::MessagesSent)));
 
-        // Without a false positive, a living node is only marked down between its restart and its first
-        // heartbeat.
+        // Without a false positive, a living node is only marked down between its restart and its
+        // first heartbeat.
         let has_restarts = self.total(Metric::Crashes) > 0.0 || self.has_leaves_or_joins();
         let reason = if self.total(Metric::FalsePositives) == 0.0 && has_restarts {
             ", until restarted nodes are marked up"

@@ -39,6 +39,7 @@ impl CheckTimes {
             }
         };
     }
+
     /// When the observer first notices that `deadline` has passed.
     pub(super) fn first_check_after(&self, observer: NodeIndex, deadline: Time) -> Time {
         match self.schedule {

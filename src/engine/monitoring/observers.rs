@@ -1,5 +1,5 @@
-//! What is the same for pairs and for tables: the rules, the clocks, and the way of a new opinion to
-//! the scorer, the event log, the rate limit and the topology.
+//! What is the same for pairs and for tables: the rules, the clocks, and the way of a new opinion
+//! to the scorer, the event log, the rate limit and the topology.
 
 use super::check_times::CheckTimes;
 use super::clocks::Clocks;
@@ -53,6 +53,7 @@ pub(crate) enum Notification {
         time: Time,
     },
 }
+
 impl<D: Detector> Observers<D> {
     pub(super) fn new(
         policy: &MonitoringPolicy<D>,
@@ -95,10 +96,12 @@ impl<D: Detector> Observers<D> {
             HeartbeatTimestamp::NextScan => self.check_times.scan_at_or_after(observer, now),
         }
     }
+
     /// Whether the simulation may have to handle notifications.
     pub(crate) fn can_notify(&self) -> bool {
         self.notifies_observers || self.verdict_queues.is_some()
     }
+
     /// Whether a deadline that has passed means death and a heartbeat means trust, and only the
     /// scorer needs to know. Then all subjects of a message can be handled at once.
     #[inline]
@@ -192,6 +195,7 @@ impl<D: Detector> Observers<D> {
         self.scorer.heartbeat_from_dead(pair, sent, now);
         !self.returns.is_awaited(indices.subject, sent)
     }
+
     /// The deadline of a dead subject has passed. That matters if the observer waited for its
     /// start.
     pub(super) fn dead_subject_expired(&mut self, indices: IndexPair, pair: Pair) {

@@ -23,6 +23,7 @@ pub(crate) trait Context<T: Topology + ?Sized>: Surroundings + Watching + Decidi
     fn send_as(&mut self, _position: u32, to: NodeId, message: T::Message) {
         self.send(to, message);
     }
+
     /// Stores a payload for messages that are sent during this call of the topology.
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId;
     /// The payload of the message that is being handled.
@@ -47,6 +48,7 @@ pub(crate) trait Surroundings {
     fn clock_rate(&self) -> f64 {
         1.0
     }
+
     /// Whether this node has begun a planned leave.
     fn is_leaving(&self) -> bool {
         false
@@ -62,11 +64,13 @@ pub(crate) trait Surroundings {
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
         self.random_streams().of(purpose).at(self.cluster().random_stream_id(about), at.nanos())
     }
+
     /// Random numbers for `about` at the present time.
     #[inline]
     fn random_at_this_time(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         self.random_at(purpose, about, self.now())
     }
+
     /// The source of all random numbers, which is the same for all nodes.
     fn random_streams(&self) -> RandomStreams;
 }
@@ -103,6 +107,7 @@ pub(crate) trait Watching {
     fn followed(&self) -> &FollowedMembers {
         const { &FollowedMembers::ALL }
     }
+
     /// Starts to watch all other members that are followed.
     fn watch_all(&mut self);
     /// Reports the heartbeats of the followed members with these entries. They came in one message,
@@ -138,6 +143,7 @@ pub(crate) enum MissedTimers {
     /// catches up.
     All,
 }
+
 /// The role of a node in the election of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]

@@ -75,7 +75,8 @@ impl FollowedMembers {
         end: Time,
         streams: RandomStreams,
     ) -> FollowedMembers {
-        // Each crash needs its own detection time. The other members are sorted by what disturbs them.
+        // Each crash needs its own detection time. The other members are sorted by what disturbs
+        // them.
         let exposures = exposures(members, faults, end);
         let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut groups = Vec::new();
@@ -97,7 +98,8 @@ impl FollowedMembers {
             }
         }
 
-        // Each stratum is cut into groups, beginning with its worst faults, and one member of each is drawn.
+        // Each stratum is cut into groups, beginning with its worst faults, and one member of each
+        // is drawn.
         let severity = |member: &NodeId| {
             let exposure = exposures[member.index()];
             (exposure.paused, exposure.cut_off.0, exposure.disturbed)

@@ -22,6 +22,7 @@ pub trait Latency: Debug + Send + Sync {
     fn tail(&self, seconds: f64) -> f64 {
         1.0 - self.cdf(seconds)
     }
+
     /// The latency in seconds that this share of messages does not exceed: 0 gives the minimum, 1
     /// the maximum, which can be infinite.
     fn quantile(&self, share: f64) -> f64;

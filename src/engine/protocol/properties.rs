@@ -42,6 +42,8 @@ pub struct Heartbeats {
     /// Whether observers send requests and nodes answer. Then a paused observer is itself the
     /// reason for a silence.
     pub are_replies: bool,
+    /// Whether an observer can also send a request outside its schedule.
+    pub are_on_demand: bool,
     /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a
     /// silence.
     pub are_relayed: bool,
@@ -71,8 +73,20 @@ pub struct Process {
     /// How long a member must go on running to tell the others of a planned leave; `None` if it
     /// cannot tell them.
     pub leave_takes: Option<Span>,
+    /// Set if a monitor loses its role in a long fault.
+    pub monitor_lease: Option<MonitorLease>,
     /// How fast each node handles messages; `None` if that takes no time.
     pub capacity: Option<Capacity>,
+}
+
+/// How a monitor loses its role.
+#[derive(Clone, Copy, Debug)]
+pub struct MonitorLease {
+    /// Another machine takes over if it is down, paused or isolated for longer.
+    pub replaced_after: Option<Span>,
+    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
+    /// notice that.
+    pub exits_after: Option<Span>,
 }
 
 /// What lets the engine save time and memory. Only a sample changes the results.

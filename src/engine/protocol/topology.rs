@@ -77,8 +77,8 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
-    /// This node tells its observers that it leaves. Needs [`Properties::process`] or
-    /// [`Properties::process`].
+    /// This node tells its observers that it leaves. Needs `Process::leave_takes` or
+    /// `Process::stall_limit` in its properties.
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
     /// This node has just started, and a member is away as planned.
@@ -124,7 +124,7 @@ pub(crate) trait Traffic: Topology {
         }
     }
 
-    /// How much larger a message is than [`Properties::heartbeats`].
+    /// How much larger a message is than `Heartbeats::bytes`.
     fn extra_bytes(&self, _message: &Self::Message) -> u64 {
         0
     }
@@ -159,7 +159,7 @@ pub(crate) trait Shortcuts: Topology {
     /// [`prefetch`](super::prefetch::prefetch) what it will read then.
     fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
 
-    // The fast path needs [`Properties::speed`].
+    // The fast path needs `Speed::has_exchanges` in the properties.
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds
     /// the receivers in the order of sending. `None` if anything else can happen.
@@ -223,6 +223,7 @@ pub enum DisconnectPolicy {
     /// It connects again and sends a probe. A refused probe stays open until its timeout.
     Probe,
 }
+
 /// What a message is for. That decides which connection carries it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MessageRole {

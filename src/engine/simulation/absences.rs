@@ -16,6 +16,7 @@ pub(super) struct Absence {
     /// False if it has never been a member.
     pub(super) has_left: bool,
 }
+
 /// The absences, by node.
 #[derive(Default)]
 pub(super) struct Absences(BTreeMap<NodeId, Absence>);

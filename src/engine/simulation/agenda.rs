@@ -72,7 +72,8 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         self.next_planned = next_fault.min(self.periodic_timers.next_time());
     }
 
-    /// Takes what is due at `next_planned`. Returns `None` for the timer of a node that has crashed.
+    /// Takes what is due at `next_planned`. Returns `None` for the timer of a node that has
+    /// crashed.
     #[inline(always)]
     pub(super) fn take_planned(&mut self) -> Option<NextEvent<'a, T>> {
         let event = match self.planned_faults {
@@ -111,7 +112,8 @@ impl<'a, T: FullTopology> Agenda<'a, T> {
         self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
     }
 
-    /// Removes the first of these events. Those that were just scheduled for `now` compete with them.
+    /// Removes the first of these events. Those that were just scheduled for `now` compete with
+    /// them.
     #[inline(never)]
     pub(super) fn next_simultaneous(
         &mut self,

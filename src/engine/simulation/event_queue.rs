@@ -1,7 +1,7 @@
 //! The event queue.
 //!
 //! Simultaneous events are delivered in the order in which they were scheduled. The event loop then
-//! reorders checks and timers: see `simulation::simultaneous`.
+//! reorders checks and timers: see `agenda`.
 //!
 //! The queue is a lazy radix sort on the integer time, most significant byte first: eight levels of
 //! 256 slots. An event is stored at the level of the highest byte in which its time differs from

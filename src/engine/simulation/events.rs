@@ -75,6 +75,7 @@ pub(super) enum TcpEvent {
     /// The client connects again.
     Connect,
 }
+
 /// The message that a connection was closed, on its way from the host of a crashed process to an
 /// observer.
 #[derive(Clone, Copy, Debug)]
@@ -87,6 +88,7 @@ pub(super) struct ConnectionClose {
     /// Whether it has reached the host of the observer, whose process is paused.
     pub has_arrived: bool,
 }
+
 /// A step of a restart.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RestartStep {
@@ -94,6 +96,7 @@ pub(super) enum RestartStep {
     Start,
     KillAgain,
 }
+
 /// A step of a leave or of a start.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MembershipStep {

@@ -262,6 +262,7 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
             ConnectionClose::send_all(state, node_index);
         }
     }
+
     fn node_restarted(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         let observers = state.observers_of(node);

@@ -25,6 +25,7 @@ pub(crate) fn footprint<T: FullTopology, D: Detector>(detector: &D) -> Footprint
         periodic_timer: PeriodicTimers::<T::Timer>::BYTES_PER_TIMER,
     }
 }
+
 /// Memory in bytes, per item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Footprint {

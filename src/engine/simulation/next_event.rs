@@ -39,8 +39,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// The first of several events that are due `now`. `popped` is the one that has shown that there
-    /// are several.
+    /// The first of several events that are due `now`. `popped` is the one that has shown that
+    /// there are several.
     #[inline(always)]
     fn next_simultaneous(
         &mut self,

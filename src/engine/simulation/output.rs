@@ -31,6 +31,7 @@ pub struct EngineOutput {
     /// A hash of all results except the recorded events.
     pub digest: Digest,
 }
+
 impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     /// The result for each detector.
     pub(super) fn finish(self) -> Vec<EngineOutput> {

@@ -157,6 +157,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     fn handle_event_out_of_line(&mut self, event: EventOf<T>) {
         self.handle_event(event);
     }
+
     /// A paused process crashes: the messages that waited for it are lost.
     pub(super) fn clear_pauses(&mut self, node_index: NodeIndex) {
         let mut waiting = Vec::new();
@@ -190,6 +191,7 @@ enum ResumeStep {
     Timers,
     Rest,
 }
+
 fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
     use ScheduledEvent::{
         Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer,

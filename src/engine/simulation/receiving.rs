@@ -157,8 +157,8 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// Something happens on a TCP connection. If a packet arrives, all messages are delivered that no
-    /// longer wait for an earlier one.
+    /// Something happens on a TCP connection. If a packet arrives, all messages are delivered that
+    /// no longer wait for an earlier one.
     #[inline(never)]
     pub(super) fn handle_tcp_event(&mut self, id: ConnectionId, event: TcpEvent) {
         if let Some(direction) = self.tcp().handle_event(id, event) {

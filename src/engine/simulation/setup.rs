@@ -10,6 +10,7 @@ use crate::engine::network::Network;
 use crate::engine::node_order::NodeOrder;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::history::History;
+use crate::engine::outcome::load::Load;
 use crate::engine::protocol::{
     Cluster, Detector, FaultEffect, FaultEvent, FollowedMembers, NodeId, Properties, RandomPurpose,
     RandomStreams,
@@ -106,29 +107,6 @@ pub(crate) struct RestartPolicy {
     /// The crash that it has in the meantime.
     pub crash: FaultEffect,
 }
-/// Clients whose requests can pile up at the nodes.
-pub(crate) trait Load {
-    /// The backlogs at the beginning of a run.
-    fn empty_backlogs(&self) -> Box<dyn Backlogs>;
-}
-
-/// The requests that wait at all nodes.
-///
-/// They follow from the history of the run, and have no events of their own. So the engine asks
-/// when it needs to know.
-pub(crate) trait Backlogs {
-    /// How far a node is with its work. `now` never goes back.
-    fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work;
-}
-
-/// Requests, measured in the seconds that a node needs for them.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Work {
-    /// Those that wait.
-    pub waiting: f64,
-    /// Those that have left the backlog. Only the difference between two times has a meaning.
-    pub done: f64,
-}
 
 /// What all detectors of a run share with the event loop.
 pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFacts {
@@ -160,6 +138,7 @@ pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFac
 fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -> Span {
     interval.fraction(random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0).fraction())
 }
+
 pub(super) fn failure_detector<D: Detector>(
     setup: &RunSetup<'_>,
     properties: &Properties,
@@ -188,6 +167,7 @@ pub(super) fn failure_detector<D: Detector>(
     detector.tables.max_heartbeats = max_heartbeats(setup, properties);
     detector
 }
+
 /// The most heartbeats of one member in a run, if that is known.
 fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
     let interval = properties.speed.shortest_interval?;

@@ -195,8 +195,8 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
         let table_bytes =
             (cluster.members as usize).saturating_mul(table_entries * size_of::<u16>());
 
-        // The fast path skips single messages, so it cannot serve a log of them. And it must know in
-        // advance when nodes change.
+        // The fast path skips single messages, so it cannot serve a log of them. And it must know
+        // in advance when nodes change.
         let allows_fast_path = properties.speed.has_exchanges && setup.network.is_stable();
         let uses_fast_path = uses_fast_path
             && allows_fast_path
@@ -380,6 +380,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             detector.connection_closed(pair, closed_at, now)
         });
     }
+
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         // The others no longer talk to a node that leaves, so their silence says nothing.
@@ -403,6 +404,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             *received = time.max(*received);
         }
     }
+
     /// Records an event, if this run records events.
     #[inline]
     pub(super) fn log(&mut self, event: Event) {

@@ -113,6 +113,7 @@ impl Detector for NeverSuspects {
     fn deadline(&self, _: &()) -> Time {
         Time::NEVER
     }
+
     fn silent_since(&self, _: &()) -> Time {
         Time::ZERO
     }

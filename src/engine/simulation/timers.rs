@@ -22,6 +22,7 @@ impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
     }
 
     /// A periodic timer expires that is not in the ring.
+    #[inline]
     pub(super) fn periodic_timer_expired(&mut self, number: u32) {
         let state = &mut self.state;
         let periodic_timer = state.agenda.periodic_timers.separate_timer(number);

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
-use super::setup::{Backlogs, Load, Work};
 use super::state::{SimulationState, only};
 use crate::base::units::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::DropReason;
 use crate::engine::node_order::NodeIndex;
+use crate::engine::outcome::load::{Backlogs, Load, Work};
 use crate::engine::protocol::{Detector, FullTopology};
 
 /// A probe does not wait for less work than this many seconds. Sums of requests are not exact.
@@ -103,8 +103,8 @@ impl<T: FullTopology> WaitingProbes<T> {
         }
     }
 
-    /// Takes the first probe of a node if it is its turn, with the time of its arrival. Otherwise it
-    /// plans when to look again.
+    /// Takes the first probe of a node if it is its turn, with the time of its arrival. Otherwise
+    /// it plans when to look again.
     pub(super) fn take_served(
         &mut self,
         state: &mut SimulationState<'_, T, impl Detector>,

@@ -8,9 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
-    Cluster, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, PauseScope,
+    Cluster, FaultEffect, FaultEvent, FaultTarget, MonitorLease, NodeId, NodeRole, PauseScope,
 };
-use crate::model::topologies::MonitorLease;
 
 /// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor
 /// takes over, if there is one.

@@ -95,8 +95,8 @@ impl Conditions {
     }
 }
 
-/// Replaces the conditions of a scenario by the text of a conditions file. Its `[network]` loses its
-/// own latency and packet loss. A note says so, except for the keys that are `set` afterwards.
+/// Replaces the conditions of a scenario by the text of a conditions file. Its `[network]` loses
+/// its own latency and packet loss. A note says so, except for the keys that are `set` afterwards.
 pub(crate) fn use_conditions_file(
     document: &mut Document,
     name: &str,

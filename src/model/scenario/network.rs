@@ -46,12 +46,10 @@ crate::table! {
         pub between_regions: Option<DeliveryConfig> = optional(),
         /// Links with other properties. If several match a link, the last one applies.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub links: Vec<LinkConfig> = config::default(Vec::new())
-            .at_most(Network::MAX_OVERRIDES as u32),
+        pub links: Vec<LinkConfig> = config::default(Vec::new()).at_most(Network::MAX_OVERRIDES as u32),
         /// Redundant networks. Every message is sent over all of them.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        pub channels: Vec<ChannelConfig> = config::default(Vec::new())
-            .at_most(Network::MAX_CHANNELS as u32),
+        pub channels: Vec<ChannelConfig> = config::default(Vec::new()).at_most(Network::MAX_CHANNELS as u32),
         /// Where the machines are.
         #[serde(skip)]
         pub regions: Vec<Region> => context.nodes.regions.unwrap_or_default().to_vec(),
@@ -216,7 +214,7 @@ impl NetworkConfig {
             );
             table.report_unused("on_disconnect", reason, help);
         } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
-            && context.topology.is_some_and(|(topology, _)| !topology.probes_on_demand())
+            && context.topology.is_some_and(|(_, properties)| !properties.heartbeats.are_on_demand)
         {
             let reason = "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \
                 \"fixed-rate\"";

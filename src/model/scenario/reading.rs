@@ -192,6 +192,7 @@ fn has_leaves(document: &Document) -> bool {
     let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
     matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
 }
+
 /// Reads `[detector]` beside a topology that detects failures itself.
 fn read_only_timeout(
     table: &mut TableReader<'_>,
@@ -213,6 +214,7 @@ fn read_only_timeout(
     }
     Timeout::read(table, &()).map(DetectorKind::Timeout)
 }
+
 fn read_actions_and_clients(
     table: &mut TableReader<'_>,
     context: &FaultReadContext<'_>,
@@ -252,5 +254,6 @@ fn read_actions_and_clients(
     }
     (actions, clients)
 }
+
 /// Placeholder for an invalid number of nodes.
 const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;

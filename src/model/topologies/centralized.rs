@@ -10,8 +10,8 @@
 //! handle the messages of all members, and a single monitor is a single point of failure.
 //!
 //! Real systems add `acknowledgements` and `standbys`, and several monitors can vote
-//! (`shared::monitors`). The plain protocol needs none of these, so this file only passes their
-//! messages and timers on to `member` and `monitor`.
+//! (`shared::monitors`). The protocol is *plain* if there are neither acknowledgements nor
+//! standbys. This file only passes their messages and timers on to `member` and `monitor`.
 
 mod acknowledgements;
 mod keys;
@@ -35,8 +35,8 @@ use member::Member;
 use monitor::Monitor;
 use packing::{PackedMessage, PackedTimer};
 
-/// Messages and timers wait in the event queue by the million. So `packing` stores a message in four
-/// bytes and a timer in eight, and each new variant needs its bits there.
+/// Messages and timers wait in the event queue by the million. So `packing` stores a message in
+/// four bytes and a timer in eight, and each new variant needs its bits there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Message {
     /// A heartbeat. It has a number if the monitor replies, otherwise 0.
@@ -76,7 +76,7 @@ impl Topology for Centralized {
 
     fn start(&self, context: &mut impl Context<Self>) -> State {
         if !context.cluster().is_member(context.me()) {
-            // Unless this monitor is a standby, it now watches all members.
+            // Unless this monitor is a standby, it now calls `context.watch` for each member.
             return Some(Box::new(Role::Monitor(Monitor::start(self, context))));
         }
 

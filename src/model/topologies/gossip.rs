@@ -10,12 +10,14 @@
 //! n1 [8 5 5] ──Table──▶ n2 [7 4 6]    n2 learns that n0 and n1 are alive
 //! ```
 //!
+//! Each member has its own opinions, and by default the majority of them is the verdict.
+//!
 //! There is no special node, and packet loss hardly matters. But each message contains the table of
 //! all members, or a digest of it.
 //!
 //! With thousands of members, tables would take too long to simulate. They then only have entries
-//! for the *followed* members: all that crash, and a random sample of the rest, each of which stands
-//! for a group of similar ones. In a smaller cluster, all members are followed.
+//! for the *followed* members: all that crash, and a random sample of the rest, each of which
+//! stands for a group of similar ones. In a smaller cluster, all members are followed.
 
 mod counters;
 mod digests;
@@ -105,6 +107,7 @@ impl Topology for Gossip {
             }
         }
 
+        // In plain gossip, that is the table.
         let message = self.first_message(context, counters.words());
         self.send_to_partners(partners, context, message);
 

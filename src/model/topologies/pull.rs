@@ -8,8 +8,9 @@
 //! m0: ProbeTimeout           the detector learns that a reply is missing
 //! ```
 //!
-//! A failed probe is not repeated. The detector decides how many failures, or how much silence, mean
-//! death.
+//! The detector decides how many failed probes, or how much silence, mean death. Probes go on at
+//! their interval, or with `retry_interval` sooner after one has failed. They can overlap; a reply
+//! then closes its probe and all earlier ones.
 //!
 //! Pull needs twice as many messages as heartbeats that members push. But the monitor knows which
 //! reply is missing, and it detects a crashed process at once if the host refuses the connection.
@@ -54,8 +55,8 @@ pub(crate) enum Timer {
     Probe(NodeId, DueTime),
     /// The reply of this node to the probe that was sent at this time is late.
     ProbeTimeout(NodeId, Time),
-    /// With `connect_within`, `ProbeTimeout` only limits the TCP handshake. This timer then limits
-    /// the wait for the reply.
+    /// The key `connect_within` makes `ProbeTimeout` limit only the TCP handshake. This timer then
+    /// limits the wait for the reply.
     ReplyTimeout(NodeId, Time),
     /// A monitor must vote again, or check whether it is the active one.
     Monitor,
@@ -84,6 +85,7 @@ impl Topology for Pull {
         let Some(prober) = state else { return };
         match timer {
             Timer::Probe(subject, due_time) => {
+                // Each member has its own phase, whether it probes or is probed.
                 let owner = schedule_owner(context.me(), subject);
                 let next = |due_time| Timer::Probe(subject, due_time);
                 self.heartbeat_schedule.repeat_at_fixed_rate(context, owner, due_time, next);
@@ -157,7 +159,7 @@ impl Topology for Pull {
     }
 
     /// The opinion of a single monitor is the verdict already, so this is only called if monitors
-    /// vote.
+    /// vote. Standbys of pull do not need it.
     fn on_opinion(
         &self,
         state: &mut State,

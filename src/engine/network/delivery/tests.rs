@@ -18,15 +18,19 @@ impl Latency for RandomLatency {
     fn sample(&self, random: &mut Random) -> Span {
         Span::from_nanos(random.bits() >> 20)
     }
+
     fn sampler(&self) -> &dyn Sampler {
         self
     }
+
     fn cdf(&self, _seconds: f64) -> f64 {
         0.0
     }
+
     fn quantile(&self, _level: f64) -> f64 {
         0.0
     }
+
     fn mean(&self) -> f64 {
         0.0
     }

@@ -121,12 +121,14 @@ pub(super) fn probes_only_connect<T: FullTopology>(
     state.setup.network.connections.is_per_request
         && state.properties.process.host_message.is_some()
 }
+
 /// Whether each heartbeat or probe over TCP waits for a handshake.
 pub(in crate::engine::simulation) fn requests_need_handshake<T: FullTopology>(
     state: &SimulationState<'_, T, impl Detector>,
 ) -> bool {
     state.setup.network.connections.is_per_request && !probes_only_connect(state)
 }
+
 /// How long a client waits now before it connects again.
 pub(super) fn reconnect_delay<T: FullTopology>(
     state: &SimulationState<'_, T, impl Detector>,

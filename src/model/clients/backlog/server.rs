@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use smallvec::{SmallVec, smallvec};
 
 use crate::engine::outcome::history::{Status, StopReason};
-use crate::engine::simulation::Work;
+use crate::engine::outcome::load::Work;
 use crate::model::clients::FailureCause;
 use crate::model::clients::timeline::{Symptom, Trouble};
 

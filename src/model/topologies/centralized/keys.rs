@@ -12,14 +12,13 @@ crate::table! {
         #[serde(flatten)]
         pub(super) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
-        pub(in crate::model::topologies) monitors: Monitors,
+        pub(super) monitors: Monitors,
         /// Whether monitors acknowledge each heartbeat, as when a lease is renewed. Doubles the
         /// messages.
         pub(super) acknowledge: bool = default(false),
         /// How long a node waits for the acknowledgement. Only with `schedule = "fixed-delay"`.
         pub(super) ack_timeout: Option<Span> = optional::<Span>().above(0).or("`interval`")
-            => (acknowledge && heartbeat_schedule.schedule == IntervalMode::FixedDelay)
-                .then_some(ack_timeout.unwrap_or(heartbeat_schedule.interval)),
+            => (acknowledge && heartbeat_schedule.schedule == IntervalMode::FixedDelay).then_some(ack_timeout.unwrap_or(heartbeat_schedule.interval)),
         /// Whether the monitor chooses the time of the next heartbeat, and announces it in its
         /// acknowledgement.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -89,8 +88,7 @@ impl Centralized {
     pub(super) fn properties_of_keys(&self, cluster: Cluster) -> Properties {
         let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
         // The fast path does not know that a heartbeat can be too late for the connection.
-        properties.speed.has_exchanges =
-            properties.speed.has_exchanges && self.connection_check.is_none();
+        properties.speed.has_exchanges &= self.connection_check.is_none();
         properties.reacts_to_opinions = self.monitors.need_votes() || self.monitors.have_standbys();
         properties.heartbeats.expiry_is_final = self.expiry_is_final;
         properties.process.stall_limit = self.stall_limit;

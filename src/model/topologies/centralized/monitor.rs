@@ -1,10 +1,13 @@
 //! What a monitor does besides receiving plain heartbeats: it replies, votes, or is a standby.
 
+use super::packing::{PackedMessage, PackedTimer};
 use super::standbys::{self, Takeover};
 use super::{Centralized, Message, Timer, acknowledgements, heartbeat_timer};
 use crate::base::units::Time;
 use crate::engine::protocol::{Context, NodeId, Opinion};
-use crate::model::topologies::shared::monitors::MonitorGroupState;
+use crate::model::topologies::shared::monitors::{
+    MonitorGroupState, MonitorMessage, MonitoredTopology,
+};
 
 /// The heartbeats themselves are remembered by the detector.
 #[derive(Debug)]
@@ -13,6 +16,7 @@ pub(crate) struct Monitor {
     pub(super) group: MonitorGroupState,
     pub(super) takeover: Takeover,
 }
+
 impl Monitor {
     pub(super) fn start(config: &Centralized, context: &mut impl Context<Centralized>) -> Monitor {
         let (group, change) = config.monitors.start(context);
@@ -103,5 +107,13 @@ impl Monitor {
         if config.acknowledge {
             acknowledgements::acknowledge(config, context, (from, sent), number);
         }
+    }
+}
+
+impl MonitoredTopology for Centralized {
+    const MONITOR_TIMER: PackedTimer = Timer::Monitor.packed();
+
+    fn monitor_message(message: MonitorMessage) -> PackedMessage {
+        Message::Monitor(message).packed()
     }
 }

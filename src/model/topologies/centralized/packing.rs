@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn packed_timers_can_be_unpacked() {
-        for time in [Time::ZERO, Time::AFTER_ANY_RUN].map(DueTime) {
+        for time in [Time::ZERO, Time::AFTER_ANY_RUN.just_before()].map(DueTime) {
             for timer in [Timer::Heartbeat(time), Timer::AckTimeout(time), Timer::Monitor] {
                 assert_eq!(timer.packed().unpack(), timer);
             }

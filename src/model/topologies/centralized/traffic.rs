@@ -8,15 +8,6 @@ use crate::engine::protocol::{
     ClusterView, Context, Exchange, NodeId, RoundTimes, Shortcuts, Traffic,
 };
 use crate::model::topologies::DueTime;
-use crate::model::topologies::shared::monitors::{MonitorMessage, MonitoredTopology};
-
-impl MonitoredTopology for Centralized {
-    const MONITOR_TIMER: PackedTimer = Timer::Monitor.packed();
-
-    fn monitor_message(message: MonitorMessage) -> PackedMessage {
-        Message::Monitor(message).packed()
-    }
-}
 
 impl Traffic for Centralized {
     fn message_kinds(&self) -> &'static [&'static str] {

@@ -23,6 +23,7 @@ impl Gossip {
             ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
         }
     }
+
     /// Learns from a message of such an exchange, and answers it if it asks for that.
     #[inline]
     pub(super) fn continue_exchange(

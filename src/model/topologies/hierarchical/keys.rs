@@ -64,8 +64,8 @@ crate::table! {
     check Hierarchical::check;
 }
 
-/// Divides a cluster without regions among the coordinators. With the usual √N groups, a coordinator
-/// has about as much to do as the global monitor.
+/// Divides a cluster without regions among the coordinators. With the usual √N groups, a
+/// coordinator has about as much to do as the global monitor.
 fn equal_groups(members: u32, count: Option<u32>) -> Vec<(String, Range<u32>)> {
     let count = count.unwrap_or(libm::sqrt(members.into()).round() as u32).min(members);
     let start = |group: u32| group * (members / count) + group.min(members % count);

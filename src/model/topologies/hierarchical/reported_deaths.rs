@@ -26,7 +26,7 @@ impl ReportedDeaths {
         ReportedDeaths { dead: BTreeSet::new(), last_full_list: None, changed_at: BTreeMap::new() }
     }
 
-    /// Applies a verdict on one member. Returns whether its status has changed.
+    /// Applies a change on one member. Returns whether its status has changed.
     pub(super) fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
         let newest = self.changed_at.get(&subject).copied().or(self.last_full_list);
         if newest.is_some_and(|newest| sent < newest) {

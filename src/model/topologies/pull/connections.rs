@@ -1,5 +1,6 @@
-//! With `connect_within`, a probe has two timeouts: one for its connection, and then one for its
-//! reply.
+//! What TCP does to a probe. A refused connection fails it at once, and a closed one can trigger
+//! another. With `connect_within`, a probe has two timeouts: one for its connection, and then one
+//! for its reply.
 
 use std::collections::BTreeMap;
 
@@ -68,8 +69,6 @@ pub(super) fn on_event(
         ConnectionEvent::Closed(DisconnectPolicy::Probe) => {
             prober.send_probe(config, context, peer)
         }
-        ConnectionEvent::Opened | ConnectionEvent::Refused { .. } | ConnectionEvent::Closed(_) => {
-            ()
-        }
+        _ => (),
     }
 }

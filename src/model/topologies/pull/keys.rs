@@ -12,9 +12,9 @@ crate::table! {
     /// Monitors probe each node, and the node replies.
     pub struct Pull(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
-        pub(in crate::model::topologies) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        pub(super) heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
-        pub(in crate::model::topologies) monitors: Monitors,
+        pub(super) monitors: Monitors,
         /// How long a monitor waits for a reply. Only the detector `unanswered` counts later ones.
         /// The next probe waits for this one to end.
         pub(super) probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
@@ -79,11 +79,13 @@ impl Pull {
         const REQUEST: usize = 0;
         let mut properties = self.monitors.properties(cluster, &self.heartbeat_schedule);
         properties.heartbeats.are_replies = true;
+        // With a fixed delay, each further probe would start a second series.
+        properties.heartbeats.are_on_demand =
+            self.heartbeat_schedule.schedule == IntervalMode::FixedRate;
         properties.process.leave_takes = Some(Span::ZERO);
         properties.process.host_message = self.answered_by.is_kernel().then_some(REQUEST);
         // The fast path takes each refusal for a failed probe.
-        properties.speed.has_exchanges =
-            properties.speed.has_exchanges && self.answered_by != NodePart::Machine;
+        properties.speed.has_exchanges &= self.answered_by != NodePart::Machine;
         properties.process.application_message =
             (self.answered_by == NodePart::Application).then_some(REQUEST);
         properties

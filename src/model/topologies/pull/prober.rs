@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::connections::Connections;
-use super::{Pull, Timer};
+use super::{Message, Pull, Timer};
 use crate::base::units::{Span, Time};
 use crate::engine::protocol::{Context, NodeId, NodeRole};
 use crate::model::topologies::HeartbeatSchedule;
-use crate::model::topologies::shared::monitors::{MonitorGroupState, RoleChange};
+use crate::model::topologies::shared::monitors::{
+    MonitorGroupState, MonitorMessage, MonitoredTopology, RoleChange,
+};
 use crate::model::topologies::shared::probes::Probes;
 
 /// A monitor, or a member that watches the monitors.
@@ -131,4 +133,12 @@ impl Prober {
 pub(super) fn schedule_owner(observer: NodeId, subject: NodeId) -> NodeId {
     // Members have lower ids than monitors.
     observer.min(subject)
+}
+
+impl MonitoredTopology for Pull {
+    const MONITOR_TIMER: Timer = Timer::Monitor;
+
+    fn monitor_message(message: MonitorMessage) -> Message {
+        Message::Monitor(message)
+    }
 }

@@ -7,18 +7,10 @@ use crate::base::units::Time;
 use crate::engine::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{ClusterView, Exchange, NodeId, Shortcuts, Traffic};
 use crate::model::topologies::DueTime;
-use crate::model::topologies::shared::monitors::{MonitorMessage, MonitoredTopology};
+use crate::model::topologies::shared::monitors::MonitorMessage;
 
 /// The names of the kinds of messages. That of a leave comes last.
 const MESSAGE_KINDS: &[&str] = &["request", "reply", "vote", "role", "role_request", "leave"];
-
-impl MonitoredTopology for Pull {
-    const MONITOR_TIMER: Timer = Timer::Monitor;
-
-    fn monitor_message(message: MonitorMessage) -> Message {
-        Message::Monitor(message)
-    }
-}
 
 impl Traffic for Pull {
     fn message_kinds(&self) -> &'static [&'static str] {

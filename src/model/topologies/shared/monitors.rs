@@ -12,8 +12,8 @@ use crate::base::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::base::units::numbers::counted;
 use crate::base::units::{Span, Time};
 use crate::engine::protocol::{
-    Capacity, Cluster, Context, NodeId, NodeRole, ObserverGroup, Opinion, Properties, Topology,
-    Watches,
+    Capacity, Cluster, Context, MonitorLease, NodeId, NodeRole, ObserverGroup, Opinion, Properties,
+    Topology, Watches,
 };
 use crate::model::topologies::{
     DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern,
@@ -239,13 +239,10 @@ impl Monitors {
         properties.reacts_to_opinions = self.quorum.needs_votes();
         // A standby can take over at any time.
         properties.speed.has_exchanges = !self.have_standbys();
-        properties
-    }
-
-    /// Set if a monitor loses its role in a long fault.
-    pub(crate) fn lease(&self) -> Option<MonitorLease> {
         let (replaced_after, exits_after) = (self.replaced_after, self.exits_after);
-        replaced_after.or(exits_after).map(|_| MonitorLease { replaced_after, exits_after })
+        properties.process.monitor_lease =
+            replaced_after.or(exits_after).map(|_| MonitorLease { replaced_after, exits_after });
+        properties
     }
 
     /// The share of so many messages per interval that a monitor can handle; `None` without
@@ -405,8 +402,8 @@ impl Monitors {
     }
 
     /// An observer has changed its opinion. If monitors vote, it tells the others, and declares the
-    /// subject dead once the quorum agrees. Otherwise its opinion is the verdict already. `group` is
-    /// `None` for a member that watches the monitors.
+    /// subject dead once the quorum agrees. Otherwise its opinion is the verdict already. `group`
+    /// is `None` for a member that watches the monitors.
     pub(in crate::model::topologies) fn on_opinion<T: MonitoredTopology>(
         &self,
         group: Option<&mut MonitorGroupState>,
@@ -482,14 +479,4 @@ impl MonitorGroupState {
     pub(in crate::model::topologies) fn is_active(&self) -> bool {
         self.failover_state.as_ref().is_none_or(FailoverState::is_active)
     }
-}
-
-/// How a monitor loses its role.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct MonitorLease {
-    /// Another machine takes over if it is down, paused or isolated for longer.
-    pub replaced_after: Option<Span>,
-    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to
-    /// notice that.
-    pub exits_after: Option<Span>,
 }
