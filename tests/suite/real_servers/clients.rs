@@ -49,7 +49,7 @@ impl Experiment<'_> {
             (
                 "lost_writes",
                 lost_writes,
-                mean(local.iter().flatten().map(|run| run.conflicting_writes)),
+                mean(local.into_iter().flatten().map(|run| run.conflicting_writes)),
             ),
         ]
     }
