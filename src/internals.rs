@@ -3,12 +3,6 @@
 pub use crate::analysis::runner::{Journal, encode_block, is_plausible};
 pub use crate::analysis::single_run::{run_alone, run_in_detail, run_together, simulate_scenarios};
 pub use crate::analysis::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
-pub use crate::answers::formats::chart::{
-    AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar,
-    HeatmapCell, Lane, NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar,
-    VerticalLine,
-};
-pub use crate::answers::formats::{Block, ReportTable, Section};
 pub use crate::base::config::{Document, FileLoader};
 pub use crate::base::statistics::Bounds;
 pub use crate::base::statistics::special::clopper_pearson;

@@ -89,6 +89,7 @@ mod model;
 use base::config::{family, kinds, table};
 
 pub use answers::Summary;
+pub use answers::formats::chart::Chart;
 pub use answers::formats::{Remark, Report};
 pub use base::config::{Assignment, InputFile};
 pub use base::error::{Diagnostic, Error, ErrorKind};

@@ -1,4 +1,4 @@
-// Bundles the page, the chart code of the reports, the engine and the prepared answers into one file.
+// Bundles the page, the engine and the prepared answers into one file.
 // That is dist/playground.html, or with `--mode site` the first page of the site, which has the documents beside it.
 
 import { readdirSync, readFileSync } from "node:fs";
@@ -9,7 +9,6 @@ import { viteSingleFile } from "vite-plugin-singlefile";
 import { repositoryAddress, siteAddress } from "./scripts/addresses.ts";
 
 const here = (path: string) => resolve(import.meta.dirname, path);
-const REPORT_ASSETS = here("../../src/answers/formats/assets");
 
 const packed = (data: Buffer | string) => gzipSync(data, { level: 9 }).toString("base64");
 const prepared = (): { sentences: Record<string, string>; answers: [string, unknown][] } =>
@@ -17,15 +16,6 @@ const prepared = (): { sentences: Record<string, string>; answers: [string, unkn
 
 /** The modules that `src/modules.d.ts` describes. */
 const MODULES: Record<string, (mode: string) => string> = {
-  "report-charts": () => {
-    const scripts = readdirSync(REPORT_ASSETS).filter((name) => name.endsWith(".js") && name !== "page.js");
-    return [
-      'import * as d3 from "d3";',
-      'import * as Plot from "@observablehq/plot";',
-      ...scripts.sort().map((name) => readFileSync(resolve(REPORT_ASSETS, name), "utf8")),
-      "export { CONDITIONS, FALSE_POSITIVE, drawChart, formatByteRate, formatDuration, saveChart };",
-    ].join("\n");
-  },
   "prepared-answers": () => {
     const { answers } = prepared();
     const calls = packed(JSON.stringify(answers.map(([call]) => call)));

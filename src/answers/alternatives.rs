@@ -16,6 +16,7 @@ use super::problem::{PROBLEMS, Problem};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
 use crate::base::statistics::Estimate;
+use crate::base::units::Span;
 use crate::base::units::numbers::counted;
 use crate::engine::protocol::Authority;
 use crate::model::metrics::Metric;
@@ -30,6 +31,8 @@ pub(crate) struct Alternative {
     /// Why it could not be simulated.
     impossible: Option<String>,
     topology: &'static str,
+    /// The silence that its detector tolerates, unless the detector learns that.
+    timeout: Option<Span>,
     is_by_majority: bool,
     /// Its network and faults in words.
     conditions: String,
@@ -56,6 +59,7 @@ impl Alternative {
             labels,
             impossible: None,
             topology: scenario.topology.kind(),
+            timeout: scenario.fixed_timeout(),
             is_by_majority: scenario.topology_properties().authority == Authority::Majority,
             conditions: conditions_text(scenario),
             runs: summary.replications,
@@ -81,11 +85,12 @@ impl Alternative {
         }
     }
 
-    /// A table of these metrics, with this one row.
+    /// A table of these metrics with this one row, and a chart for each.
     pub(super) fn alone(self, chosen: &[Metric]) -> Vec<Block> {
         let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
         let notes = table.reading_aids(&table.main_columns()).join(" ");
-        table.main_tables().into_iter().chain([Block::Note(notes)]).collect()
+        let charts = table.bar_charts().into_iter().map(Block::Chart);
+        table.main_tables().into_iter().chain([Block::Note(notes)]).chain(charts).collect()
     }
 
     pub(super) fn estimate(&self, metric: Metric) -> Option<Estimate> {
@@ -125,6 +130,7 @@ impl Alternatives<'_> {
             answer: Vec::from_iter([subject].into_iter().chain(sentences.into_iter().flatten()))
                 .join(" "),
             overview,
+            chosen_charts: self.chosen.len(),
             details: vec![self.details()],
             remarks: self.remarks(),
             ..Report::default()

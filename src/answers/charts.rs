@@ -1,8 +1,7 @@
-//! Shared parts of all report pages: axes, and estimates as curves or as error bars.
+//! Shared parts of all report pages: axes, and how estimates are drawn.
 
-use crate::answers::formats::chart::{AxisUnit, BandPoint, Curve, ErrorBar, NumberAxis};
+use crate::answers::formats::chart::{AxisUnit, ErrorBar, NumberAxis};
 use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::MinMax;
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {
@@ -31,9 +30,9 @@ pub(in crate::answers) fn interval_ends(interval: Option<Interval>) -> [Option<f
 }
 
 /// The rounded ends of an interval, if both are finite.
-pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<MinMax> {
+pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<[f64; 2]> {
     match interval_ends(interval) {
-        [Some(low), Some(high)] => Some(MinMax { min: low, max: high }),
+        [Some(low), Some(high)] => Some([low, high]),
         _ => None,
     }
 }
@@ -54,25 +53,6 @@ pub(in crate::answers) fn error_bar(
         low: low.filter(|_| !is_bound),
         high,
     }
-}
-
-/// A curve through estimates at these positions, with their intervals as a band.
-pub(in crate::answers) fn curve_through(
-    name: String,
-    estimates: impl Iterator<Item = (f64, Estimate)>,
-) -> Curve {
-    let mut curve = Curve { name, ..Curve::default() };
-    for (position, estimate) in estimates {
-        let [x, y] = [position, plotted_value(estimate)].map(round_for_chart);
-        if is_bound(estimate) {
-            curve.upper_limits.push([x, y]);
-        } else {
-            curve.points.push([x, y]);
-            let band = |range: MinMax| BandPoint { x, low: range.min, high: range.max };
-            curve.band.extend(finite_interval(estimate.interval).map(band));
-        }
-    }
-    curve
 }
 
 /// Whether no event was seen and only an upper limit is known.

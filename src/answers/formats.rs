@@ -1,12 +1,11 @@
-//! What a result says, as data, and its formats: text, HTML, JSON and CSV. This module knows
+//! What a result says, as data, and its formats: text, HTML, SVG, JSON and CSV. This module knows
 //! nothing about the simulation.
 
-mod assets;
 pub(crate) mod chart;
-mod chart_json;
 mod csv_and_json;
 mod html;
 mod screen;
+mod svg;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -26,6 +25,14 @@ use serde_json::value::RawValue;
 
 use chart::Chart;
 
+/// The style of reports. It also defines the colours of charts.
+const STYLE_SHEET: &str = include_str!("formats/page.css");
+
+/// Every page and every picture has one of these texts near its beginning. Only such a file may be
+/// replaced by a new one. Drawing programs reformat the start of a picture when they save it.
+pub(crate) const HTML_SIGNATURE: &str = r#"<meta name="generator" content="hbsim">"#;
+pub(crate) const SVG_SIGNATURE: &str = r#"<svg data-generator="hbsim""#;
+
 /// The answer to a request.
 ///
 /// It displays as the command line prints it. Serialising it gives all of its texts, tables and
@@ -43,6 +50,10 @@ pub struct Report {
     /// The main figures, and the chart that answers the question.
     #[doc(hidden)]
     pub overview: Vec<Block>,
+    /// How many of the first charts show metrics that the user has chosen.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub chosen_charts: usize,
     /// Everything else. Text shows it only on request.
     #[doc(hidden)]
     pub details: Vec<Section>,
@@ -94,6 +105,24 @@ impl Report {
     /// A page with all details and charts that works offline.
     pub fn to_html(&self) -> String {
         html::to_html(self)
+    }
+
+    /// The main chart as a picture, with its title and legend. If metrics were chosen, it has a
+    /// chart for each. A report without a chart gives a picture of its answer.
+    pub fn to_svg(&self) -> String {
+        let mut charts = self.charts();
+        if self.chosen_charts > 0 {
+            return svg::to_file(&Vec::from_iter(charts.take(self.chosen_charts)));
+        }
+        match charts.find(|chart| chart.has_drawing()) {
+            Some(chart) => chart.to_svg(),
+            None => Chart::sentence(self.answer.clone()).to_svg(),
+        }
+    }
+
+    pub(crate) fn charts(&self) -> impl Iterator<Item = &Chart> {
+        let details = self.details.iter().flat_map(|section| &section.blocks);
+        self.overview.iter().chain(details).filter_map(Block::as_chart)
     }
 
     /// The main columns of its table, or all that have a value. It is empty for explanations, which
@@ -198,6 +227,12 @@ pub enum Block {
     Chart(Chart),
 }
 
+impl Block {
+    fn as_chart(&self) -> Option<&Chart> {
+        if let Block::Chart(chart) = self { Some(chart) } else { None }
+    }
+}
+
 /// A table for people.
 #[derive(Clone, Debug, Serialize, Default)]
 pub struct ReportTable {
@@ -270,4 +305,25 @@ impl ReportTable {
     pub fn collapsed(self) -> ReportTable {
         ReportTable { collapsed: true, ..self }
     }
+}
+
+/// A text that contains no markup. Characters that are invalid in HTML or XML are replaced by
+/// visible symbols.
+fn escaped(text: &str) -> String {
+    let mut out = String::new();
+    for c in text.chars() {
+        match c {
+            '&' => out.push_str("&amp;"),
+            '<' => out.push_str("&lt;"),
+            '>' => out.push_str("&gt;"),
+            '"' => out.push_str("&quot;"),
+            '\'' => out.push_str("&#39;"),
+            '\n' | '\t' => out.push(c),
+            '\0'..='\x1f' => out.extend(char::from_u32(0x2400 + c as u32)),
+            '\x7f' => out.push('\u{2421}'),
+            '\u{80}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => out.push(char::REPLACEMENT_CHARACTER),
+            c => out.push(c),
+        }
+    }
+    out
 }

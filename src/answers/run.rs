@@ -96,6 +96,7 @@ impl RunReport<'_> {
             answer: self.answer(question),
             setup: cluster_text(self.scenario),
             overview,
+            chosen_charts: self.shown.len(),
             details,
             footer: vec![format!("digest {}", self.summary.digest)],
             ..Report::default()

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::*;
 use crate::analysis::cell::CellResult;
 use crate::analysis::single_run::run_alone;
-use crate::answers::formats::chart::{Chart, Drawing};
+use crate::answers::formats::chart::{Chart, Curve, Drawing};
 use crate::answers::formats::{Block, Report};
 use crate::base::config::{Assignment, Document};
 use crate::commands::{Request, ScenarioInput, Session};
@@ -82,15 +82,20 @@ pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
         .find_map(|block| if let Block::Chart(chart) = block { Some(&chart.drawing) } else { None })
 }
 
+/// The chart with this title.
+fn chart<'a>(report: &'a Report, title: &str) -> &'a Drawing {
+    let found = report.charts().find(|chart| chart.title.starts_with(title));
+    &found.unwrap_or_else(|| panic!("no chart of {title} in {:?}", chart_titles(report))).drawing
+}
+
+fn curves<'a>(report: &'a Report, title: &str) -> &'a [Curve] {
+    let Drawing::Curves { curves, .. } = chart(report, title) else { panic!("no curves") };
+    curves
+}
+
 /// The titles of all charts.
 fn chart_titles(report: &Report) -> Vec<&str> {
-    let blocks =
-        report.overview.iter().chain(report.details.iter().flat_map(|section| &section.blocks));
-    blocks
-        .filter_map(
-            |block| if let Block::Chart(chart) = block { Some(&*chart.title) } else { None },
-        )
-        .collect()
+    report.charts().map(|chart| &*chart.title).collect()
 }
 
 /// A text with single spaces.
@@ -126,7 +131,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         (&[kinds, timeouts, intervals, losses], 8, "gossip", "interval 1s, loss 0.1"),
     ] {
         let report = sweep(axes);
-        let Some(Drawing::Curves { x, curves, .. }) = main_chart(&report) else {
+        let Drawing::Curves { x, curves, .. } = chart(&report, "False positives per run") else {
             panic!("no curves")
         };
         let last = curves.last().expect("a curve");
@@ -138,9 +143,9 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         assert_eq!(
             chart_titles(&report)[..4],
             [
+                "False positives against detection time, with a point for each timeout",
                 "False positives per run",
                 "Mean detection time",
-                "False positives against detection time",
                 "Messages per s"
             ],
             "{axes:?}"
@@ -153,7 +158,9 @@ fn swept_tables_have_the_colour_of_their_kind() {
     let report = sweep(&[
         "detector=[{kind='phi',threshold=4},{kind='phi',threshold=8},{kind='timeout',timeout='3s'}]",
     ]);
-    let Some(Drawing::ErrorBars { bars, .. }) = main_chart(&report) else { panic!("no bars") };
+    let Drawing::ErrorBars { bars, .. } = chart(&report, "Mean detection") else {
+        panic!("no bars")
+    };
     assert_eq!(Vec::from_iter(bars.iter().map(|bar| &bar.group)), ["phi", "phi", "timeout"]);
 }
 
@@ -178,23 +185,18 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
 #[test]
 fn upper_limits_are_not_part_of_a_curve() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
-    let Some(Drawing::Curves { curves, .. }) = main_chart(&report) else { panic!("no curves") };
-    let positions = |points: &[[f64; 2]]| points.iter().map(|[x, _]| *x).collect::<Vec<_>>();
-    assert_eq!(positions(&curves[0].points), [1.5, 2.5]);
-    assert_eq!(positions(&curves[0].upper_limits), [9.0, 12.0]);
+    let Curve { points, marks, .. } = &curves(&report, "False positives per run")[0];
+    assert_eq!(Vec::from_iter(points.iter().map(|[x, _]| *x)), [1.5, 2.5]);
+    let limits = marks.iter().filter(|mark| mark.is_bound);
+    assert_eq!(Vec::from_iter(limits.map(|mark| mark.x)), [9.0, 12.0]);
 }
 
 #[test]
 fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
     let report = run_report(SMALL, &[]);
-    let close_up =
-        report.details.iter().flat_map(|section| &section.blocks).find_map(|block| match block {
-            Block::Chart(chart) if chart.title.starts_with("One crash close up") => {
-                Some(&chart.drawing)
-            }
-            _ => None,
-        });
-    let Some(Drawing::Lanes { lanes, from, until, .. }) = close_up else { panic!("no close-up") };
+    let Drawing::Lanes { lanes, from, until, .. } = chart(&report, "One crash close up") else {
+        panic!("no lanes")
+    };
     let (heartbeats, verdict) = (&lanes[0].heartbeats, lanes[0].opinions[0].from);
     assert!(
         heartbeats.len() >= 3 && heartbeats.iter().all(|at| (*from..0.1).contains(at)),
@@ -237,22 +239,57 @@ fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
 }
 
 #[test]
-fn detectors_with_different_knobs_give_one_curve_each() {
-    let report = sweep(&["detector=timeout,phi", "timeout=2s,3s,5s", "threshold=2,8"]);
-    let points = report.overview.iter().find_map(|block| match block {
-        Block::Chart(Chart { drawing: Drawing::Points { points, .. }, .. }) => Some(points),
-        _ => None,
-    });
-    let points = points.expect("a trade-off");
-    assert!(points.iter().all(|point| point.is_on_line && point.panel.is_empty()));
-    assert_eq!(
-        Vec::from_iter(points.iter().map(|point| format!("{}: {}", point.group, point.label))),
-        [
-            "timeout: timeout 2s",
-            "timeout: timeout 3s",
-            "timeout: timeout 5s",
-            "phi: threshold 2",
-            "phi: threshold 8"
-        ]
-    );
+fn the_trade_off_comes_first_and_has_a_labelled_curve_for_each_design() {
+    for (axes, expected) in [
+        (&["timeout=2s,3s"][..], "centralized: 2s, 3s"),
+        (&["loss=0.2,0.3"], "centralized: loss 0.2, loss 0.3"),
+        (&["timeout=2s,3s", "topology=pull,gossip"], "pull: 2s, 3s; gossip: 2s, 3s"),
+        (
+            &["timeout=2s,3s", "interval=100ms,200ms,500ms,1s"],
+            "interval 100ms: 2s, 3s; interval 200ms: 2s, 3s; interval 500ms: 2s, 3s; \
+             interval 1s: 2s, 3s",
+        ),
+        (
+            &["detector=timeout,phi", "timeout=2s,3s", "threshold=2,8"],
+            "timeout: timeout 2s, timeout 3s; phi: threshold 2, threshold 8",
+        ),
+    ] {
+        let report = sweep(axes);
+        let Some(Drawing::Curves { x, curves, .. }) = main_chart(&report) else {
+            panic!("no curves")
+        };
+        let described = |curve: &Curve| {
+            let labels = Vec::from_iter(curve.marks.iter().map(|mark| &*mark.label));
+            format!("{}: {}", curve.name, labels.join(", "))
+        };
+        assert_eq!(x.label, "mean detection time");
+        assert_eq!(Vec::from_iter(curves.iter().map(described)).join("; "), expected);
+    }
+}
+
+#[test]
+fn beyond_four_curves_only_the_tooltip_names_the_timeout() {
+    let report = sweep(&["timeout=2s,3s", "interval=100ms,200ms,400ms,500ms,1s"]);
+    let curves = curves(&report, "False positives against");
+    assert_eq!(curves.len(), 5);
+    for mark in curves.iter().flat_map(|curve| &curve.marks) {
+        assert!(mark.label.is_empty() && mark.tooltip.contains("timeout "), "{mark:?}");
+    }
+}
+
+#[test]
+fn of_too_many_curves_the_first_and_the_last_are_drawn_and_the_title_says_so() {
+    let report = sweep(&["timeout=2s,3s", "interval='100ms..1400ms step 100ms'"]);
+    let curves = curves(&report, "False positives against");
+    assert_eq!([&curves[0].name, &curves[11].name], ["interval 100ms", "interval 1.4s"]);
+    assert!(chart_titles(&report)[0].ends_with("(24 of 28 settings)"));
+}
+
+#[test]
+fn a_metric_that_is_zero_everywhere_gets_a_sentence_instead_of_a_chart() {
+    let report = sweep(&["timeout=20s,30s"]);
+    let sentence = "False positives per run: always zero, with a 95 % upper limit of 0.999.";
+    assert_eq!(chart_titles(&report)[0], sentence);
+    assert!(matches!(main_chart(&report), Some(Drawing::Nothing)));
+    assert!(report.to_svg().contains("<title>Mean detection time</title>"));
 }

@@ -56,7 +56,11 @@ impl TopologiesReport<'_> {
             if self.shown.is_empty() { self.tables(&shown) } else { shown.main_tables() };
         overview.extend(shown.notes(&notes));
         overview.extend(conditions_notes(own));
-        overview.push(Block::Chart(curves.trade_off(MEDIAN)));
+        let charts = match curves.trade_off(MEDIAN) {
+            Some(trade_off) if self.shown.is_empty() => vec![trade_off],
+            _ => shown.bar_charts(),
+        };
+        overview.extend(charts.into_iter().map(Block::Chart));
 
         let commands = rows
             .iter()
@@ -77,6 +81,7 @@ impl TopologiesReport<'_> {
             question: "Which topology?".to_owned(),
             answer: answer.join(" "),
             overview,
+            chosen_charts: self.shown.len(),
             details,
             footer: vec![format!("digest {digest}")],
             data: self.data_table(rows),

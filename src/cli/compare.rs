@@ -47,7 +47,7 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
         Request::CompareTopologies {
             scenario,
             topologies,
-            curves: options.output.report.is_some(),
+            curves: !options.output.report.is_empty(),
         },
         session,
     )?;

@@ -15,18 +15,53 @@ use super::printing::{
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
 use crate::analysis::runner::Shard;
-use crate::answers::formats::{DataFormat, Report};
+use crate::answers::formats::{DataFormat, HTML_SIGNATURE, Report, SVG_SIGNATURE};
 use crate::base::error::Error;
 use crate::base::files::{OutputFile, Replaces, shown};
 use crate::cli::storage::Store;
 use crate::commands::{Detail, Job, Request, Session, Workspace};
 use crate::model::metrics::Metric;
 
-/// Each HTML report contains this text.
-pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
-
 /// What to use instead of a file that cannot be replaced.
 pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
+
+/// What a file of `--report` contains. Its name decides that.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum ReportFormat {
+    Page,
+    Chart,
+}
+
+impl ReportFormat {
+    pub(super) fn of(path: &Path) -> Result<ReportFormat, Error> {
+        let ending = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        match ending.as_str() {
+            "svg" => Ok(ReportFormat::Chart),
+            "png" | "pdf" | "jpg" | "jpeg" | "eps" => {
+                Err(Error::invalid(format!("{}: hbsim cannot write .{ending} files", shown(path)))
+                    .with_help(
+                        "use a name that ends in .html, or in .svg for the chart alone; \
+                         rsvg-convert turns that into PNG or PDF",
+                    ))
+            }
+            _ => Ok(ReportFormat::Page),
+        }
+    }
+
+    pub(super) fn signature(self) -> &'static str {
+        match self {
+            ReportFormat::Page => HTML_SIGNATURE,
+            ReportFormat::Chart => SVG_SIGNATURE,
+        }
+    }
+
+    pub(super) fn text_of(self, report: &Report) -> String {
+        match self {
+            ReportFormat::Page => report.to_html(),
+            ReportFormat::Chart => report.to_svg(),
+        }
+    }
+}
 
 /// How to execute an experiment, and where the results go.
 #[derive(Debug, Args)]
@@ -63,9 +98,10 @@ pub(super) struct OutputOptions {
     /// Replace the results of another experiment in DIR, or an existing CSV file
     #[arg(long, requires = "out")]
     pub(super) replace: bool,
-    /// Also write an HTML report to this file
+    /// Also write an HTML report to this file, or only its main chart to a file that ends in .svg;
+    /// can be repeated
     #[arg(long, value_name = "FILE")]
-    pub(super) report: Option<PathBuf>,
+    pub(super) report: Vec<PathBuf>,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
     pub(super) format: OutputFormat,
@@ -119,12 +155,13 @@ impl ExperimentOptions {
 
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
         // behind.
-        let (report, page, mut workspace) =
+        let (report, files, mut workspace) =
             with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session)?);
 
                 // All outputs are opened first, so that a wrong path is found before the long wait.
-                let page = self.output.create_page()?;
+                let files = self.output.report.iter().map(|path| self.output.create_report(path));
+                let files = files.collect::<Result<Vec<_>, _>>()?;
                 let table = self.output.create_table(job, &inputs)?;
                 if let Some(store) = &store {
                     store.open(&mut workspace, &inputs)?;
@@ -141,11 +178,12 @@ impl ExperimentOptions {
                 if let Some(store) = &store {
                     store.finish(&mut workspace)?;
                 }
-                Ok::<_, Error>((report, page, workspace))
+                Ok::<_, Error>((report, files, workspace))
             })?;
 
-        // The result is printed even if the page could not be written.
-        let written = page.map_or(Ok(()), |page| page.write(&report.to_html()));
+        // The result is printed even if a report could not be written.
+        let written =
+            files.into_iter().try_for_each(|(file, format)| file.write(&format.text_of(&report)));
         let printed = self.output.print(job, &report, &mut workspace);
         written?;
         printed
@@ -202,16 +240,15 @@ impl ExperimentOptions {
 impl OutputOptions {
     fn detail(&self) -> Detail {
         match self.format {
-            _ if self.report.is_some() => Detail::Sections,
+            _ if !self.report.is_empty() => Detail::Sections,
             OutputFormat::Table if self.all => Detail::Sections,
             OutputFormat::Table => Detail::Overview,
             OutputFormat::Json | OutputFormat::Csv => Detail::Data,
         }
     }
 
-    /// Prepares the file of `--report`.
-    fn create_page(&self) -> Result<Option<OutputFile>, Error> {
-        let Some(path) = &self.report else { return Ok(None) };
+    /// Prepares a file of `--report`.
+    fn create_report(&self, path: &Path) -> Result<(OutputFile, ReportFormat), Error> {
         if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
             let reason = format!(
                 "--report {} is inside the folder of --out, which is replaced as a whole",
@@ -223,7 +260,8 @@ impl OutputOptions {
             return Err(Error::invalid("--report -: standard output already contains the result")
                 .with_help("name a file, or use hbsim report RESULTS -o -"));
         }
-        Ok(Some(OutputFile::create(path, Replaces::Signed(REPORT_SIGNATURE), REPORT_HELP)?))
+        let format = ReportFormat::of(path)?;
+        Ok((OutputFile::create(path, Replaces::Signed(format.signature()), REPORT_HELP)?, format))
     }
 
     /// Prepares the file of `--out`, if that names no folder.

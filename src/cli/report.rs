@@ -1,10 +1,10 @@
-//! `hbsim report`: creates an HTML report from results.
+//! `hbsim report`: creates an HTML report or a chart from results.
 
 use std::path::PathBuf;
 
 use clap::Args;
 
-use super::experiment::{REPORT_HELP, REPORT_SIGNATURE, ShownMetrics};
+use super::experiment::{REPORT_HELP, ReportFormat, ShownMetrics};
 use super::printing::{Status, output_target};
 use super::session::with_progress;
 use crate::base::error::Error;
@@ -17,7 +17,8 @@ pub(super) struct ReportArguments {
     /// compared
     #[arg(value_name = "RESULTS", required = true)]
     results: Vec<PathBuf>,
-    /// The file to write, or - for standard output; an earlier report is replaced
+    /// The file to write, or - for standard output; a name that ends in .svg gets only the main
+    /// chart; an earlier report is replaced
     #[arg(long, short, value_name = "FILE", default_value = "report.html")]
     out: PathBuf,
     #[command(flatten)]
@@ -27,13 +28,14 @@ pub(super) struct ReportArguments {
 pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<Status, Error> {
     with_progress(session.clone(), true, |session| {
         let shown = arguments.shown.read()?;
-        let write = output_target(&arguments.out, REPORT_SIGNATURE, REPORT_HELP)?;
+        let format = ReportFormat::of(&arguments.out)?;
+        let write = output_target(&arguments.out, format.signature(), REPORT_HELP)?;
         let results = arguments.results.iter().map(|folder| StoredResults::open(folder, session));
         let mut results = results.collect::<Result<Vec<_>, _>>()?;
         let report = match results.len() {
             1 => results.remove(0).report_with(shown, session)?,
             _ => StoredResults::compare(&mut results, shown, session)?,
         };
-        write(&report.to_html())
+        write(&format.text_of(&report))
     })
 }

@@ -1,9 +1,12 @@
-//! HTML reports, made by `--report` or from a results folder by `hbsim report`.
+//! HTML reports and SVG charts, made by `--report` or from a results folder by `hbsim report`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::program::{hbsim, hbsim_ok, scratch, utf8};
+use hbsim::{ScenarioInput, Session};
+use serde::Deserialize;
+
+use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
 
 /// Twelve nodes of which one crashes, on a network that loses one of ten messages.
 const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\n\
@@ -114,7 +117,7 @@ fn report_of_a_sweep() {
     let page = report_of(&folder, &sweep);
     assert_in_order(
         &page,
-        &["The sweep has 12 settings", "<table", "<figure", "metrics that differ"],
+        &["The sweep has 12 settings", "against detection time", "<table", "metrics that differ"],
     );
     // A finished sweep can be reported again without simulating.
     let (out, again) = (folder.join("out"), folder.join("resumed.html"));
@@ -146,7 +149,7 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &["The comparison has 2 scenarios", "<table", "<figure", "metrics that differ"],
+        &["The comparison has 2 scenarios", "against detection time", "<table", "that differ"],
     );
     assert!(page.contains(" s (") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
@@ -189,7 +192,7 @@ fn report_of_a_search() {
             "Your settings meet the goal",
             "false positives",
             "survived up to",
-            "The trade-off",
+            "What other timeouts would survive",
             "Harm against the length",
         ],
     );
@@ -269,6 +272,7 @@ fn a_report_that_cannot_be_made_gives_an_error_and_no_file() {
         (["report", utf8(&out), "-o", utf8(&folder)], 3, "it exists and is not a file"),
         (["report", utf8(&out), "-o", utf8(&in_missing)], 3, "the folder does not exist"),
         (["run", utf8(&file), "--report", utf8(&in_missing)], 3, "the folder does not exist"),
+        (["run", utf8(&file), "--report", "chart.png"], 2, "cannot write .png files"),
         (["run", utf8(&file), "--report", "-"], 2, "standard output already contains the result"),
     ] {
         assert_error(&arguments, code, words);
@@ -324,11 +328,12 @@ fn a_report_with_many_crashes_and_wrong_opinions_is_smaller_than_1_mb() {
 
 #[test]
 fn the_trade_off_of_a_review_has_shorter_and_longer_timeouts() {
-    let (folder, file) = folder_with_scenario("reports-trade-off");
-    let page = report_of(&folder, &["tune", utf8(&file), "--set=timeout=8s", "--set=loss=0"]);
-    let (_, pauses) = page.split_once("\"points\":").expect("the first curve");
-    let mut values = serde_json::Deserializer::from_str(pauses).into_iter::<Vec<[f64; 2]>>();
-    let points = values.next().expect("its points").expect("they are JSON");
+    let scenario = ScenarioInput::new("small.toml", SMALL).set("timeout", "8s").set("loss", 0);
+    let request = serde_json::json!({ "tune": { "scenario": scenario, "curves": true } });
+    let request = serde_json::from_value(request).expect("a request");
+    let report = serde_json::to_value(Session::new().answer(&request).expect("a review"));
+    let chart = &report.expect("JSON")["details"][0]["blocks"][0]["content"]["drawing"];
+    let points = Vec::<[f64; 2]>::deserialize(&chart["curves"][0]["points"]).expect("points");
 
     assert_eq!(points.len(), 5, "{points:?}");
     for ([detection, survived], timeout) in points.into_iter().zip([4.0, 6.0, 8.0, 12.0, 16.0]) {
@@ -344,7 +349,66 @@ fn the_trade_off_leaves_out_timeouts_with_which_restarts_loop() {
         ["tune", "kubernetes-liveness", "--set=cluster.startup=25s", "--set=failureThreshold=4"];
     let page = report_of(&scratch("reports-trade-off-loop"), &slow_start);
     for (threshold, is_drawn) in [(2, false), (3, false), (6, true), (8, true)] {
-        let label = format!("\"label\":\"failureThreshold={threshold}\"");
+        let label = format!(">failureThreshold={threshold}</text>");
         assert_eq!(page.contains(&label), is_drawn, "{label}");
     }
+}
+
+#[test]
+fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
+    let (folder, file) = folder_with_scenario("reports-svg");
+    let [out, chart, again] = ["out", "chart.svg", "again.SVG"].map(|name| folder.join(name));
+    let trade_off = "False positives against detection time";
+    for (command, titles) in [
+        ("run --set loss=0", &["crashes were detected"][..]),
+        ("run --show detection,false_positives", &["Mean detection time", "False positives"]),
+        ("sweep --sweep timeout=2s,3s", &[trade_off]),
+        ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
+        ("compare game", &[trade_off]),
+        ("compare --topologies=pull", &[trade_off]),
+        ("compare --topologies=pull --show bytes", &["Bytes"]),
+        ("tune --set timeout=8s", &["What other timeouts would survive"]),
+    ] {
+        let mut arguments = Vec::from_iter(command.split(' '));
+        arguments.insert(1, utf8(&file));
+        arguments.extend(["--quiet", "--replace", "--out", utf8(&out), "--report", utf8(&chart)]);
+        hbsim_ok(&arguments);
+        let svg = fs::read_to_string(&chart).expect("the chart");
+
+        assert!(svg.starts_with("<svg ") && !svg.contains("var("), "{command}");
+        let lines = svg.split(r#"font-size="16" font-weight="600">"#).skip(1);
+        let drawn = Vec::from_iter(lines.filter_map(|line| line.split('<').next()));
+        assert_in_order(&drawn.join("\n"), titles);
+        if !command.contains("--show") {
+            hbsim_ok(&["report", utf8(&out), "-o", utf8(&again)]);
+            assert!(svg == fs::read_to_string(&again).expect("the chart"), "{command}");
+        }
+    }
+}
+
+#[test]
+fn a_chart_does_not_replace_a_picture_of_the_user() {
+    let (picture, mine) = (scratch("reports-own-picture").join("logo.svg"), "<svg></svg>");
+    fs::write(&picture, mine).expect("the picture can be written");
+    let output = hbsim(&["run", "game", "--report", utf8(&picture)]);
+    assert_eq!(output.code, Some(3), "{}", output.stderr);
+    assert_eq!(fs::read_to_string(&picture).expect("the picture"), mine);
+}
+
+#[test]
+fn the_sweep_of_the_readme_gives_its_picture_and_a_small_page() {
+    let folder = scratch("reports-readme");
+    let [file, page, chart] = ["cluster.toml", "a.html", "a.svg"].map(|name| folder.join(name));
+    let readme = fs::read_to_string(project().join("README.md")).expect("the README");
+    let scenario = readme.split("```").find_map(|block| block.strip_prefix("toml"));
+    fs::write(&file, scenario.expect("a scenario")).expect("the scenario can be written");
+
+    let keys = ["--sweep=interval=500ms,1s,2s", "--sweep=timeout=3s,5s,8s,12s"];
+    let reports = ["--report", utf8(&page), "--report", utf8(&chart)];
+    hbsim_ok(&[&["sweep", utf8(&file)][..], &keys, &reports].concat());
+    assert!(fs::metadata(page).expect("the page").len() < 100_000);
+    assert!(
+        fs::read(&chart).ok() == fs::read(project().join("docs/pictures/sweep.svg")).ok(),
+        "copy {chart:?} to docs/pictures/sweep.svg"
+    );
 }

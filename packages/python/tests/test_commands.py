@@ -73,12 +73,13 @@ PING_LOG = GC_LOG.with_name("ping.log")
 def test_files_text_and_report_are_those_of_the_command_line(
     function: Callable[[], hbsim.Results], command: str
 ) -> None:
-    text = command_line(*command.split(), "--out=expected", "--report=expected.html")
+    text = command_line(*command.split(), "--out=expected", "--report=expected.html", "--report=expected.svg")
     results = function()
     assert files_in("out") == files_in("expected")
     *lines, advice_on_options = text.splitlines()
     assert results.text.splitlines() == lines and "--report" in advice_on_options
     assert results.report.html == Path("expected.html").read_text(encoding="utf-8")
+    assert results.chart.svg == Path("expected.svg").read_text(encoding="utf-8")
     assert repr(results) == repr(pd.DataFrame(results))
 
 
@@ -209,3 +210,9 @@ def test_files_are_not_overwritten() -> None:
     assert Path("report.html").read_text(encoding="utf-8") == results.report.html
     with pytest.raises(hbsim.Error, match="small.toml already exists"):
         results.report.save("small.toml")
+
+    for _ in range(2):
+        results.chart.save("chart.svg")
+    assert Path("chart.svg").read_text(encoding="utf-8") == results.chart.svg
+    with pytest.raises(hbsim.Error, match="small.toml already exists"):
+        results.chart.save("small.toml")

@@ -40,9 +40,11 @@ def kernel() -> Iterator[Kernel]:
     kernel.manager.shutdown_kernel(now=True)
 
 
-def test_results_are_shown_as_their_report(kernel: Kernel) -> None:
+def test_results_are_shown_as_their_answer_and_chart(kernel: Kernel) -> None:
     shown = kernel.result('hbsim.run("first", nodes=50)')["data"]
-    assert shown["text/html"].startswith("<iframe") and "A crash is detected after" in shown["text/html"]
+    assert shown["text/html"].startswith("<pre>A crash is detected after") and "image/svg+xml" in shown["text/html"]
+    assert kernel.result('hbsim.run("first", nodes=50).chart')["data"]["image/svg+xml"].startswith("<svg")
+    assert kernel.result('hbsim.run("first", nodes=50).report')["data"]["text/html"].startswith("<iframe")
     assert "<table" in kernel.result('hbsim.run("first", nodes=50).head()')["data"]["text/html"]
 
 

@@ -1,7 +1,7 @@
 // Makes the pictures of the playground and of a report in docs/pictures. It needs the built page, Chromium and ffmpeg.
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -13,8 +13,6 @@ const RACE = `${pathToFileURL("dist/playground.html")}#/learn?figure=race&answer
 const VIEWPORT = { width: 1200, height: 630 };
 /** The answer of the report, and its main chart. */
 const REPORT_VIEWPORT = { width: 1000, height: 700 };
-/** The answer of a sweep, and its first chart. */
-const SWEEP_VIEWPORT = { width: 1000, height: 600 };
 const FRAMES_PER_S = 8;
 /** From a little before the crash until all nodes know of it, in seconds of the animation. */
 const LENGTH_S = 8.5;
@@ -66,9 +64,7 @@ for (const colorScheme of ["light", "dark"] as const) {
 const readme = readFileSync("../../README.md", "utf8").replaceAll("\\\n", "");
 writeFileSync(join(frames, "cluster.toml"), /```toml\n(.*?)```/s.exec(readme)?.[1] ?? "");
 hbsim(/^\$ hbsim (sweep .*)/m.exec(readme)?.[1] ?? "");
-const sweep = await browser.newPage({ viewport: SWEEP_VIEWPORT });
-await sweep.goto(pathToFileURL(join(frames, "sweep.html")).href);
-await sweep.screenshot({ path: join(PICTURES, "sweep.png") });
+copyFileSync(join(frames, "sweep.svg"), join(PICTURES, "sweep.svg"));
 await browser.close();
 
 const animation = join(PICTURES, "race.gif");

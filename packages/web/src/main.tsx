@@ -1,6 +1,6 @@
 // The frame of the page: the navigation, the address, and one of the three screens.
 
-import "../../../src/answers/formats/assets/page.css";
+import "../../../src/answers/formats/page.css";
 import "./style.css";
 import "./parts/marks.css";
 import "./essay/essay.css";
@@ -15,6 +15,7 @@ import { FIGURES } from "./essay/figures";
 import { Explore } from "./explore/explore";
 import { type Link, readLink, SCREENS, type Screen, writeLink } from "./link";
 import { CopyButton } from "./parts/buttons";
+import { Patterns } from "./picture/patterns";
 import { startLink } from "./start";
 import { Tune } from "./tune/tune";
 
@@ -117,6 +118,7 @@ function Page() {
         )}
         <View link={link} change={change} />
       </main>
+      <Patterns />
       {!isAlone && (
         <footer>
           Everything runs in your browser. Nothing is sent. {repository && <a href={repository}>The source of hbsim</a>}

@@ -1,15 +1,5 @@
 // The modules that vite.config.ts generates.
 
-/** The chart code of the HTML reports. */
-declare module "report-charts" {
-  export function drawChart(container: HTMLElement, drawing: unknown, width: number): void;
-  export function saveChart(figure: HTMLElement | null): void;
-  export function formatDuration(seconds: number, digits?: number): string;
-  export function formatByteRate(bytesPerSecond: number, digits: number): string;
-  export const CONDITIONS: Record<import("./engine/types").Condition, { name: string; fill: () => string }>;
-  export const FALSE_POSITIVE: { colour: string; fill: () => string };
-}
-
 /** The results that `scripts/answers.ts` has computed. All texts are JSON, with gzip and Base64. */
 declare module "prepared-answers" {
   /** The list of their calls, each as a text. */

@@ -46,7 +46,7 @@ export async function open(page: Page, hash = "", file = PLAYGROUND) {
 export function shell(command: string, cwd = PROJECT): string {
   const env = {
     ...process.env,
-    PATH: `${PROGRAMS}:${PROGRAMS}/examples:${process.env.PATH}`,
+    PATH: `${PROGRAMS}:${process.env.PATH}`,
     HBSIM_PLAYGROUND: PLAYGROUND,
   };
   const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { encoding: "utf8", env, cwd });

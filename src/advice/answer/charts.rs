@@ -51,7 +51,7 @@ impl Advice {
         }
 
         let mut vertical_lines =
-            vec![VerticalLine { at: detection, label: "the table above".to_owned() }];
+            vec![VerticalLine { at: detection, label: self.name_of_chosen().to_owned() }];
         for OtherTimeout { setting, detection, .. } in &self.other_timeouts {
             let mut changes = setting.assignments.clone();
             changes.retain(|change| !chosen.setting.assignments.contains(change));
@@ -60,7 +60,7 @@ impl Advice {
 
         let statistic = self.tuning.goals.detection_or_default().label();
         Some(Chart {
-            title: "The trade-off; the other timeouts had only a few trials".to_owned(),
+            title: "What other timeouts would survive, from a few trials each".to_owned(),
             summary: "The longest harmless pause and outage, against the detection time."
                 .to_owned(),
             drawing: Drawing::Curves {

@@ -17,7 +17,7 @@ const LONGEST_NAME: usize = 24;
 
 impl Advice {
     pub(super) fn goals_table(&self) -> ReportTable {
-        let Tuning { goals, meets_goals, chosen, current, .. } = &self.tuning;
+        let Tuning { goals, chosen, current, .. } = &self.tuning;
         let mut rows = self.setting_rows();
         let judged = |goal: Option<String>, is_missed: bool| {
             let verdict = if is_missed { "not met" } else { "met" };
@@ -55,15 +55,20 @@ impl Advice {
             String::new(),
         ]);
 
-        let (heading, columns) = match (self.is_changed(), meets_goals) {
-            (false, _) => ("your settings", if goals.count() == 0 { 2 } else { 3 }),
-            (true, true) => ("recommended", 4),
-            (true, false) => ("nearest", 4),
-        };
+        let columns = if self.is_changed() { 4 } else { 2 + usize::from(goals.count() > 0) };
         ReportTable::new(
-            &["", heading, "goal", "before"][..columns],
+            &["", self.name_of_chosen(), "goal", "before"][..columns],
             rows.iter().map(|row| row[..columns].to_vec()).collect(),
         )
+    }
+
+    /// What tables and charts call the chosen setting.
+    pub(super) fn name_of_chosen(&self) -> &'static str {
+        match (self.is_changed(), self.tuning.meets_goals) {
+            (false, _) => "your settings",
+            (true, true) => "recommended",
+            (true, false) => "nearest",
+        }
     }
 
     /// The parameters that change, the settings of a protocol with its own timeout, or else the

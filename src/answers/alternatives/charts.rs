@@ -1,26 +1,30 @@
 //! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
-//! further keys make panels.
+//! further keys make panels. The trade-off differs: there each design is a curve along its timeouts.
 
 use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, MESSAGES};
 use super::keys::name_of;
-use super::{Alternative, Alternatives, Key, capitalised};
+use super::{Alternative, Alternatives, Key};
 use crate::answers::charts::{
-    curve_through, error_bar, finite_interval, is_bound, number_axis, plotted_value,
-    round_for_chart, time_axis,
+    error_bar, finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis,
 };
 use crate::answers::formats::chart::{
-    CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, NumberAxis, ScatterPoint,
+    CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
 };
 use crate::answers::setup::range_text;
 use crate::base::statistics::Estimate;
-use crate::base::units::numbers::sort_by_number;
+use crate::base::units::numbers::{short_duration, sort_by_number};
 
-/// More lines or panels cannot be told apart, and more labels would overlap.
+/// More lines or panels cannot be told apart.
 const MAX_GROUPS: usize = 12;
+/// With more curves, the labels of their points would overlap.
+const MAX_LABELLED_CURVES: usize = 4;
 /// More points would make the page large and slow.
 const MAX_POINTS: usize = 1000;
 /// A larger grid has no room for its numbers.
 const MAX_GRID_VALUES: usize = 24;
+
+/// A node with this share of all messages needs no chart of its own.
+const NEARLY_ALL: f64 = 0.85;
 
 /// What is drawn unless the user chooses.
 pub(super) const COLUMNS: [Column; 6] =
@@ -34,41 +38,38 @@ struct Layout<'a> {
     knobs: Vec<&'a Key>,
     /// The knob that all alternatives have. Without one, each alternative is a bar.
     x: Option<&'a Key>,
-    colour: Option<&'a Key>,
+    /// The keys that tell the lines of a panel apart.
+    colour: Vec<&'a Key>,
     panels: Vec<&'a Key>,
     /// The alternatives of each line in each panel, along the x axis.
     lines: Vec<Vec<&'a Alternative>>,
 }
 
 impl Alternatives<'_> {
-    /// False positives, detection time, their trade-off, and messages. Clients come first.
+    /// A chart for each chosen metric. Otherwise the trade-off, clients, false positives, detection
+    /// time and messages.
     pub(super) fn charts(&self) -> Vec<Chart> {
-        let layout = Layout::new(self);
-        if !self.chosen.is_empty() {
-            let chosen = self.main_columns().into_iter();
-            let drawn =
-                chosen.filter(|column| self.all.iter().any(|one| one.drawn(*column).is_some()));
-            return drawn.map(|column| layout.chart(column)).collect();
-        }
-
-        let mut charts =
-            Vec::from_iter(self.common(&FAILED_REQUESTS).map(|failed| layout.chart(failed)));
-        charts.extend([
-            layout.chart(FALSE_POSITIVES),
-            layout.chart(DETECTION),
-            self.trade_off(DETECTION),
-            layout.chart(MESSAGES),
-            Chart {
-                title: "Messages per s at the busiest node".to_owned(),
-                ..layout.chart(BUSIEST)
-            },
-        ]);
-        charts
+        let trade_off = self.trade_off(DETECTION).filter(|_| self.chosen.is_empty());
+        trade_off.into_iter().chain(Layout::new(self, knobs(self, |_| false)).charts()).collect()
     }
 
-    /// The trade-off between detection time and false positives.
-    pub(in crate::answers) fn trade_off(&self, detection: Column) -> Chart {
-        Layout::new(self).trade_off(detection)
+    /// The same without the trade-off, and with a bar for each alternative.
+    pub(in crate::answers) fn bar_charts(&self) -> Vec<Chart> {
+        Layout { x: None, ..Layout::new(self, knobs(self, |_| false)) }.charts()
+    }
+
+    /// False positives against detection time, if there are both.
+    pub(in crate::answers) fn trade_off(&self, detection: Column) -> Option<Chart> {
+        let has_detections = self.all.iter().any(|one| one.drawn(detection).is_some());
+        if !has_detections || !self.has_any(FALSE_POSITIVES.metric) {
+            return None;
+        }
+        let mut layout = Layout::new(self, knobs(self, Key::is_timeout));
+        // Designs are compared best in one picture.
+        if layout.lines.len() <= MAX_GROUPS {
+            layout.colour.append(&mut layout.panels);
+        }
+        Some(layout.trade_off(detection))
     }
 
     /// The false positives or the first chosen metric over two numbers, such as interval and
@@ -79,7 +80,8 @@ impl Alternatives<'_> {
             return None;
         }
 
-        let shown = self.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::of(*metric));
+        let shown =
+            self.chosen.first().map_or(FALSE_POSITIVES, |metric| Column::for_chart(*metric));
         if !self.has_any(shown.metric) {
             return None;
         }
@@ -94,7 +96,7 @@ impl Alternatives<'_> {
                 value: round_for_chart(plotted_value(estimate)),
                 text: if one.problem.is_some() { text + "*" } else { text },
                 is_bound: is_bound(estimate),
-                tooltip: self.tooltip(one, [DETECTION, shown]),
+                tooltip: self.tooltip(one, &[DETECTION, shown]),
             })
         };
         let cells = Vec::from_iter(self.all.iter().filter_map(cell));
@@ -126,36 +128,46 @@ impl Alternatives<'_> {
             Some((low, high)) => range_text([low, high].map(|value| column.format(*value))),
             None => "see the table".to_owned(),
         };
-        format!("{}: {range}.", capitalised(&column.label()))
+        format!("{}: {range}.", column.title())
     }
 
-    fn tooltip(&self, one: &Alternative, columns: [Column; 2]) -> String {
-        let results = columns.map(|column| format!("{}: {}", column.label(), one.cell(column)));
-        format!("{}\n{}", name_of(&self.keys, one), results.join("\n"))
+    fn tooltip(&self, one: &Alternative, columns: &[Column]) -> String {
+        let mut text = name_of(&self.keys, one);
+        for column in columns {
+            text += &format!("\n{}: {}", column.label(), one.cell(*column));
+        }
+        text
     }
 }
 
 impl Alternative {
+    /// For a comparison in which the timeout is no key.
+    fn timeout_text(&self) -> String {
+        match self.timeout {
+            Some(timeout) => format!("timeout {}", short_duration(timeout.seconds())),
+            None => "learned timeout".to_owned(),
+        }
+    }
+
     fn drawn(&self, column: Column) -> Option<Estimate> {
         self.estimate(column.metric).filter(|estimate| estimate.value.is_finite())
     }
 }
 
 impl<'a> Layout<'a> {
-    fn new(of: &'a Alternatives<'a>) -> Layout<'a> {
-        let knobs = knobs(of);
+    fn new(of: &'a Alternatives<'a>, knobs: Vec<&'a Key>) -> Layout<'a> {
         let x = knobs.first().copied().filter(|x| of.simulated().all(|one| x.applies_to(one)));
         let is_knob = |key: &Key| knobs.iter().any(|knob| knob.name == key.name);
         let mut panels = Vec::from_iter(of.keys.iter().filter(|key| !is_knob(key)));
         panels.sort_by_key(|key| {
             (key.is_numeric, key.name != "topology", std::cmp::Reverse(key.values.len()))
         });
-        let colour = (!panels.is_empty()).then(|| panels.remove(0));
+        let colour = Vec::from_iter(panels.drain(..panels.len().min(1)));
 
         let mut lines = Vec::new();
         let max_lines = if knobs.is_empty() { MAX_POINTS } else { MAX_GROUPS };
-        for panel in grouped(of.simulated(), &panels).into_iter().take(MAX_GROUPS) {
-            lines.extend(grouped(panel, colour.as_slice()).into_iter().take(max_lines));
+        for panel in spread(grouped(of.simulated(), &panels), MAX_GROUPS) {
+            lines.extend(spread(grouped(panel, &colour), max_lines));
         }
         let stride = lines.iter().map(Vec::len).sum::<usize>().div_ceil(MAX_POINTS);
         for line in &mut lines {
@@ -167,12 +179,19 @@ impl<'a> Layout<'a> {
         Layout { of, knobs, x, colour, panels, lines }
     }
 
-    /// The name of the colour. Bars have names of their own, so those of one kind share it.
+    /// The name of a line. Where it is the only one, that is its topology.
+    fn design(&self, one: &Alternative) -> String {
+        match name_of(self.colour.iter().copied(), one) {
+            name if name.is_empty() => one.topology.to_owned(),
+            name => name,
+        }
+    }
+
+    /// The name of the colour of a bar. Bars have names of their own, so those of one kind share it.
     fn group(&self, one: &Alternative) -> String {
-        let name = name_of(self.colour, one);
-        match self.colour.map(|key| key.name.as_str()) {
-            Some(_) if !self.knobs.is_empty() => name,
-            Some("detector" | "latency") => name.split(' ').take(1).collect(),
+        match self.colour.first().map(|key| key.name.as_str()) {
+            Some(_) if !self.knobs.is_empty() => self.design(one),
+            Some("detector" | "latency") => self.design(one).split(' ').take(1).collect(),
             _ => one.topology.to_owned(),
         }
     }
@@ -181,7 +200,37 @@ impl<'a> Layout<'a> {
         name_of(self.panels.iter().copied(), one)
     }
 
+    fn charts(&self) -> Vec<Chart> {
+        let of = self.of;
+        if !of.chosen.is_empty() {
+            return of.chosen.iter().map(|metric| self.chart(Column::for_chart(*metric))).collect();
+        }
+        let columns = of.common(&FAILED_REQUESTS).into_iter();
+        let mut charts = Vec::from_iter(
+            columns.chain([FALSE_POSITIVES, DETECTION, MESSAGES]).map(|column| self.chart(column)),
+        );
+        let is_spread = |one: &Alternative| {
+            one.value(BUSIEST.metric) < one.value(MESSAGES.metric).map(|all| NEARLY_ALL * all)
+        };
+        if of.all.iter().any(is_spread) {
+            charts.push(self.chart(BUSIEST));
+        }
+        charts
+    }
+
     fn chart(&self, column: Column) -> Chart {
+        let title = column.title();
+        let values = Vec::from_iter(self.of.all.iter().filter_map(|one| one.drawn(column)));
+        if values.is_empty() {
+            return Chart::sentence(format!("{title}: no value."));
+        } else if values.iter().all(|estimate| estimate.value == 0.0) {
+            let limit = match values.into_iter().map(plotted_value).fold(0.0, f64::max) {
+                0.0 => String::new(),
+                limit => format!(", with a 95 % upper limit of {}", column.format(limit)),
+            };
+            return Chart::sentence(format!("{title}: always zero{limit}."));
+        }
+
         // The title names it.
         let axis = NumberAxis { label: String::new(), ..self.of.axis(column) };
         let drawing = match self.x {
@@ -196,22 +245,48 @@ impl<'a> Layout<'a> {
                 bars: self.lines.iter().flatten().filter_map(|one| self.bar(one, column)).collect(),
             },
         };
-        self.titled(capitalised(&column.label()), column, drawing)
+        self.titled(title, &[column], drawing)
     }
 
     fn curve(&self, line: &[&Alternative], x: &Key, column: Column) -> Curve {
-        let point = |one: &&Alternative| Some((x.number(one), one.drawn(column)?));
-        let problems = line.iter().filter(|one| one.problem.is_some()).filter_map(point);
+        let (mut marks, mut band) = (Vec::new(), Vec::new());
+        for one in line {
+            let Some(y) = one.drawn(column) else { continue };
+            let mark = self.mark(one, x.number(one), y, &[column]);
+            band.extend(finite_interval(y.interval).map(|[low, high]| [mark.x, low, high]));
+            // The band shows the intervals.
+            marks.push(Mark { y_range: None, ..mark });
+        }
+        Curve { band, ..self.curve_through(line[0], marks) }
+    }
+
+    fn mark(&self, one: &Alternative, x: f64, y: Estimate, columns: &[Column]) -> Mark {
+        Mark {
+            x: round_for_chart(x),
+            y: round_for_chart(plotted_value(y)),
+            y_range: finite_interval(y.interval).filter(|_| !is_bound(y)),
+            is_bound: is_bound(y),
+            has_problem: one.problem.is_some(),
+            tooltip: self.of.tooltip(one, columns),
+            ..Mark::default()
+        }
+    }
+
+    fn curve_through(&self, first: &Alternative, marks: Vec<Mark>) -> Curve {
+        let values = marks.iter().filter(|mark| !mark.is_bound);
+        let points = values.map(|mark| [mark.x, mark.y]).collect();
         Curve {
-            panel: self.panel(line[0]),
-            problems: problems.map(|(x, y)| [x, plotted_value(y)].map(round_for_chart)).collect(),
-            ..curve_through(self.group(line[0]), line.iter().filter_map(point))
+            name: self.design(first),
+            panel: self.panel(first),
+            points,
+            marks,
+            ..Curve::default()
         }
     }
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
         let mark = one.problem.map_or(String::new(), |problem| format!(" ({})", problem.mark));
-        let name = name_of(self.colour.into_iter().chain(self.knobs.iter().copied()), one);
+        let name = name_of(self.colour.iter().chain(&self.knobs).copied(), one);
         Some(ErrorBar {
             panel: self.panel(one),
             ..error_bar(name + &mark, self.group(one), one.drawn(column)?)
@@ -220,47 +295,75 @@ impl<'a> Layout<'a> {
 
     fn trade_off(&self, detection: Column) -> Chart {
         let wrong = FALSE_POSITIVES;
-        let label_keys = match &self.knobs[..] {
-            [] => self.colour.as_slice(),
-            _ if self.of.all.len() > MAX_GROUPS => &[],
-            knobs => knobs,
+        // A single point among curves, such as the scenario's own setting, takes little room.
+        let curve_count =
+            self.lines.iter().filter(|line| line.len() > 1 || self.knobs.is_empty()).count();
+        let is_crowded = curve_count > MAX_LABELLED_CURVES;
+        let label = |one: &Alternative| match &self.knobs[..] {
+            // Many single points are told apart faster by their names than by a legend.
+            [] if is_crowded => self.design(one),
+            [] => one.timeout_text(),
+            _ if is_crowded => String::new(),
+            // The title names it.
+            [knob] if knob.is_timeout() => knob.label(one).to_owned(),
+            knobs => name_of(knobs.iter().copied(), one),
         };
-        let point = |one: &&Alternative| {
-            let (x, y) = (one.drawn(detection)?, one.drawn(wrong)?);
-            Some(ScatterPoint {
-                x: round_for_chart(x.value),
-                x_range: finite_interval(x.interval),
-                y: round_for_chart(plotted_value(y)),
-                y_range: finite_interval(y.interval).filter(|_| !is_bound(y)),
-                is_bound: is_bound(y),
-                group: self.group(one),
-                panel: self.panel(one),
-                tooltip: self.of.tooltip(one, [detection, wrong]),
-                is_on_line: self.knobs.iter().any(|knob| knob.applies_to(one)),
-                has_problem: one.problem.is_some(),
-                label: name_of(label_keys.iter().copied(), one),
-            })
-        };
-        let points = self.lines.iter().flatten().filter_map(point).collect();
-        let drawing =
-            Drawing::Points { x: self.of.axis(detection), y: self.of.axis(wrong), points };
-        self.titled("False positives against detection time".to_owned(), wrong, drawing)
+
+        let mut curves = Vec::new();
+        for line in &self.lines {
+            let mut marks = Vec::new();
+            for one in line {
+                if let (Some(x), Some(y)) = (one.drawn(detection), one.drawn(wrong)) {
+                    let mut mark = self.mark(one, x.value, y, &[detection, wrong]);
+                    if self.knobs.is_empty() {
+                        mark.tooltip += &format!("\n{}", one.timeout_text());
+                    }
+                    marks.push(Mark {
+                        x_range: finite_interval(x.interval),
+                        label: label(one),
+                        ..mark
+                    });
+                }
+            }
+            if !marks.is_empty() {
+                curves.push(self.curve_through(line[0], marks));
+            }
+        }
+
+        let mut title = "False positives against detection time".to_owned();
+        if let [knob] = &self.knobs[..]
+            && knob.is_timeout()
+        {
+            title += &format!(", with a point for each {}", knob.name);
+        }
+        let [x, y] = [detection, wrong].map(|column| self.of.axis(column));
+        self.titled(
+            title,
+            &[detection, wrong],
+            Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
+        )
     }
 
-    fn titled(&self, mut title: String, column: Column, drawing: Drawing) -> Chart {
-        let (drawn, all) = (self.lines.iter().flatten().count(), self.of.simulated().count());
+    /// The title says if something is left out, because it lacks a value or there is no room.
+    fn titled(&self, mut title: String, columns: &[Column], drawing: Drawing) -> Chart {
+        let has_values = |one: &&&Alternative| columns.iter().all(|all| one.drawn(*all).is_some());
+        let drawn = self.lines.iter().flatten().filter(has_values).count();
+        let all = self.of.simulated().count();
         if drawn < all {
             title += &format!(" ({drawn} of {all} {}s)", self.of.noun);
         }
-        Chart { title, summary: self.of.summary(column), drawing }
+        let summaries = Vec::from_iter(columns.iter().map(|column| self.of.summary(*column)));
+        Chart { title, summary: summaries.join(" "), drawing }
     }
 }
 
 /// The number that suits the x axis best, and those that take its place where it does not apply.
-fn knobs<'a>(of: &'a Alternatives<'_>) -> Vec<&'a Key> {
+fn knobs<'a>(of: &'a Alternatives<'_>, is_preferred: fn(&Key) -> bool) -> Vec<&'a Key> {
     let mut numbers = Vec::from_iter(of.keys.iter().filter(|key| key.is_numeric));
     // The interval is read best as a line for each value.
-    numbers.sort_by_key(|key| (key.name != "interval", key.values.len(), key.name == "timeout"));
+    numbers.sort_by_key(|key| {
+        (is_preferred(key), key.name != "interval", key.values.len(), key.name == "timeout")
+    });
 
     let mut knobs: Vec<&Key> = Vec::new();
     for key in numbers.into_iter().rev() {
@@ -288,4 +391,12 @@ fn grouped<'a>(
         }
     }
     groups
+}
+
+/// At most `count` of these groups, evenly spaced from the first to the last.
+fn spread<T: Clone>(groups: Vec<T>, count: usize) -> Vec<T> {
+    if groups.len() <= count {
+        return groups;
+    }
+    (0..count).map(|number| groups[number * (groups.len() - 1) / (count - 1)].clone()).collect()
 }

@@ -1,5 +1,6 @@
 //! The metrics that tables and charts show of each alternative.
 
+use super::capitalised;
 use crate::answers::clients::{FAILURE_CAUSES, availability_text, request_count};
 use crate::base::units::numbers::{byte_rate, short_duration};
 use crate::model::metrics::Metric;
@@ -26,6 +27,25 @@ impl Column {
     /// A column with the name that `--show` and the CSV have for it.
     pub(super) fn of(metric: Metric) -> Column {
         Column::with_interval(metric, metric.name())
+    }
+
+    /// A chart may end up on a slide, so the usual metrics have their names in words.
+    pub(super) fn for_chart(metric: Metric) -> Column {
+        let name = match metric {
+            Metric::DetectionMean => DETECTION.name,
+            Metric::FalsePositives => "false positives",
+            _ => {
+                let usual = [DETECTION, MEDIAN, FALSE_POSITIVES, WRONG_OPINIONS, FALSE_DOWNTIME];
+                let mut usual = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS[..3]);
+                usual.find(|usual| usual.metric == metric).map_or(metric.name(), |usual| usual.name)
+            }
+        };
+        Column::with_interval(metric, name)
+    }
+
+    /// The title of its chart. A name from the CSV stays as it is.
+    pub(super) fn title(self) -> String {
+        if self.name.contains('_') { self.label() } else { capitalised(&self.label()) }
     }
 
     pub(super) fn heading(self) -> String {

@@ -36,6 +36,14 @@ impl Key {
         Key { name: name.to_owned(), position, is_numeric, values }
     }
 
+    /// Whether it makes a detector more or less patient. Presets have names such as
+    /// `session.timeout.ms`.
+    pub(super) fn is_timeout(&self) -> bool {
+        ["timeout", "threshold", "misses", "suspicion_mult"]
+            .iter()
+            .any(|word| self.name.contains(word))
+    }
+
     pub(super) fn label<'a>(&self, row: &'a Alternative) -> &'a str {
         &row.labels[self.position]
     }

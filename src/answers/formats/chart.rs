@@ -1,26 +1,36 @@
-//! The data of charts. The scripts of the page decide how they look.
+//! The data of charts. `svg` and `text_chart` decide how they look.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
-use crate::base::units::MinMax;
-
-/// A chart.
-#[derive(Clone, Debug, Serialize)]
+/// A chart of a [`Report`](super::Report).
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Chart {
     /// What it shows.
     pub title: String,
     /// Describes the chart in a sentence, for readers who cannot see it.
     pub summary: String,
     /// The data.
+    #[doc(hidden)]
     pub drawing: Drawing,
 }
 
+impl Chart {
+    /// What stands in place of a chart that would be empty.
+    pub(crate) fn sentence(title: String) -> Chart {
+        Chart { title, summary: String::new(), drawing: Drawing::Nothing }
+    }
+
+    pub(super) fn has_drawing(&self) -> bool {
+        !matches!(self.drawing, Drawing::Nothing)
+    }
+}
+
 /// The kinds of charts.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Drawing {
-    /// Curves: a distribution with its theoretical curve, a rate over time, a metric over a swept
-    /// key.
+    /// Curves: a distribution with its theoretical curve, a metric over a swept key, or false
+    /// positives against detection time.
     Curves {
         /// The horizontal axis.
         x: NumberAxis,
@@ -73,19 +83,12 @@ pub enum Drawing {
         /// The cells. Missing cells stay empty.
         cells: Vec<HeatmapCell>,
     },
-    /// A scatter plot.
-    Points {
-        /// The horizontal axis.
-        x: NumberAxis,
-        /// The vertical axis.
-        y: NumberAxis,
-        /// The points.
-        points: Vec<ScatterPoint>,
-    },
+    /// There is nothing to draw, and the title says why.
+    Nothing,
 }
 
 /// An axis of numbers.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NumberAxis {
     /// The label, with the unit: `seconds after the crash`.
     pub label: String,
@@ -106,7 +109,7 @@ impl NumberAxis {
 }
 
 /// The unit of the numbers on an axis.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AxisUnit {
     /// No unit.
@@ -116,32 +119,52 @@ pub enum AxisUnit {
     Seconds,
     /// A fraction of one, formatted in percent.
     Share,
-    /// Bytes per second, formatted as `251 kB/s`.
-    ByteRate,
 }
 
 /// A curve.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Curve {
     /// The name in the legend.
     pub name: String,
     /// Whether the value stays constant between two points.
     pub stepped: bool,
-    /// The points, from left to right.
+    /// The points of its line, in their order.
     pub points: Vec<[f64; 2]>,
-    /// The 95 % confidence band.
-    pub band: Vec<BandPoint>,
-    /// Points where nothing was observed, at their upper limit. They are arrows, and not part of
-    /// the line.
-    pub upper_limits: Vec<[f64; 2]>,
-    /// The points of settings that are marked in the table.
-    pub problems: Vec<[f64; 2]>,
+    /// The 95 % confidence band: positions, each with the lower and the upper limit there.
+    pub band: Vec<[f64; 3]>,
+    /// More about each point, if they stand for settings. These include the upper limits, which are
+    /// not part of the line.
+    pub marks: Vec<Mark>,
+    /// The name of a colour in the style sheet. Usually it is empty, and the position decides.
+    pub colour: String,
     /// The title of its panel, if the chart has several. They have the same axes.
     pub panel: String,
 }
 
+/// A setting on a curve.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Mark {
+    /// The horizontal value.
+    pub x: f64,
+    /// The vertical value.
+    pub y: f64,
+    /// The 95 % interval of `x`, if it is drawn.
+    pub x_range: Option<[f64; 2]>,
+    /// The same for `y`.
+    pub y_range: Option<[f64; 2]>,
+    /// Whether nothing was observed, so that `y` is only an upper limit.
+    pub is_bound: bool,
+    /// Whether the setting has a note in the table.
+    pub has_problem: bool,
+    /// The text beside the point, if any.
+    pub label: String,
+    /// The text that appears when one points at it.
+    pub tooltip: String,
+}
+
 /// A vertical line that marks a value.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct VerticalLine {
     /// The horizontal position.
     pub at: f64,
@@ -150,7 +173,7 @@ pub struct VerticalLine {
 }
 
 /// A stacked bar.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StackedBar {
     /// The left end.
     pub from: f64,
@@ -161,7 +184,7 @@ pub struct StackedBar {
 }
 
 /// The lane of a node.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Lane {
     /// The name of the node.
     pub name: String,
@@ -177,7 +200,7 @@ pub struct Lane {
 }
 
 /// A period in which a node had a fault or was the leader.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ConditionPeriod {
     /// The start.
     pub from: f64,
@@ -192,7 +215,7 @@ pub struct ConditionPeriod {
 }
 
 /// A fault or a role of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeCondition {
     /// The process has crashed.
@@ -224,7 +247,7 @@ impl NodeCondition {
 }
 
 /// A period in which an observer did not trust a node.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct OpinionPeriod {
     /// The name of the observer.
     pub observer: String,
@@ -239,7 +262,7 @@ pub struct OpinionPeriod {
 }
 
 /// A value with its interval.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ErrorBar {
     /// The name.
     pub name: String,
@@ -256,7 +279,7 @@ pub struct ErrorBar {
 }
 
 /// An axis of categories.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct CategoryAxis {
     /// The label.
     pub label: String,
@@ -265,7 +288,7 @@ pub struct CategoryAxis {
 }
 
 /// A cell of a heatmap.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct HeatmapCell {
     /// The index of the column.
     pub column: usize,
@@ -279,49 +302,4 @@ pub struct HeatmapCell {
     pub is_bound: bool,
     /// The text of the tooltip.
     pub tooltip: String,
-}
-
-/// A point with the intervals of both values.
-#[derive(Clone, Debug, Serialize)]
-pub struct ScatterPoint {
-    /// The horizontal value.
-    pub x: f64,
-    /// The 95 % interval of `x`.
-    pub x_range: Option<MinMax>,
-    /// The vertical value.
-    pub y: f64,
-    /// The 95 % interval of `y`.
-    pub y_range: Option<MinMax>,
-    /// Whether `y` is only an upper limit.
-    pub is_bound: bool,
-    /// The group. All points of a group have the same colour and symbol.
-    pub group: String,
-    /// The title of its panel, if the chart has several. They have the same axes.
-    pub panel: String,
-    /// The text of the tooltip.
-    pub tooltip: String,
-    /// Whether a line joins it with the other points of its group.
-    pub is_on_line: bool,
-    /// Whether its setting is marked in the table.
-    pub has_problem: bool,
-    /// The text next to the point, if any.
-    pub label: String,
-}
-
-/// The limits of a confidence band at one horizontal position.
-#[derive(Clone, Copy, Debug)]
-pub struct BandPoint {
-    /// The position.
-    pub x: f64,
-    /// The lower limit.
-    pub low: f64,
-    /// The upper limit.
-    pub high: f64,
-}
-
-impl Serialize for BandPoint {
-    /// A list keeps the page small.
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        [self.x, self.low, self.high].serialize(serializer)
-    }
 }

@@ -1,17 +1,23 @@
-//! Writes a report as an HTML file. Text and tables are readable without JavaScript. The data of
-//! charts is written as JSON, which the scripts read.
+//! Writes a report as an HTML file that needs no script and no network.
 //!
 //! Texts come from scenario files, which are not trusted. Every text is escaped when it is written,
-//! and the content security policy blocks foreign scripts and styles.
+//! and the content security policy forbids scripts in any case.
 
-use super::assets::{self, Asset};
 use super::chart::Chart;
 use super::text::words;
-use super::{Block, Report, ReportTable, chart_json};
+use super::{Block, HTML_SIGNATURE, Report, ReportTable, STYLE_SHEET, escaped};
+
+/// A page runs no script, and neither loads nor sends anything.
+const CONTENT_SECURITY_POLICY: &str =
+    "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+
+/// A picture cannot rearrange itself, and its text would be too small if it only shrank. So each
+/// chart is drawn for these two widths, and the style sheet shows the one that fits.
+const CHART_WIDTHS: [(&str, f64); 2] = [("wide", 860.0), ("narrow", 368.0)];
 
 /// Formats a report as HTML.
 pub(super) fn to_html(report: &Report) -> String {
-    let mut out = String::with_capacity(800_000);
+    let mut out = String::new();
     out.push_str("<!doctype html>\n<html lang=\"en\">\n");
     write_head(&mut out, report);
     out.push_str("<body>\n<div class=\"sheet\">\n");
@@ -19,7 +25,9 @@ pub(super) fn to_html(report: &Report) -> String {
     out.push_str("<main>\n");
     // The chart comes first, so that a small screen shows it together with the answer.
     let mut overview: Vec<&Block> = report.overview.iter().collect();
-    if let Some(chart) = overview.iter().position(|block| matches!(block, Block::Chart(_))) {
+    if let Some(chart) =
+        overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing))
+    {
         overview[..=chart].rotate_right(1);
     }
     let mut numbers = 1..;
@@ -28,7 +36,7 @@ pub(super) fn to_html(report: &Report) -> String {
     }
     for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
         // Tables and texts are folded, so that the page stays short.
-        let has_chart = section.blocks.iter().any(|block| matches!(block, Block::Chart(_)));
+        let has_chart = section.blocks.iter().any(|block| block.as_chart().is_some());
         out.push_str(if has_chart {
             "<section>\n"
         } else {
@@ -46,30 +54,23 @@ pub(super) fn to_html(report: &Report) -> String {
     report.footer.iter().for_each(|line| write_paragraph(&mut out, "", line));
     write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
     out.push_str("</footer>\n</div>\n");
-    write_scripts(&mut out);
     out.push_str("</body>\n</html>\n");
     out
 }
 
 fn write_head(out: &mut String, report: &Report) {
-    out.push_str(
-        "<head>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"",
-    );
-    out.push_str(&assets::content_security_policy());
-    out.push_str("\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
-    out.push_str(
-        "<meta name=\"color-scheme\" content=\"light dark\">\n\
-         <meta name=\"generator\" content=\"hbsim\">\n",
-    );
+    out.push_str(&format!(
+        "<head>\n<meta charset=\"utf-8\">\n{HTML_SIGNATURE}\n\
+         <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\">\n\
+         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
+         <meta name=\"color-scheme\" content=\"light dark\">\n"
+    ));
     write_element(out, "title", "", &report.title);
-    // No line break after the tag, because the checksum covers the whole content.
-    out.push_str("<style>");
-    out.push_str(assets::STYLE.text);
-    out.push_str("</style>\n</head>\n");
+    out.push_str(&format!("<style>\n{STYLE_SHEET}</style>\n</head>\n"));
 }
 
 fn write_header(out: &mut String, report: &Report) {
-    out.push_str("<header>\n<button type=\"button\" id=\"theme\" hidden>Dark</button>\n");
+    out.push_str("<header>\n");
     if report.question.is_empty() {
         write_element(out, "h1", "", &report.title);
     } else {
@@ -79,9 +80,7 @@ fn write_header(out: &mut String, report: &Report) {
     let class = if report.answer.contains('\n') { "answer lines" } else { "answer" };
     write_paragraph(out, class, &with_attached_units(&report.answer));
     write_paragraph(out, "setup", &with_attached_units(&report.setup));
-    out.push_str(
-        "<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n",
-    );
+    out.push_str("</header>\n");
 }
 
 /// Prevents line breaks between a number and its unit.
@@ -112,19 +111,19 @@ fn write_block(out: &mut String, block: &Block, number: usize) {
 }
 
 fn write_chart(out: &mut String, chart: &Chart, number: usize) {
-    out.push_str(&format!(
-        "<figure class=\"chart\" id=\"chart-{number}\">\n<figcaption id=\"chart-{number}-title\">"
-    ));
-    push_escaped(out, &chart.title);
-    out.push_str("</figcaption>\n");
-    out.push_str(&format!("<p class=\"summary\" id=\"chart-{number}-summary\">"));
-    push_escaped(out, &chart.summary);
-    out.push_str(&format!(
-        "</p>\n<div class=\"drawing\" role=\"img\" aria-labelledby=\"chart-{number}-title\" \
-         aria-describedby=\"chart-{number}-summary\"></div>\n<script type=\"application/json\">"
-    ));
-    out.push_str(&chart_json::drawing_json(&chart.drawing));
-    out.push_str("</script>\n</figure>\n");
+    if !chart.has_drawing() {
+        return write_paragraph(out, "instead-of-chart", &chart.title);
+    }
+    out.push_str("<figure class=\"chart\">\n");
+    write_element(out, "figcaption", "", &with_attached_units(&chart.title));
+    for (class, width) in CHART_WIDTHS {
+        let (label, svg) =
+            (escaped(&chart.summary), chart.to_inline_svg(width, &format!("{class}-{number}")));
+        out.push_str(&format!(
+            "\n<div class=\"{class}\" role=\"img\" aria-label=\"{label}\">{svg}</div>"
+        ));
+    }
+    out.push_str("\n</figure>\n");
 }
 
 fn write_table(out: &mut String, table: &ReportTable) {
@@ -142,8 +141,8 @@ fn write_table(out: &mut String, table: &ReportTable) {
          <thead><tr>"
     ));
     let class = |column: usize| match table.columns.get(column) {
-        Some(column) if column.is_numeric => "numeric",
-        _ => "",
+        Some(column) if column.is_numeric => "",
+        _ => "text",
     };
     for (position, column) in table.columns.iter().enumerate() {
         let class = match class(position) {
@@ -154,7 +153,7 @@ fn write_table(out: &mut String, table: &ReportTable) {
         let (tag, scope) =
             if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
         out.push_str(&format!("<{tag}{scope}{class}>"));
-        push_escaped(out, &column.name);
+        out.push_str(&escaped(&column.name));
         out.push_str(&format!("</{tag}>"));
     }
     out.push_str("</tr></thead>\n<tbody>\n");
@@ -168,8 +167,8 @@ fn write_table(out: &mut String, table: &ReportTable) {
             write_element(out, "td", class(position), cell);
         }
         if has_only_note {
-            out.push_str(&format!("<td colspan=\"{}\">", others.len()));
-            push_escaped(out, note);
+            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">", others.len()));
+            out.push_str(&escaped(note));
             out.push_str("</td>");
         }
         out.push_str("</tr>\n");
@@ -187,19 +186,6 @@ fn write_paragraph(out: &mut String, class: &str, text: &str) {
     }
 }
 
-fn write_scripts(out: &mut String) {
-    for Asset { text, licence, .. } in assets::SCRIPTS {
-        if !licence.is_empty() {
-            out.push_str("<!--\n");
-            out.push_str(licence);
-            out.push_str("-->\n");
-        }
-        out.push_str("<script>");
-        out.push_str(text);
-        out.push_str("</script>\n");
-    }
-}
-
 /// Writes an element with a text. `name` and `class` must be constants of this file.
 fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
     if class.is_empty() {
@@ -207,25 +193,6 @@ fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
     } else {
         out.push_str(&format!("<{name} class=\"{class}\">"));
     }
-    push_escaped(out, content);
+    out.push_str(&escaped(content));
     out.push_str(&format!("</{name}>"));
-}
-
-/// Writes a text so that it contains no markup. Control characters, which are invalid in HTML, are
-/// replaced by visible symbols.
-fn push_escaped(out: &mut String, text: &str) {
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            '\n' | '\t' => out.push(c),
-            '\0'..='\x1f' => out.extend(char::from_u32(0x2400 + c as u32)),
-            '\x7f' => out.push('\u{2421}'),
-            '\u{80}'..='\u{9f}' => out.push(char::REPLACEMENT_CHARACTER),
-            c => out.push(c),
-        }
-    }
 }

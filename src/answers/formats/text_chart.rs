@@ -30,7 +30,7 @@ pub(super) fn chart_text(chart: &Chart, screen: Screen) -> String {
             Some(lanes(&x.label, all, TimeRange { from: *from, until: *until }))
         }
         Drawing::Heatmap { x, y, colour, cells } => matrix(&colour.label, [x, y], cells, screen),
-        Drawing::Curves { .. } | Drawing::ErrorBars { .. } | Drawing::Points { .. } => None,
+        Drawing::Curves { .. } | Drawing::ErrorBars { .. } | Drawing::Nothing => None,
     };
     let Some(picture) = picture else { return String::new() };
     let mut text = String::new();

@@ -1,7 +1,7 @@
 //! Converts samples to a histogram or a cumulative distribution.
 
 use crate::answers::charts::round_for_chart;
-use crate::answers::formats::chart::{BandPoint, StackedBar};
+use crate::answers::formats::chart::StackedBar;
 use crate::base::statistics::{Interval, PooledSamples};
 
 /// The number of steps that can be distinguished in each direction of a chart.
@@ -55,7 +55,7 @@ pub(in crate::answers) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
 
 /// The 95 % confidence band of the distribution. It comes from the intervals of the quantiles,
 /// which account for differences between runs.
-pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<BandPoint> {
+pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3]> {
     let levels = (1..QUANTILE_COUNT).map(|number| f64::from(number) / f64::from(QUANTILE_COUNT));
     let known: Vec<(f64, Interval)> =
         levels.filter_map(|level| Some((level, pooled.quantile(level)?.interval?))).collect();
@@ -77,11 +77,7 @@ pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<BandPoi
         // it.
         let high =
             known.iter().find(|(_, ends)| ends.low > position).map_or(1.0, |(level, _)| *level);
-        BandPoint {
-            x: round_for_chart(position),
-            low: round_for_chart(low),
-            high: round_for_chart(high),
-        }
+        [position, low, high].map(round_for_chart)
     };
     points.into_iter().map(at).collect()
 }
@@ -137,9 +133,8 @@ mod tests {
                 |run: u32| (0..count).map(move |n| f64::from(n * 10 + run) / f64::from(count * 10));
             PooledSamples::new((0..10).map(|number| run(number).collect()))
         };
-        let widest = |band: &[BandPoint]| {
-            band.iter().map(|BandPoint { low, high, .. }| high - low).fold(0.0, f64::max)
-        };
+        let widest =
+            |band: &[[f64; 3]]| band.iter().map(|[_, low, high]| high - low).fold(0.0, f64::max);
         let (few, many) = (confidence_band(&uniform(10)), confidence_band(&uniform(1000)));
         assert!(widest(&many) < widest(&few) / 3.0, "{} {}", widest(&many), widest(&few));
         // The band must contain the shares just below and just above each value.
@@ -147,8 +142,7 @@ mod tests {
             let values: Vec<f64> =
                 (0..count * 10).map(|number| f64::from(number) / f64::from(count * 10)).collect();
             for (number, value) in values.iter().enumerate() {
-                let BandPoint { low, high, .. } =
-                    band[band.partition_point(|point| point.x <= *value).max(1) - 1];
+                let [_, low, high] = band[band.partition_point(|[x, ..]| *x <= *value).max(1) - 1];
                 let share = (number + 1) as f64 / values.len() as f64;
                 assert!(low <= share && share <= high, "{count}: {low} {share} {high} at {value}");
             }

@@ -13,12 +13,13 @@ import importlib.metadata
 from ._arguments import Changes, Options, Scenario, ScenarioOptions
 from ._commands import compare, explain, play, run, sweep, systems, tune, why
 from ._program import Error
-from ._results import Page, Results
+from ._results import Chart, Page, Results
 
 __version__ = importlib.metadata.version("hbsim")
 
 __all__ = [
     "Changes",
+    "Chart",
     "Error",
     "Options",
     "Page",

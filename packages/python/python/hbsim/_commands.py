@@ -26,7 +26,7 @@ from ._arguments import (
     scenario_name,
 )
 from ._program import call
-from ._results import Page, Results, read_results
+from ._results import Chart, Page, Results, read_results
 from ._shards import parts_folder, simulate_shards
 
 # The last line of a text names options that only the command line has.
@@ -174,14 +174,25 @@ def simulate(arguments: list[str], options: Options, main_table: str = "summary"
 
 
 def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
-    """Runs a command that writes a folder of results and a report, and reads both."""
+    """Runs a command that writes a folder of results, a report and a chart, and reads them."""
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
-        folder, report = results_folder(options, scratch), Path(scratch, "report.html")
+        folder, report, chart = (
+            results_folder(options, scratch),
+            Path(scratch, "report.html"),
+            Path(scratch, "chart.svg"),
+        )
         flags = [f"--{name.replace('_', '-')}" for name in ["all_columns", "detections"] if options.get(name)]
-        output = call([*arguments, *flags, f"--report={report}", *folder_arguments(folder, options)])
-        text = ADVICE_ON_OPTIONS.sub("", output.text)
-        page = Page(report.read_text(encoding="utf-8"))
-        return read_results(folder, main_table, text=text, report=page, missed_goal=output.missed_goal)
+        output = call(
+            [*arguments, *flags, f"--report={report}", f"--report={chart}", *folder_arguments(folder, options)]
+        )
+        return read_results(
+            folder,
+            main_table,
+            text=ADVICE_ON_OPTIONS.sub("", output.text),
+            chart=Chart(chart.read_text(encoding="utf-8")),
+            report=Page(report.read_text(encoding="utf-8")),
+            missed_goal=output.missed_goal,
+        )
 
 
 def results_folder(options: Options, scratch: str) -> Path:

@@ -1,5 +1,6 @@
 """What the commands return, and how a notebook shows it."""
 
+import base64
 import html
 import json
 import os
@@ -10,8 +11,9 @@ import pandas as pd
 
 from ._program import Error
 
-# Reports and the playground have this in their first bytes. The program recognises its own pages in the same way.
-SIGNATURE, SIGNATURE_WITHIN = b'<meta name="generator" content="hbsim', 1000
+# Pages and charts have these texts in their first bytes. The program recognises its own files in the same way.
+PAGE_SIGNATURE, CHART_SIGNATURE = b'<meta name="generator" content="hbsim', b'<svg data-generator="hbsim"'
+SIGNATURE_WITHIN = 1000
 
 
 @dataclass(frozen=True)
@@ -22,12 +24,7 @@ class Page:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes the page to a file. It only replaces another page of hbsim."""
-        file = Path(path).expanduser()
-        try:
-            with file.open("w" if is_own_page(file) else "x", encoding="utf-8") as stream:
-                stream.write(self.html)
-        except FileExistsError:
-            raise Error(f"{path} already exists and was not written by hbsim; use another name") from None
+        save(self.html, path, PAGE_SIGNATURE)
 
     def _repr_html_(self) -> str:
         # The page needs an address of its own. Otherwise its links would open the notebook in the frame.
@@ -38,45 +35,74 @@ class Page:
         )
 
 
-def is_own_page(file: Path) -> bool:
+@dataclass(frozen=True)
+class Chart:
+    """The main chart of a result, with its title and legend."""
+
+    svg: str = field(repr=False)
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        """Writes the chart to an SVG file. It only replaces another chart of hbsim."""
+        save(self.svg, path, CHART_SIGNATURE)
+
+    def _repr_svg_(self) -> str:
+        return self.svg
+
+
+def save(text: str, path: str | os.PathLike[str], signature: bytes) -> None:
+    file = Path(path).expanduser()
+    try:
+        with file.open("w" if has_signature(file, signature) else "x", encoding="utf-8") as stream:
+            stream.write(text)
+    except FileExistsError:
+        raise Error(f"{path} already exists and was not written by hbsim; use another name") from None
+
+
+def has_signature(file: Path, signature: bytes) -> bool:
     if not file.is_file():
         return False
     with file.open("rb") as stream:
         start = stream.read(SIGNATURE_WITHIN)
-    return start.startswith(b"<") and SIGNATURE in start
+    return start.startswith(b"<") and signature in start
 
 
 class Results(pd.DataFrame):
     """A row for each setting, and a column for each main metric, or with `all_columns=True` for each metric.
 
-    A notebook shows the report. Any table that is made from this one, such as `results.head()`, is a plain DataFrame.
-    After a change in place, this one is shown as a plain table, too.
+    A notebook shows the answer and the main chart. Any table that is made from this one, such as `results.head()`, is
+    a plain DataFrame. After a change in place, this one is shown as a plain table, too.
     """
 
     # pandas keeps these attributes apart from the columns.
-    _metadata = ["missed_goal", "report", "tables", "text"]  # noqa: RUF012
+    _metadata = ["chart", "missed_goal", "report", "tables", "text"]  # noqa: RUF012
 
     text: str
     """The answer and the main figures."""
+    chart: Chart
+    """The main chart."""
     report: Page
-    """The answer with charts."""
+    """The answer with all charts and details."""
     missed_goal: bool
     """Whether a goal of `tune` or of `[[expect]]` was not shown to be met."""
     tables: dict[str, pd.DataFrame]
     """All CSV files by name, such as `runs` or `detections`."""
 
     def _repr_html_(self) -> str:
-        shown = self.report if self._is_unchanged() else pd.DataFrame(self)
-        return shown._repr_html_()  # type: ignore[operator]
+        if not self._is_unchanged():
+            return pd.DataFrame(self)._repr_html_()  # type: ignore[operator]
+        # Viewers of notebooks remove scripts and inline SVG, but keep an image.
+        image = base64.b64encode(self.chart.svg.encode()).decode()
+        return f'<pre>{html.escape(self.text)}</pre><img alt="The main chart" src="data:image/svg+xml;base64,{image}">'
 
     def _is_unchanged(self) -> bool:
         return any(self.equals(table) for table in getattr(self, "tables", {}).values())
 
 
-def read_results(folder: Path, main_table: str, *, text: str, report: Page, missed_goal: bool) -> Results:
+def read_results(folder: Path, main_table: str, *, text: str, chart: Chart, report: Page, missed_goal: bool) -> Results:
     tables = {file.stem: read_table(file) for file in sorted(folder.glob("*.csv"))}
     results = Results(tables[main_table].copy())
-    results.text, results.report, results.missed_goal, results.tables = text, report, missed_goal, tables
+    results.text, results.chart, results.report = text, chart, report
+    results.missed_goal, results.tables = missed_goal, tables
     return results
 
 

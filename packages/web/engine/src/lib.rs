@@ -3,7 +3,7 @@
 
 use std::ops::ControlFlow;
 
-use hbsim::{ConditionsInput, Error, InputFile, Report, Request, ScenarioInput, Session};
+use hbsim::{Chart, ConditionsInput, Error, InputFile, Report, Request, ScenarioInput, Session};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -30,6 +30,8 @@ enum Call {
     BuiltIn(String),
     /// The conditions that logs show.
     Measure { ping: Vec<InputFile>, gc: Vec<InputFile>, base: Option<ConditionsInput> },
+    /// A chart as SVG. No other chart on the page may have the same `id`.
+    Draw { chart: Chart, width: f64, id: String },
 }
 
 #[derive(Serialize)]
@@ -39,6 +41,14 @@ struct Answer<'a> {
     data: Box<RawValue>,
     html: Option<String>,
     csv: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Picture {
+    /// For the page, in the width that was asked for.
+    element: String,
+    /// To download.
+    file: String,
 }
 
 /// Answers a [`Call`].
@@ -62,6 +72,9 @@ fn execute(call: Call) -> Result<String, Error> {
         Call::BuiltIn(name) => Ok(to_json(&ScenarioInput::built_in(&name)?)),
         Call::Measure { ping, gc, base } => {
             Ok(to_json(&ConditionsInput::from_logs(&ping, &gc, base.as_ref())?))
+        }
+        Call::Draw { chart, width, id } => {
+            Ok(to_json(&Picture { element: chart.to_inline_svg(width, &id), file: chart.to_svg() }))
         }
     }
 }

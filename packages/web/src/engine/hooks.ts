@@ -1,8 +1,8 @@
 // Asks the engine again whenever a question changes. The last answer stays until the next one arrives.
 
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Engine, isPrepared, quick, slow } from "./engine";
-import type { Answer, Ask, Call, Conditions, Failure, Logs, Request, ScenarioInput } from "./types";
+import type { Answer, Ask, Call, Chart, Conditions, Failure, Logs, Picture, Request, ScenarioInput } from "./types";
 
 /** Long jobs wait this long for further changes. */
 const SETTLE_MS = 250;
@@ -91,4 +91,10 @@ export function useBuiltIn(name: string): Asked<ScenarioInput> {
 
 export function useMeasured(logs: Logs | null): Asked<Conditions> {
   return useCall(quick, logs && { measure: logs });
+}
+
+/** The engine draws a chart as it does for a report. That waits until the width is known. */
+export function usePicture(chart: Chart, width: number): Asked<Picture> {
+  const id = useId();
+  return useCall(quick, width > 0 ? { draw: { chart, width, id } } : null);
 }

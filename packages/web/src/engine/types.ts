@@ -59,6 +59,12 @@ export interface Chart {
   drawing: { kind: string } & Record<string, unknown>;
 }
 
+/** A chart as SVG: for the page, and to download. */
+export interface Picture {
+  element: string;
+  file: string;
+}
+
 export interface Table {
   columns: { name: string; is_numeric: boolean }[];
   rows: string[][];
@@ -91,7 +97,12 @@ export interface Answer<Data = unknown> {
 }
 
 /** What the engine can be asked. */
-export type Call = { answer: Request } | { answer_with_files: Request } | { built_in: string } | { measure: Logs };
+export type Call =
+  | { answer: Request }
+  | { answer_with_files: Request }
+  | { built_in: string }
+  | { measure: Logs }
+  | { draw: { chart: Chart; width: number; id: string } };
 
 /** Has a request answered, in whatever way the engine runs. */
 export type Ask = <Data>(request: Request) => Promise<Answer<Data>>;
@@ -148,7 +159,7 @@ export interface Opinion extends Period {
 export interface Verdict extends Period {
   wrong: boolean;
   /** The majority has only flickered, so this is no further false positive. */
-  is_flicker: boolean;
+  is_flicker?: boolean;
 }
 
 export interface Node {

@@ -1,8 +1,8 @@
 // What a figure is. It only describes, so that the page, the build and the tests can all simulate it.
 
-import { formatDuration } from "report-charts";
 import type { Ask, Chart, Metrics, Period, Recording, ScenarioInput } from "../engine/types";
 import { assignment } from "../link";
+import { formatDuration } from "../parts/words";
 
 export interface Option {
   /** How links name it. */

@@ -1,33 +1,33 @@
 // Shows the parts of a report, as the HTML reports do.
 
-import { useEffect } from "preact/hooks";
-import { drawChart, saveChart } from "report-charts";
+import { usePicture } from "../engine/hooks";
 import type { Block, Chart, Report, Table } from "../engine/types";
-import { Code } from "./buttons";
+import { Code, DownloadButton } from "./buttons";
 import { useSize } from "./screen";
 import { withAttachedUnits } from "./words";
 
 export function ChartView({ chart, canSave }: { chart: Chart; canSave?: boolean }) {
   const [ref, { width }] = useSize<HTMLDivElement>();
-  const json = JSON.stringify(chart.drawing);
-  useEffect(() => {
-    if (ref.current && width > 50) drawChart(ref.current, JSON.parse(json), width);
-  }, [ref, json, width]);
+  const picture = usePicture(chart, width);
+  const name = `${chart.title.toLowerCase().replace(/\W+/g, "-")}.svg`;
   return (
-    <figure class="chart">
+    <figure class="chart" aria-busy={picture.isBusy}>
       <figcaption>{chart.title}</figcaption>
-      <div ref={ref} class="canvas" role="img" aria-label={chart.summary} />
-      {canSave && (
-        <button type="button" class="save" onClick={(event) => saveChart(event.currentTarget.parentElement)}>
-          Save as SVG
-        </button>
-      )}
+      <div
+        ref={ref}
+        class="canvas"
+        role="img"
+        aria-label={chart.summary}
+        // The engine escapes every text in a chart.
+        dangerouslySetInnerHTML={{ __html: picture.latest?.element ?? "" }}
+      />
+      {canSave && <DownloadButton name={name} label="Save as SVG" text={picture.fresh?.file} />}
     </figure>
   );
 }
 
 function TableView({ table: { columns, rows } }: { table: Table }) {
-  const classes = columns.map((column) => (column.is_numeric ? "numeric" : ""));
+  const classes = columns.map((column) => (column.is_numeric ? "" : "text"));
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what can be scrolled must be reachable with the keyboard
     <div class="table" tabIndex={0}>
@@ -61,6 +61,7 @@ function BlockView({ block }: { block: Block }) {
     case "table":
       return <TableView table={block.content} />;
     case "chart":
+      if (block.content.drawing.kind === "nothing") return <p class="instead-of-chart">{block.content.title}</p>;
       return <ChartView chart={block.content} canSave />;
     case "facts":
       return <dl class="facts">{block.content.map(([name, value]) => [<dt>{name}</dt>, <dd>{value}</dd>])}</dl>;

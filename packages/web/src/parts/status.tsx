@@ -2,9 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { formatDuration } from "report-charts";
 import type { Asked } from "../engine/hooks";
 import type { Answer, Description } from "../engine/types";
+import { formatDuration } from "./words";
 
 /** The page asks before anything that takes longer. */
 const MAX_UNASKED_SECONDS = 5;

@@ -2,11 +2,12 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
-import { CONDITIONS, FALSE_POSITIVE, formatDuration } from "report-charts";
 import type { Node, Period, Recording } from "../engine/types";
 import type { MarkName } from "../parts/marks";
 import { PHONE, useMedia, useSize } from "../parts/screen";
+import { formatDuration } from "../parts/words";
 import { nameOf, opinionsOf, type Silence, silencesIn, stepsOfKnowing } from "./moment";
+import { fillOf } from "./patterns";
 
 /** The parts of a lane, in pixels. */
 const RAMP_TOP = 4;
@@ -175,8 +176,8 @@ function Verdict({ isWrong, ...box }: { x: number; width: number; height: number
   }
   return (
     <g class="false-positive">
-      <rect {...box} fill={FALSE_POSITIVE.fill()} />
-      <path d={`M${box.x} 0l${size} ${size}l${-size} ${size}l${-size} ${-size}Z`} fill={FALSE_POSITIVE.colour} />
+      <rect {...box} fill={fillOf("false-positive")} />
+      <path d={`M${box.x} 0l${size} ${size}l${-size} ${size}l${-size} ${-size}Z`} fill="var(--false-positive)" />
     </g>
   );
 }
@@ -233,7 +234,7 @@ function Knowing(props: LaneProps) {
     <>
       {firstSuspicion && <rect class="suspected" {...firstSuspicion.box} y={base - 8} height={8} />}
       <path class="dead" d={right} />
-      <path d={wrong} fill={FALSE_POSITIVE.fill()} />
+      <path d={wrong} fill={fillOf("false-positive")} />
     </>
   );
 }
@@ -250,7 +251,7 @@ function Truth(props: LaneProps) {
     const isBefore = box.x > LABEL_WIDTH && states.every(leavesRoom);
     return (
       <>
-        <rect {...box} y={y} height={BAND_HEIGHT} rx={2} fill={CONDITIONS[condition].fill()} />
+        <rect {...box} y={y} height={BAND_HEIGHT} rx={2} fill={fillOf(condition)} />
         {(isBefore || box.width > LABEL_WIDTH / 2) && (
           <text
             class="label"

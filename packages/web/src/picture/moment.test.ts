@@ -21,7 +21,7 @@ test.each([
   [21, "alive"],
 ])("at %d s, a coordinator whose report the cluster acts on has its node as %s", (time, belief) => {
   const opinions = [{ observer: "c0", from: 10, until: 20, dead: false, wrong: false }];
-  const verdicts = [{ from: 11, until: 22, wrong: false, is_flicker: false }];
+  const verdicts = [{ from: 11, until: 22, wrong: false }];
   expect(beliefAt({ ...node, opinions, verdicts }, time, "c0")).toBe(belief);
 });
 

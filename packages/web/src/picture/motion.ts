@@ -1,7 +1,7 @@
 // Draws what changes in every frame: messages, timeouts, requests and backlogs.
 
-import { formatDuration } from "report-charts";
 import type { Message } from "../engine/types";
+import { formatDuration } from "../parts/words";
 import { CLIENTS, type Place, type Point, someOf, standbyOf } from "./layout";
 import { conditionsAt, faultAt, getsRequests, isMember, waitAt } from "./moment";
 import type { Pen } from "./pen";

@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { formatDuration } from "report-charts";
 import { isPrepared, quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
 import type { BuiltIn, Description, Logs, Tuning } from "../engine/types";
@@ -11,6 +10,7 @@ import { CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
 import { useTitle } from "../parts/screen";
 import { Failures, Result, usePermission } from "../parts/status";
+import { formatDuration } from "../parts/words";
 import { LogFields } from "./logs";
 import { markdown } from "./markdown";
 import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";

@@ -25,16 +25,16 @@ export const clients: Figure = {
     const sentence = `With ${timeout} s, about ${all} requests fail in two minutes. Restarts after false positives cause ${wrong} of them. The fewest fail with ${best?.timeout_s} s.`;
     const curve = (name: string, cause: string, colour: string) => {
       const points = rows.map((row) => [row.timeout_s, failedIn(row, cause)]);
-      return { name, colour, points, band: [], upper_limits: [] };
+      return { name, colour, points };
     };
     const drawing = {
       kind: "curves",
       x: { label: "timeout", unit: "seconds", logarithmic: false },
       y: { label: "", unit: "number", logarithmic: false },
       curves: [
-        curve("sum", "", "var(--ink)"),
-        curve("crash", "_crash", "var(--dead)"),
-        curve("false positives", "_false_positive", "var(--false-positive)"),
+        curve("sum", "", "ink"),
+        curve("crash", "_crash", "dead"),
+        curve("false positives", "_false_positive", "false-positive"),
       ],
       vertical_lines: [{ at: Number(timeout), label: "your timeout" }],
     };

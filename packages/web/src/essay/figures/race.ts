@@ -1,8 +1,7 @@
 // Four topologies with the same crash.
 
-import { formatByteRate } from "report-charts";
 import type { Ask, ScenarioInput } from "../../engine/types";
-import { formatCount, formatRoughly, listOf } from "../../parts/words";
+import { formatByteRate, formatCount, formatRoughly, listOf } from "../../parts/words";
 import { choice, duration, type Figure, type Run, runOf, scenarioFile, slider, withSettings } from "../figure";
 
 const TOPOLOGIES = ["centralized", "pull", "gossip", "hierarchical"];
@@ -65,7 +64,7 @@ export const ROWS: Row[] = [
   {
     name: "all traffic",
     of: ({ usual }) => usual?.bytes_per_s ?? 0,
-    format: (rate) => formatByteRate(rate, 2),
+    format: formatByteRate,
     colour: "--colour-0",
   },
   {

@@ -169,10 +169,9 @@ export const tradeOff: Figure = {
       curves: [
         {
           name: "timeouts",
-          colour: "var(--false-positive)",
+          colour: "false-positive",
           points: rows.map(point),
           band: rows.map((row) => [row.detected_s_mean, perDay(row, "_low"), perDay(row, "_high")]),
-          upper_limits: [],
         },
       ],
       vertical_lines: [{ at: chosen.detected_s_mean, label: "your timeout" }],

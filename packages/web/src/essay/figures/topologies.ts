@@ -94,7 +94,7 @@ export const gossip: Figure = {
       kind: "curves",
       x: { label: "time since the first node knew", unit: "seconds", logarithmic: false },
       y: { label: "", unit: "share", logarithmic: false },
-      curves: [{ name: "know", colour: "var(--colour-2)", stepped: true, points, band: [], upper_limits: [] }],
+      curves: [{ name: "know", colour: "colour-2", stepped: true, points }],
       vertical_lines: [],
     };
     const [from, until] = [start - 0.1 * length, start + 1.1 * length];

@@ -1,0 +1,80 @@
+//! The legend above a chart.
+
+use super::canvas::{Canvas, Point, Rect, Text};
+use super::labels::{shorten, width_of};
+use super::style::{Fill, Group, MUTED, Stroke};
+
+/// More entries would push the chart out of sight. Tooltips still name the others.
+const MAX_ENTRIES: usize = 24;
+const ROW_HEIGHT: f64 = 20.0;
+const SAMPLE_WIDTH: f64 = 22.0;
+/// The space between a sample and its name, and between two entries.
+const GAP: f64 = 6.0;
+const ENTRY_DISTANCE: f64 = 14.0;
+
+/// The meaning of an arrow or a hatched cell.
+pub(super) const UPPER_LIMIT: &str = "none observed: at most this (95 %)";
+
+/// A small picture of a mark.
+#[derive(Clone, Copy)]
+pub(super) enum Sample<'a> {
+    Line(Group<'a>),
+    Point(Group<'a>),
+    Bar {
+        fill: Fill,
+        width: f64,
+        height: f64,
+    },
+    /// An arrow in this direction.
+    Arrow(Point),
+    Ring,
+}
+
+impl Sample<'_> {
+    pub(super) fn area(fill: Fill) -> Self {
+        Sample::Bar { fill, width: 18.0, height: 12.0 }
+    }
+
+    fn draw(self, canvas: &mut Canvas<'_>, at @ [x, y]: Point) {
+        match self {
+            Sample::Line(group) => {
+                let ends = [-0.5, 0.5].map(|side| [x + side * SAMPLE_WIDTH, y]);
+                canvas.line(&ends, Stroke::solid(group.colour, 2.4));
+                Sample::Point(group).draw(canvas, at);
+            }
+            Sample::Point(group) => canvas.symbol(at, group.symbol, 4.0, group.colour),
+            Sample::Bar { fill, width, height } => {
+                canvas.rect(Rect::around(at, width, height), fill)
+            }
+            Sample::Arrow([right, down]) => {
+                let [from, to] = [-6.0, 6.0].map(|length| [x + length * right, y + length * down]);
+                canvas.arrow(from, to, MUTED);
+            }
+            Sample::Ring => canvas.ring(at, 6.0),
+        }
+    }
+}
+
+/// Draws the entries from left to right, in as many rows as they need.
+pub(super) fn draw(canvas: &mut Canvas<'_>, entries: &[(Sample<'_>, &str)]) {
+    let (mut left, mut middle) = (f64::INFINITY, 0.0);
+    for (sample, name) in entries.iter().take(MAX_ENTRIES) {
+        let short = shorten(name, canvas.width - SAMPLE_WIDTH - GAP, Text::PLAIN);
+        let width = SAMPLE_WIDTH + GAP + width_of(&short, Text::PLAIN);
+        if left + width > canvas.width {
+            (left, middle) = (0.0, canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0);
+        }
+
+        sample.draw(canvas, [left + SAMPLE_WIDTH / 2.0, middle]);
+        canvas.text([left + SAMPLE_WIDTH + GAP, middle], &short, Text::PLAIN);
+        if short != *name {
+            canvas.tooltip(Rect::around([left + width / 2.0, middle], width, ROW_HEIGHT), name);
+        }
+        left += width + ENTRY_DISTANCE;
+    }
+
+    if entries.len() > MAX_ENTRIES {
+        canvas.paragraph(&format!("and {} more", entries.len() - MAX_ENTRIES), Text::MUTED);
+    }
+    canvas.advance(GAP);
+}
