@@ -89,7 +89,7 @@ class Results(pd.DataFrame):
 
     def _repr_html_(self) -> str:
         if not self._is_unchanged():
-            return pd.DataFrame(self)._repr_html_()  # type: ignore[operator]
+            return str(pd.DataFrame(self)._repr_html_())  # type: ignore[operator]
         # Viewers of notebooks remove scripts and inline SVG, but keep an image.
         image = base64.b64encode(self.chart.svg.encode()).decode()
         return f'<pre>{html.escape(self.text)}</pre><img alt="The main chart" src="data:image/svg+xml;base64,{image}">'
