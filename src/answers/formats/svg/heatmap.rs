@@ -3,7 +3,7 @@
 use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below};
 use super::labels::{shorten, widest, width_of};
-use super::legend::{self, Sample, UPPER_LIMIT};
+use super::legend::{self, Sample};
 use super::scale::{Domain, Scale};
 use super::style::{Colour, Fill, INK, RISING};
 use crate::answers::formats::chart::{CategoryAxis, HeatmapCell, NumberAxis};
@@ -38,7 +38,7 @@ pub(super) fn draw(
         draw_scale(canvas, domain);
     }
     if cells.iter().any(|cell| cell.is_bound) {
-        legend::draw(canvas, &[(Sample::area(HATCHED), UPPER_LIMIT)]);
+        legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
     }
     canvas.paragraph(&y.label, Text::MUTED);
 
