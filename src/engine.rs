@@ -27,4 +27,4 @@ mod run_facts;
 pub(crate) mod simulation;
 
 /// Increases with every change that can change results.
-pub(crate) const ENGINE_REVISION: u32 = 17;
+pub(crate) const ENGINE_REVISION: u32 = 18;

@@ -64,10 +64,10 @@ impl Clients {
         latency: &LatencyDistribution,
         measured: Range<Time>,
     ) -> ClientOutcome {
-        let mut failing_shares = Links::new(latency, self.timeout).failing_shares(history);
+        let mut shares_by_node = Links::new(latency, self.timeout).shares_by_node(history);
         let mut timelines = Vec::new();
         for (node, periods) in history.nodes().filter(|(node, _)| node.0 < self.members) {
-            let shares = failing_shares.remove(&node).unwrap_or_default();
+            let shares = shares_by_node.remove(&node).unwrap_or_default();
             timelines.push(NodeTimeline::of(node, periods, &shares));
         }
 

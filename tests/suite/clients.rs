@@ -11,7 +11,7 @@ use crate::golden;
 use crate::program::{hbsim, hbsim_ok, shows};
 
 /// scenario, changes, and for some columns the known value of one run
-pub(crate) type Row = (&'static str, &'static [&'static str], &'static [(&'static str, f64)]);
+pub(crate) type Row<'a> = (&'a str, &'a [&'a str], &'a [(&'a str, f64)]);
 
 const RUNS: f64 = 400.0;
 const DEEP: &str = "cluster.heartbeats_by=application";
@@ -20,7 +20,7 @@ const NO_FENCE: &str = "actions={fail_over={after='1s'}}";
 const CUT_OFF_LEADER: &str = "faults=[{kind='partition',isolate='leader',at='1m',for='30s'}]";
 
 /// Each known value holds within 2 %. The standard error of the mean is below 0.7 % in all rows.
-pub(crate) fn compare(rows: &[Row]) {
+pub(crate) fn compare(rows: &[Row<'_>]) {
     let mut wrong = Vec::new();
     for (scenario, changes, known) in rows {
         let runs = RUNS.to_string();
@@ -171,20 +171,19 @@ fn requests_suffer_the_loss_and_the_delay_of_a_degraded_node() {
 
 /// The old leader is cut off for the last four minutes, and its local clients send it 100 writes/s.
 #[test]
-fn a_write_that_fails_on_the_way_does_not_conflict() {
-    const IMPATIENT: &str = "clients.timeout=300ms";
-    const FOR_EVER: &str = "faults.0.for=1h";
-    const HALF: &str = "faults.1={kind='degrade',nodes='n0',loss=0.5,at='1m'}";
-    const ALL: &str = "faults.1={kind='degrade',nodes='n0',loss=1,at='1m',for='3m'}";
-    compare(&[
-        ("github-2018", &["sweep={}", IMPATIENT, FOR_EVER], &[("conflicting_writes", 24_000.0)]),
-        (
-            "github-2018",
-            &["sweep={}", IMPATIENT, FOR_EVER, HALF],
-            &[("conflicting_writes", 12_000.0)],
-        ),
-        ("github-2018", &["sweep={}", IMPATIENT, FOR_EVER, ALL], &[("conflicting_writes", 6000.0)]),
-    ]);
+fn a_write_conflicts_if_it_reaches_the_old_leader() {
+    for (degradation, conflicts) in [
+        // Every write times out, but is executed.
+        ("latency_factor=1000", 24_000.0),
+        // TCP has time to send each request twice.
+        ("loss=0.5", 18_000.0),
+        ("loss=0.5,latency_factor=1000", 18_000.0),
+        ("loss=1,for='3m'", 6000.0),
+    ] {
+        let fault = format!("faults.1={{kind='degrade',nodes='n0',at='1m',{degradation}}}");
+        let changes = ["sweep={}", "clients.timeout=300ms", "faults.0.for=1h", &fault];
+        compare(&[("github-2018", &changes, &[("conflicting_writes", conflicts)])]);
+    }
 }
 
 /// Its timeout is too long to remove any node.

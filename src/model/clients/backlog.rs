@@ -170,7 +170,7 @@ impl Servers {
 
     fn follow(&mut self, history: &History, StatusChange { time, node, statuses }: &StatusChange) {
         let Some(server) = self.all.get_mut(node.index()) else { return };
-        for batch in server.set_statuses(statuses, self.links.failing_share(history, statuses)) {
+        for batch in server.set_statuses(statuses, self.links.shares(history, statuses).failing) {
             self.fail(node.index(), &batch);
         }
         if let Some(delay) = self.removal_delay {

@@ -175,7 +175,9 @@ struct View<'a> {
     failing: Troubles,
     /// The share of attempts that fail on the way to their leader.
     degraded: Periods<f64>,
-    /// When they send writes that an old leader executes, or tries to.
+    /// The share of requests that do not even arrive there.
+    lost_requests: Periods<f64>,
+    /// When they send writes that an old leader executes, or tries to, unless they are lost.
     late_writes: Vec<Range<Time>>,
 }
 
@@ -190,6 +192,7 @@ impl<'a> View<'a> {
             troubles,
             failing,
             degraded: Periods::default(),
+            lost_requests: Periods::default(),
             late_writes: Vec::new(),
         }
     }
@@ -201,9 +204,9 @@ impl<'a> View<'a> {
         let used = start..self.switch_time(term, next).max(start);
         self.switches.push(used.end);
         self.degraded.extend(term.node.degraded.within(used.clone()));
-        let of_node = self.troubles_of(term.node, used.clone());
+        self.lost_requests.extend(term.node.lost_requests.within(used.clone()));
         if !self.clients.needs_majority {
-            self.find_late_writes(term, succession, used.clone(), &of_node);
+            self.find_late_writes(term, succession, used.clone());
         }
 
         // The majority that has elected a successor rejects the old leader, as fencing tokens do.
@@ -216,6 +219,9 @@ impl<'a> View<'a> {
             overlap(&(refuses_from..FOREVER), &used),
             Trouble::refused(cause),
         )]);
+        let of_node = self
+            .partition_troubles(term.node, used.clone())
+            .under(term.node.seen_by_all(used.clone()));
         let mut troubles =
             refusing.under(term.without_majority.within(used.clone()).collect()).under(of_node);
         if self.side == Side::Local {
@@ -248,10 +254,10 @@ impl<'a> View<'a> {
         term.node.cut_off.at(willing).map_or(willing, |(outage, ())| outage.end)
     }
 
-    /// The troubles of a node in a period.
-    fn troubles_of(&self, node: &NodeTimeline, period: Range<Time>) -> Troubles {
+    /// When partitions keep a node from serving these clients in a period.
+    fn partition_troubles(&self, node: &NodeTimeline, period: Range<Time>) -> Troubles {
         let stop_after = self.clients.actions.fail_over.and_then(|fail_over| fail_over.stop_after);
-        let by_partitions: Troubles = match self.side {
+        match self.side {
             Side::Outside => node
                 .cut_off
                 .within(period.clone())
@@ -260,32 +266,27 @@ impl<'a> View<'a> {
             Side::Local => self_stops(node, stop_after, period.clone())
                 .map(|stop| (overlap(&stop, &period), Trouble::refused(FailureCause::Pause)))
                 .collect(),
-        };
-        by_partitions.under(node.seen_by_all(period))
+        }
     }
 
-    fn find_late_writes(
-        &mut self,
-        term: &Term<'_>,
-        succession: Time,
-        used: Range<Time>,
-        troubles: &Troubles,
-    ) {
+    fn find_late_writes(&mut self, term: &Term<'_>, succession: Time, used: Range<Time>) {
         let Term { node, leads, .. } = term;
         let outage = node.cut_off.at(succession).filter(|_| self.clients.async_replication);
         let late = outage.map_or(succession, |(outage, ())| outage.start)..leads.end;
+        let of_process = node.of_process.within(used.clone()).collect();
+        let troubles = self.partition_troubles(node, used.clone()).under(of_process);
         self.late_writes.extend(troubles.gaps(overlap(&late, &used)));
+
         // Writes wait for a paused leader. It executes them when it resumes, because it does not
         // know of its successor.
         for (pause, trouble) in node.of_process.overlapping(used.clone()) {
             let resumes_late =
                 succession < pause.end && pause.end <= leads.end && !node.down.contains(pause.end);
             if trouble == Trouble::PAUSE && resumes_late && pause.end < FOREVER {
-                for sent in node.unreachable.gaps(overlap(&pause, &used)) {
-                    match self.side {
-                        Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
-                        Side::Local => self.late_writes.push(sent),
-                    }
+                let sent = overlap(&pause, &used);
+                match self.side {
+                    Side::Outside => self.late_writes.extend(node.cut_off.gaps(sent)),
+                    Side::Local => self.late_writes.push(sent),
                 }
             }
         }
@@ -310,14 +311,14 @@ impl<'a> View<'a> {
             }
         }
 
-        // A write that fails on the way to the old leader cannot conflict.
+        // A write conflicts if one of its attempts arrives, whether the client learns that or not.
         let mut late = 0.0;
         for period in &self.late_writes {
-            for intact in self.degraded.gaps(period.clone()) {
+            for intact in self.lost_requests.gaps(period.clone()) {
                 late += share * tally.requests(&intact);
             }
-            for (degraded, failing) in self.degraded.within(period.clone()) {
-                late += share * tally.requests(&degraded) * (1.0 - all_fail(failing));
+            for (degraded, lost) in self.lost_requests.within(period.clone()) {
+                late += share * tally.requests(&degraded) * (1.0 - all_fail(lost));
             }
         }
         match self.clients.fencing_tokens {

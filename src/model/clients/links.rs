@@ -22,29 +22,41 @@ const LATENCY_STEPS: u32 = 32;
 /// A smaller share of failed attempts is an error of rounding.
 const ROUNDING: f64 = 1e-12;
 
+/// What degraded links do to the attempts of clients, as shares of all attempts.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct Shares {
+    /// No reply comes in time.
+    pub failing: f64,
+    /// Not even the request arrives. The node executes the others, even if they fail.
+    pub lost: f64,
+}
+
 /// How clients reach the nodes.
 pub(super) struct Links {
     /// That of the network, which a degradation multiplies.
     latency: LatencyDistribution,
     timeout: Span,
     /// The last result. A fault that recurs has the same quality thousands of times.
-    last_share: Option<(LinkQuality, f64)>,
+    last_shares: Option<(LinkQuality, Shares)>,
 }
 
 impl Links {
     pub(super) fn new(latency: &LatencyDistribution, timeout: Span) -> Links {
-        Links { latency: latency.clone(), timeout, last_share: None }
+        Links { latency: latency.clone(), timeout, last_shares: None }
     }
 
     /// For each node that was ever degraded: when which share of the attempts failed on the way.
-    pub(super) fn failing_shares(&mut self, history: &History) -> BTreeMap<NodeId, Periods<f64>> {
-        let (mut shares, mut since) = (BTreeMap::<_, Periods<f64>>::new(), BTreeMap::new());
+    pub(super) fn shares_by_node(
+        &mut self,
+        history: &History,
+    ) -> BTreeMap<NodeId, Periods<Shares>> {
+        let (mut shares, mut since) = (BTreeMap::<_, Periods<Shares>>::new(), BTreeMap::new());
         for change in history.changes() {
             if let Some((start, share)) = since.remove(&change.node) {
                 shares.entry(change.node).or_default().push(start..change.time, share);
             }
-            let share = self.failing_share(history, &change.statuses);
-            if share > 0.0 {
+            let share = self.shares(history, &change.statuses);
+            if share.failing > 0.0 {
                 since.insert(change.node, (change.time, share));
             }
         }
@@ -55,21 +67,23 @@ impl Links {
         shares
     }
 
-    /// The share of attempts that fail on their way to a node with these statuses, or back.
-    pub(super) fn failing_share(&mut self, history: &History, statuses: &[Status]) -> f64 {
+    /// What happens to attempts on their way to a node with these statuses, and back.
+    pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> Shares {
         let qualities = statuses.iter().filter_map(|status| match status {
             Status::Degraded(fault) => Some(history.degradations[fault].degradation.link_quality()),
             _ => None,
         });
-        let Some(quality) = qualities.reduce(LinkQuality::combine) else { return 0.0 };
+        let Some(quality) = qualities.reduce(LinkQuality::combine) else {
+            return Shares::default();
+        };
 
-        let known = self.last_share.filter(|(last, _)| *last == quality);
-        let share = known.map_or_else(|| self.failing_share_with(quality), |(_, share)| share);
-        self.last_share = Some((quality, share));
-        share
+        let known = self.last_shares.filter(|(last, _)| *last == quality);
+        let shares = known.map_or_else(|| self.shares_with(quality), |(_, shares)| shares);
+        self.last_shares = Some((quality, shares));
+        shares
     }
 
-    fn failing_share_with(&self, quality: LinkQuality) -> f64 {
+    fn shares_with(&self, quality: LinkQuality) -> Shares {
         let transmissions = self.transmissions(quality.loss(0.0));
         let mut succeeding = 0.0;
         for (request_delay, request_chance) in &transmissions {
@@ -81,7 +95,10 @@ impl Links {
                 }
             }
         }
-        if succeeding < 1.0 - ROUNDING { 1.0 - succeeding } else { 0.0 }
+
+        let arriving = transmissions.iter().map(|(_, chance)| chance).sum();
+        let rest = |share: f64| if share < 1.0 - ROUNDING { 1.0 - share } else { 0.0 };
+        Shares { failing: rest(succeeding), lost: rest(arriving) }
     }
 
     /// How late each transmission of a packet is, and the chance that it is the first to arrive.

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::FailureCause;
+use super::links::Shares;
 use super::periods::{Periods, without_last};
 use crate::base::units::{Span, Time};
 use crate::engine::outcome::history::{Status, StopReason};
@@ -46,6 +47,8 @@ pub(super) struct NodeTimeline {
     pub unreachable: Troubles,
     /// Otherwise, the share of attempts that fail on its degraded links.
     pub degraded: Periods<f64>,
+    /// In both cases, the share of requests that never arrive.
+    pub lost_requests: Periods<f64>,
     /// Clients do not know the node yet.
     pub not_joined: Periods,
     /// Even a verdict that is withdrawn at once starts the actions, so these can be empty.
@@ -57,7 +60,7 @@ impl NodeTimeline {
     pub(super) fn of(
         node: NodeId,
         periods: &[(Status, Range<Time>)],
-        failing_shares: &Periods<f64>,
+        of_links: &Periods<Shares>,
     ) -> NodeTimeline {
         let (mut timeline, mut pauses, mut failures) =
             (NodeTimeline::default(), Troubles::default(), Troubles::default());
@@ -84,10 +87,11 @@ impl NodeTimeline {
             }
         }
 
-        for (period, share) in failing_shares.iter() {
-            match share {
+        for (period, Shares { failing, lost }) in of_links.iter() {
+            timeline.lost_requests.push(period.clone(), lost);
+            match failing {
                 1.0 => timeline.unreachable.push(period, Trouble::PAUSE),
-                _ => timeline.degraded.push(period, share),
+                _ => timeline.degraded.push(period, failing),
             }
         }
         NodeTimeline { node: Some(node), of_process: pauses.under(failures), ..timeline }
