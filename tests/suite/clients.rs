@@ -172,6 +172,9 @@ fn requests_suffer_the_loss_and_the_delay_of_a_degraded_node() {
 /// The old leader is cut off for the last four minutes, and its local clients send it 100 writes/s.
 #[test]
 fn a_write_conflicts_if_it_reaches_the_old_leader() {
+    let intact = ["sweep={}", "clients.timeout=300ms", "faults.0.for=1h"];
+    compare(&[("github-2018", &intact, &[("conflicting_writes", 24_000.0)])]);
+
     for (degradation, conflicts) in [
         // Every write times out, but is executed.
         ("latency_factor=1000", 24_000.0),
@@ -181,7 +184,7 @@ fn a_write_conflicts_if_it_reaches_the_old_leader() {
         ("loss=1,for='3m'", 6000.0),
     ] {
         let fault = format!("faults.1={{kind='degrade',nodes='n0',at='1m',{degradation}}}");
-        let changes = ["sweep={}", "clients.timeout=300ms", "faults.0.for=1h", &fault];
+        let changes = [&intact[..], &[fault.as_str()]].concat();
         compare(&[("github-2018", &changes, &[("conflicting_writes", conflicts)])]);
     }
 }
