@@ -1,10 +1,10 @@
-//! What results say: one [`Report`](formats::Report) for each command, and the files of `--out`.
+//! What results say: one [`Report`](hbsim_report::Report) for each command, and the files of `--out`.
 //!
 //! The commands that simulate have a module of their name. For example, the first sentences of
 //! `hbsim run` are in `run/headline.rs`. The other modules are parts that several answers share.
-//! [`formats`] writes any report as text, HTML, JSON or CSV.
+//! [`hbsim_report`] writes any report as text, HTML, JSON or CSV.
 //!
-//! It uses the results of `analysis` and all folders below, but never simulates. So stored results
+//! It uses the results of `analysis` and [`hbsim_sim`], but never simulates. So stored results
 //! give the same answer as new ones.
 //!
 //! An answer is data, not printed text. Otherwise the terminal, the HTML report and the playground
@@ -18,7 +18,6 @@ mod conditions;
 mod detail_files;
 mod expectations;
 mod explain;
-pub(crate) mod formats;
 mod metric_columns;
 mod portable_scenario;
 mod predictions;
@@ -31,7 +30,6 @@ mod sweep;
 mod tests;
 mod timeline;
 mod topologies;
-mod trace;
 pub(crate) mod uncertainty;
 mod why;
 
@@ -47,10 +45,8 @@ pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_
 pub(crate) use problem::{TOO_LARGE, impossible_text};
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
-pub(crate) use run::files::RunFiles;
 pub(crate) use setup::message_size_text;
 pub(crate) use sweep::{CellColumns, sweep_report};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
-pub(crate) use trace::Trace;
 pub(crate) use why::{Incident, IncidentKind};

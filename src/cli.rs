@@ -28,7 +28,7 @@ mod session;
 mod shard;
 mod show;
 mod signals;
-pub(crate) mod storage;
+mod storage;
 mod sweep;
 mod trace;
 mod tune;
@@ -39,10 +39,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind, set_hook};
 use std::process::ExitCode;
 
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use hbsim_base::error::{Error, ErrorKind, panic_message};
 
-use crate::base::error::{Error, ErrorKind, panic_message};
+pub use crate::commands::Experiment;
 use crate::commands::Session;
 use printing::{Status, print_error};
+pub use storage::StoredResults;
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
 #[derive(Debug, Parser)]

@@ -1,7 +1,7 @@
 //! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file
 //! for each command.
 //!
-//! Most have `analysis` simulate, and `answers` describe the result. They may use every folder
+//! Most have `hbsim_sim` simulate, and `answers` describe the result. They may use every folder
 //! except `cli`.
 //!
 //! Nothing here knows a terminal or a clock, and files are only read or written in folders that the
@@ -36,23 +36,22 @@ mod workspace;
 pub(crate) use check::{CostEstimate, check};
 pub(crate) use command_line::{STANDARD_INPUT, quote_for_shell};
 pub use experiment::Experiment;
+use hbsim_base::error::Error;
+use hbsim_report::Report;
 pub(crate) use help::explain_name;
-pub use input::ConditionsInput;
-pub use input::ScenarioInput;
+pub use input::{ConditionsInput, ScenarioInput};
 pub(crate) use job::Job;
 pub(crate) use list::{list_all, list_presets, list_scenarios, list_sweeps};
 pub use protocols::Protocols;
 pub use request::Request;
 #[cfg(test)]
 pub(crate) use run::timeline;
+
 pub use session::Session;
 pub use simulation::Simulation;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use workspace::{Detail, Workspace};
-
-use crate::answers::formats::Report;
-use crate::base::error::Error;
 
 impl Session {
     /// Answers a request. Each kind of [`Request`] has an example.

@@ -56,11 +56,25 @@
 //!
 //! Each kind of [`Request`] has an example, such as a [sweep](Request::Sweep) with its CSV.
 //! [`Session::on_progress`] shows the progress and cancels. An [`Error`] knows which bytes of a
-//! scenario are wrong.
+//! scenario are wrong, so an editor can underline them:
+//!
+//! ```
+//! use hbsim::{ErrorKind, Request, ScenarioInput, Session};
+//!
+//! let text = "cluster.nodes = 'many'\ntopology.kind = 'swim'";
+//! let request = Request::Check { scenario: ScenarioInput::new("mine.toml", text) };
+//!
+//! let error = Session::new().answer(&request).unwrap_err();
+//!
+//! assert_eq!(error.kind(), ErrorKind::InvalidInput);
+//! assert_eq!(&text[error.diagnostics()[0].range().unwrap()], "'many'");
+//! ```
 //!
 //! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a
 //! [`Detector`] of your own. A [`Node`] is a whole protocol of your own, such as a real membership
 //! library.
+//!
+//! If you only need numbers, [`hbsim_sim`] is the simulator without answers and charts.
 //!
 //! The default feature `cli` builds the command line. Without it, the library needs fewer crates.
 //! To change hbsim itself, start with `docs/internals/architecture.md`.
@@ -77,31 +91,24 @@
 mod advice;
 mod analysis;
 mod answers;
-mod base;
+pub mod built_in;
 #[cfg(feature = "cli")]
 pub mod cli;
 mod commands;
-mod engine;
-#[doc(hidden)]
-pub mod internals;
-mod model;
 
-use base::config::{family, kinds, table};
+pub use hbsim_base::config::{Assignment, InputFile};
+pub use hbsim_base::error::{Diagnostic, Error, ErrorKind};
+pub use hbsim_base::statistics::{Estimate, Interval};
+pub use hbsim_base::units::{Span, Time};
+pub use hbsim_report::chart::Chart;
+pub use hbsim_report::{Remark, Report};
+pub use hbsim_sim::model::{ElectionRole, Opinion, Random};
+pub use hbsim_sim::own::{Detection, Detector, HeartbeatArrival, Host, MissedReply, Node};
+pub use hbsim_sim::results::Metric;
+pub use hbsim_sim::runner::Progress;
 
-pub use answers::Summary;
-pub use answers::formats::chart::Chart;
-pub use answers::formats::{Remark, Report};
-pub use base::config::{Assignment, InputFile};
-pub use base::error::{Diagnostic, Error, ErrorKind};
-pub use base::statistics::{Estimate, Interval};
-pub use base::units::time::{Span, Time};
-pub use commands::{
+pub use crate::answers::Summary;
+pub use crate::commands::{
     ConditionsInput, DetectionGoal, MessagesGoal, Protocols, Request, ScenarioInput, Session,
     Simulation, SurvivalGoal,
 };
-pub use engine::control::Progress;
-pub use engine::protocol::opinion::Opinion;
-pub use engine::protocol::rng::Random;
-pub use engine::protocol::{Detector, ElectionRole, HeartbeatArrival, MissedReply};
-pub use model::metrics::Metric;
-pub use model::topologies::own::{Detection, Host, Node};

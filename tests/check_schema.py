@@ -117,7 +117,7 @@ class Schema(unittest.TestCase):
 
     def test_conditions_have_their_own_schema(self) -> None:
         conditions = validator("conditions")
-        for path in Path("scenarios/conditions").glob("*.toml"):
+        for path in Path("crates/sim/conditions").glob("*.toml"):
             conditions.validate(read(path))
         for text, is_valid in [
             ("name = 'a'\nloss = 0.1", True),

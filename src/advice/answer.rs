@@ -4,6 +4,14 @@ mod charts;
 mod data;
 mod table;
 
+use hbsim_base::units::{
+    counted, format_number, format_seconds, percent, round_with, short_duration,
+};
+use hbsim_report::{Block, Remark, Report, Section};
+use hbsim_sim::model::in_one_unit;
+use hbsim_sim::results::DetectedBy;
+use hbsim_sim::scenario::Scenario;
+
 use super::cascade::CascadeRisk;
 use super::count::Count;
 use super::goals::{GoalKind, SurvivalGoal};
@@ -12,15 +20,8 @@ use super::recommendation::Tuning;
 use super::review::{Breakdown, Review};
 use super::trials::Effort;
 use crate::analysis::settings::Setting;
-use crate::answers::formats::{Block, Remark, Report, Section};
 use crate::answers::rare_faults::RareFault;
 use crate::answers::setup::{evidence_text, list_text};
-use crate::base::units::numbers::{
-    counted, format_number, format_seconds, percent, round_with, short_duration,
-};
-use crate::model::detectors::in_one_unit;
-use crate::model::metrics::DetectedBy;
-use crate::model::scenario::Scenario;
 pub(crate) use charts::{HarmCurve, OtherTimeout};
 
 /// As many as the tables have.

@@ -1,15 +1,14 @@
 //! Tries whether one false positive takes other nodes down.
 
+use hbsim_base::error::Error;
+use hbsim_base::units::{MinMax, Span};
+use hbsim_sim::model::{FaultConfig, NodeId};
+use hbsim_sim::results::{Cause, WrongOpinion};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
 use serde::{Deserialize, Serialize};
 
 use super::workers::Workers;
-use crate::analysis::single_run::run_alone;
-use crate::base::error::Error;
-use crate::base::units::{MinMax, Span};
-use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
-use crate::engine::protocol::NodeId;
-use crate::model::faults::FaultConfig;
-use crate::model::scenario::Scenario;
 
 /// These find a cascade that follows one false positive in five with a probability of 99 %.
 const RUNS: u32 = 20;

@@ -1,14 +1,15 @@
 //! The false positives of a setting are counted in a plain run, and never estimated. Estimates of
 //! rare ones have blind spots, and a search for the shortest timeout finds exactly those.
 
-use crate::analysis::cell::CellResult;
-use crate::analysis::cost::RunCost;
+use hbsim_base::config::Assignment;
+use hbsim_base::statistics::{Bounds, ENOUGH_RUNS};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::cost::RunCost;
+use hbsim_sim::model::FaultConfig;
+use hbsim_sim::results::{Estimates, Metric};
+use hbsim_sim::scenario::Scenario;
+
 use crate::analysis::settings::{Setting, Settings};
-use crate::base::config::Assignment;
-use crate::base::statistics::{Bounds, ENOUGH_RUNS};
-use crate::model::faults::FaultConfig;
-use crate::model::metrics::{Estimates, Metric};
-use crate::model::scenario::Scenario;
 
 /// The durations that a longer count can have.
 const LONG_DURATIONS: [&str; 10] = ["1h", "3h", "6h", "12h", "1d", "3d", "7d", "14d", "30d", "90d"];

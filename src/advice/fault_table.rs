@@ -2,19 +2,17 @@
 
 use std::ops::Range;
 
+use hbsim_base::error::Error;
+use hbsim_base::statistics;
+use hbsim_base::statistics::{Bounds, ENOUGH_RUNS, observations_to_bound};
+use hbsim_base::units::{Span, Time, round_with};
+use hbsim_sim::model::{FaultTarget, NodeId};
+use hbsim_sim::results::{DetectedBy, EngineOutput, Statistic, Status};
 use serde::{Deserialize, Serialize};
 
 use super::independence::{faults_that_delay_verdicts, independent_members};
 use super::node_fault::NodeFault;
 use super::trials::{Effort, Harm, Injection, Run, Trials, one_by_one};
-use crate::base::error::Error;
-use crate::base::statistics::{self, Bounds, ENOUGH_RUNS, observations_to_bound};
-use crate::base::units::numbers::round_with;
-use crate::base::units::{Span, Time};
-use crate::engine::outcome::history::Status;
-use crate::engine::protocol::{FaultTarget, NodeId};
-use crate::engine::simulation::EngineOutput;
-use crate::model::metrics::{DetectedBy, Statistic};
 
 /// The timers of real processes are off by up to this share.
 pub(crate) const TIMER_ERROR: f64 = 0.03;

@@ -2,13 +2,15 @@
 
 use std::fmt;
 
+use hbsim_base::config::closest_match;
+use hbsim_base::error::{Error, printable};
+use hbsim_base::logs::ReplayKind;
+use hbsim_base::units::Span;
+use hbsim_base::written_as_text;
+use hbsim_sim::results::{DetectedBy, Statistic};
+use hbsim_sim::scenario::Scenario;
+
 use super::node_fault::NodeFault;
-use crate::base::config::{closest_match, written_as_text};
-use crate::base::error::{Error, printable};
-use crate::base::units::Span;
-use crate::model::logs::ReplayKind;
-use crate::model::metrics::{DetectedBy, Statistic};
-use crate::model::scenario::Scenario;
 
 /// All goals. Each can be missing.
 #[derive(Clone, Debug, Default)]

@@ -1,8 +1,7 @@
 //! What affects the verdict on a node, besides its own faults. Trials are planned with that.
 
-use crate::model::faults::FaultConfig;
-use crate::model::scenario::Scenario;
-use crate::model::topologies::DetectionModel;
+use hbsim_sim::model::{DetectionModel, FaultConfig};
+use hbsim_sim::scenario::Scenario;
 
 /// If one of this many members is silent, the others hardly lack the news that it would pass on.
 const MEMBERS_PER_SILENT_ONE: u32 = 10;

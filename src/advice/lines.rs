@@ -1,16 +1,16 @@
 //! Which settings `tune` tries: the limits of `--keep` and `--over`, and the ladder of intervals.
 
+use hbsim_base::config::formula::{FormulaValue, PathLookup};
+use hbsim_base::config::{Assignment, parse_path};
+use hbsim_base::error::{Error, printable};
+use hbsim_base::units::{Span, precise_number, sort_by_number};
+use hbsim_sim::scenario::Scenario;
+
 use super::fault_table::TIMER_ERROR;
 use super::goals::Goals;
 use super::node_fault::NodeFault;
 use crate::analysis::settings::axis::{Axis, leading_digits, rounded};
 use crate::analysis::settings::{INTERVAL, Line, Setting, Settings, own_axes};
-use crate::base::config::formula::{FormulaValue, PathLookup};
-use crate::base::config::{Assignment, parse_path};
-use crate::base::error::{Error, printable};
-use crate::base::units::Span;
-use crate::base::units::numbers::{precise_number, sort_by_number};
-use crate::model::scenario::Scenario;
 
 /// The first three digits of the intervals that people choose.
 const USUAL_INTERVALS: [u32; 7] = [100, 150, 200, 250, 300, 400, 500];

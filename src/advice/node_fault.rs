@@ -1,8 +1,8 @@
 //! The faults that `tune` tries.
 
-use crate::base::units::Span;
-use crate::engine::protocol::{FaultEffect, PauseScope};
-use crate::model::scenario::{Scenario, UnsimulatedFault};
+use hbsim_base::units::Span;
+use hbsim_sim::model::{FaultEffect, PauseScope};
+use hbsim_sim::scenario::{Scenario, UnsimulatedFault};
 
 /// What can happen to one node: the rows of a review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,5 +1,9 @@
 //! What the user asks, and the steps that answer it.
 
+use hbsim_base::config::{Assignment, Document, InputFiles};
+use hbsim_base::error::Error;
+use hbsim_base::units::{short_duration, short_number};
+use hbsim_sim::scenario::{Scenario, full_path, main_key};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -14,10 +18,6 @@ use super::trials::{Effort, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::Settings;
 use crate::analysis::topologies::Simulator;
-use crate::base::config::{Assignment, Document, InputFiles};
-use crate::base::error::Error;
-use crate::base::units::numbers::{short_duration, short_number};
-use crate::model::scenario::{Scenario, full_path, main_key};
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];

@@ -5,15 +5,15 @@
 //! no goal, the shortest one that is safe enough. A few trials first find one without a margin,
 //! and then improve it. Many trials with fresh seeds confirm it.
 
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, sort_by_number};
+
 use super::goals::{GoalKind, Goals};
 use super::node_fault::NodeFault;
 use super::review::{Breakdown, Review, Reviewer, Steps};
 use super::trials::Effort;
 use crate::analysis::search::{boundary, side};
 use crate::analysis::settings::{Line, Setting, Settings};
-use crate::base::error::Error;
-use crate::base::units::Span;
-use crate::base::units::numbers::sort_by_number;
 
 /// Round values are about this factor apart. A smaller advantage may come from rounding.
 const CLEARLY: f64 = 1.1;

@@ -4,6 +4,10 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 
+use hbsim_base::error::Error;
+use hbsim_base::statistics::Bounds;
+use hbsim_base::units::Span;
+use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -13,10 +17,6 @@ use super::node_fault::NodeFault;
 use super::trials::{Effort, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::{Setting, Settings};
-use crate::base::error::Error;
-use crate::base::statistics::Bounds;
-use crate::base::units::Span;
-use crate::model::scenario::Scenario;
 
 /// Heavy packet loss costs a working cluster a few percent of its time. The count shows that.
 const TOLERATED_SHARE_LOST: f64 = 0.05;

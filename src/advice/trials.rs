@@ -2,22 +2,19 @@
 
 use std::ops::Range;
 
-use super::workers::Workers;
-use crate::analysis::cost::RunCost;
-use crate::analysis::single_run::{run_planned, with_monitor_lease};
-use crate::base::error::Error;
-use crate::base::statistics::Bounds;
-use crate::base::units::{Span, Time};
-use crate::engine::network::Network;
-use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::rng::mix;
-use crate::engine::protocol::{
-    Cluster, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, Random, RandomPurpose,
-    RandomStreams,
+use hbsim_base::error::Error;
+use hbsim_base::statistics::Bounds;
+use hbsim_base::units::{Span, Time};
+use hbsim_sim::cost::RunCost;
+use hbsim_sim::model::{
+    Cluster, FaultConfig, FaultEffect, FaultEvent, FaultTarget, Network, NodeId, NodeRole, Random,
+    RandomPurpose, RandomStreams, RestartPolicy, mix, plan_all,
 };
-use crate::engine::simulation::{EngineOutput, RestartPolicy, RunDetails, RunSetup};
-use crate::model::faults::{FaultConfig, plan_all};
-use crate::model::scenario::{Scenario, TimeScale};
+use hbsim_sim::results::{EngineOutput, Outcome};
+use hbsim_sim::scenario::{Scenario, TimeScale};
+use hbsim_sim::single_run::{PlannedRun, run_planned};
+
+use super::workers::Workers;
 
 /// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report,
 /// and one that corrects it.
@@ -213,7 +210,6 @@ impl<'a> Trials<'a> {
     }
 
     pub(super) fn simulate_trial(&self, run: &Run<'_>) -> Result<EngineOutput, Error> {
-        let scenario = self.scenario;
         let mut faults = run.planned.clone();
         // Planned faults have low numbers.
         for (fault_id, Injection { during, target, effect }) in (u64::MAX / 2..).zip(&run.injected)
@@ -224,21 +220,15 @@ impl<'a> Trials<'a> {
         }
         faults.sort_by_key(|(time, _)| *time);
 
-        let setup = RunSetup {
-            cluster: scenario.cluster(),
+        let planned = PlannedRun {
+            faults,
+            measured: time(run.measured.start)..time(run.measured.end),
             network: &run.network,
-            faults: &with_monitor_lease(faults, scenario),
             random_streams: run.streams,
-            count_from: time(run.measured.start),
-            end: time(run.measured.end),
-            details: RunDetails::NONE,
-            event_filter: None,
-            keeps_history: true,
             restart: run.restart.clone(),
             startup: run.startup,
-            load: scenario.load(),
         };
-        run_planned(scenario, &setup, self.workers.control)
+        run_planned(self.scenario, planned, self.workers.control)
     }
 
     /// Divides the targets of a fault by their role, members first. Leading is a role, too. The

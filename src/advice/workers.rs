@@ -5,9 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::analysis::runner::{lock, on_threads};
-use crate::base::error::Error;
-use crate::engine::control::RunControl;
+use hbsim_base::error::Error;
+use hbsim_sim::runner::{RunControl, lock, on_threads};
 
 /// The threads that simulate, and what stops them.
 #[derive(Clone, Copy)]

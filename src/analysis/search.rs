@@ -1,6 +1,6 @@
 //! The one search for a timeout, for `tune`, `why` and `compare --topologies`.
 
-use crate::base::error::Error;
+use hbsim_base::error::Error;
 
 /// Halving alone gets through 500 timeouts in this many steps. Most searches need two.
 const MAX_STEPS: usize = 10;

@@ -4,13 +4,13 @@
 
 pub(crate) mod axis;
 
+use hbsim_base::config::{Document, InputFiles};
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, precise_number, round_with};
+use hbsim_sim::scenario::{ParameterRole, Scenario};
+use hbsim_sim::theory::is_overloaded;
+
 use crate::analysis::search::{boundary, side};
-use crate::analysis::theory::is_overloaded;
-use crate::base::config::{Document, InputFiles};
-use crate::base::error::Error;
-use crate::base::units::Span;
-use crate::base::units::numbers::{precise_number, round_with};
-use crate::model::scenario::{ParameterRole, Scenario};
 use axis::Axis;
 
 /// Real processes reply more slowly than networks. So a probe keeps its time, or gets at least

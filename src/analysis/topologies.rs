@@ -7,20 +7,18 @@
 //! timeout cheaply. Plain runs give the results, and correct the timeout if they disagree. The
 //! timeouts of a topology share one simulation of its messages, so all searches advance together.
 
-mod short_runs;
 mod variant;
 
-pub(super) use short_runs::short_runs;
-pub(crate) use variant::Variant;
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::model::{FaultConfig, NodeRole};
+use hbsim_sim::results::{Estimates, Metric};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::short_runs::short_runs;
 
 use super::search::Search;
-use crate::analysis::cell::CellResult;
-use crate::base::config::Assignment;
-use crate::base::error::Error;
-use crate::engine::protocol::NodeRole;
-use crate::model::faults::FaultConfig;
-use crate::model::metrics::{Estimates, Metric};
-use crate::model::scenario::Scenario;
+pub(crate) use variant::Variant;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another
 /// problem. SWIM is only compared on request, because each of its timeouts needs a simulation of

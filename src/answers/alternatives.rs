@@ -8,20 +8,19 @@ pub(super) mod columns;
 mod keys;
 mod tables;
 
-pub(super) use keys::Key;
+use hbsim_base::statistics::Estimate;
+use hbsim_base::units::{Span, counted};
+use hbsim_report::{Block, Remark, Report};
+use hbsim_sim::model::Authority;
+use hbsim_sim::results::Metric;
+use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
-use super::formats::{Block, Remark, Report};
 use super::problem::{PROBLEMS, Problem};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
-use crate::base::statistics::Estimate;
-use crate::base::units::Span;
-use crate::base::units::numbers::counted;
-use crate::engine::protocol::Authority;
-use crate::model::metrics::Metric;
-use crate::model::scenario::Scenario;
 use columns::Column;
+pub(super) use keys::Key;
 
 /// A setting with its results.
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! Shared parts of all report pages: axes, and how estimates are drawn.
 
-use crate::answers::formats::chart::{AxisUnit, ErrorBar, NumberAxis};
-use crate::base::statistics::{Estimate, Interval};
+use hbsim_base::statistics::{Estimate, Interval};
+use hbsim_report::chart::{AxisUnit, ErrorBar, NumberAxis};
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {

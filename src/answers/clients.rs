@@ -1,8 +1,7 @@
 //! Failed requests and their causes in words.
 
-use crate::base::units::numbers::{format_number, short_number};
-use crate::model::clients::FailureCause;
-use crate::model::metrics::Metric;
+use hbsim_base::units::{format_number, short_number};
+use hbsim_sim::results::{FailureCause, Metric};
 
 /// A cause of failed requests.
 #[derive(Clone, Copy)]

@@ -1,12 +1,12 @@
 //! What a comparison of scenarios says.
 
+use hbsim_base::units::counted;
+use hbsim_report::{Block, Remark, Report, Section};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::results::{Digest, Metric};
+
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::formats::{Block, Remark, Report, Section};
 use super::{Summary, conditions_notes};
-use crate::analysis::cell::CellResult;
-use crate::base::units::numbers::counted;
-use crate::engine::outcome::digest::Digest;
-use crate::model::metrics::Metric;
 
 /// The report of at least one scenario.
 pub(crate) fn comparison_report(results: &[CellResult], chosen: &[Metric]) -> Report {

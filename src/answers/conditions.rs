@@ -1,9 +1,9 @@
 //! What conditions and changed parameters mean for a cluster.
 
-use crate::analysis::theory::{PredictedValue, Prediction};
-use crate::answers::formats::{Block, ReportTable};
-use crate::base::units::numbers::short_duration;
-use crate::model::scenario::Scenario;
+use hbsim_base::units::short_duration;
+use hbsim_report::{Block, ReportTable};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::theory::{PredictedValue, Prediction};
 
 /// What the logs contain, and what they cannot show.
 pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {

@@ -3,14 +3,14 @@
 
 use std::io;
 
-use super::formats::{DataColumn, DataFormat, DataTable, DataWriter, Presence};
+use hbsim_base::files::ResultsFolder;
+use hbsim_base::units::exact_seconds;
+use hbsim_report::{DataColumn, DataFormat, DataTable, DataWriter, Presence};
+use hbsim_sim::results::{CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
+use hbsim_sim::run_files::time_cell;
+use hbsim_sim::scenario::Scenario;
+
 use super::metric_columns::{setting_cells, value_cell};
-use crate::base::files::ResultsFolder;
-use crate::base::units::Time;
-use crate::base::units::numbers::exact_seconds;
-use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
-use crate::model::metrics::{DetectedBy, Estimates, Metric, RunRecord};
-use crate::model::scenario::Scenario;
 
 /// `runs.csv` always has these, too: the weight of its mean detection time, and what `hbsim why`
 /// can explain.
@@ -127,8 +127,4 @@ fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; CRASH_COLUM
         crash.already_declared.to_string(),
         time_cell(crash.restarted),
     ]
-}
-
-pub(super) fn time_cell(time: Option<Time>) -> String {
-    time.map_or(String::new(), |time| exact_seconds(time.since_start()))
 }

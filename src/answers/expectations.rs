@@ -1,12 +1,14 @@
 //! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
 
+use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
+use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
+use hbsim_report::{Block, MET, MISSED, Remark, Report, ReportTable};
+use hbsim_sim::results::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
+use hbsim_sim::scenario::{Expectation, Scenario};
+
 use super::Summary;
-use super::formats::{Block, MET, MISSED, Remark, Report, ReportTable};
 use super::uncertainty::with_interval;
-use crate::base::statistics::{Estimate, Interval, observations_to_bound};
-use crate::base::units::numbers::{counted, format_number, format_seconds, precise_number};
-use crate::model::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
-use crate::model::scenario::{Expectation, Scenario, lesson_of};
+use crate::built_in::lesson_of;
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,20 +1,21 @@
 //! Compares theory with the simulation: each claim with its formula, its numbers, and whether the
 //! runs agree.
 
+use hbsim_base::statistics;
+use hbsim_base::statistics::special::student_quantile;
+use hbsim_base::statistics::{Estimate, Interval};
+use hbsim_base::units::{counted, format_number, format_seconds};
+use hbsim_report::{Block, Report, ReportTable, serialize_precisely};
+use hbsim_sim::results::{CrashDuration, Metric, MetricFormula, RunRecord};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::theory::{
+    ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
+};
 use serde::Serialize;
 
 use super::setup::{cluster_text, conditions_text};
 use super::uncertainty::with_interval;
 use super::{Summary, predicted_detection};
-use crate::analysis::theory::{
-    ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
-};
-use crate::answers::formats::{Block, Report, ReportTable, serialize_precisely};
-use crate::base::statistics::special::student_quantile;
-use crate::base::statistics::{self, Estimate, Interval};
-use crate::base::units::numbers::{counted, format_number, format_seconds};
-use crate::model::metrics::{CrashDuration, Metric, MetricFormula, RunRecord};
-use crate::model::scenario::Scenario;
 
 /// The claims of theory about a scenario and, if it was simulated, the measured values.
 pub(crate) struct Explanation<'a> {

@@ -2,17 +2,17 @@
 
 use std::sync::LazyLock;
 
+use hbsim_base::statistics::Estimate;
+use hbsim_base::units::{exact_seconds, precise_number};
+use hbsim_report::{DataColumn, DataTable, Presence, Remark};
+use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::theory::wrong_opinions_per_pair_day;
+
 use self::ResultColumn::{Calculated, High, Low, Mark, Note, Replications, RunsDigest, Value};
 use super::problem::{IMPOSSIBLE, Problem};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
-use crate::analysis::theory::wrong_opinions_per_pair_day;
-use crate::answers::formats::{DataColumn, DataTable, Presence, Remark};
-use crate::base::statistics::Estimate;
-use crate::base::units::numbers::{exact_seconds, precise_number};
-use crate::engine::outcome::digest::Digest;
-use crate::model::metrics::{Estimates, Metric, RunRecord};
-use crate::model::scenario::Scenario;
 
 /// The estimates of all metrics of a scenario.
 #[derive(Clone, Debug)]

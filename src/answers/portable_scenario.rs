@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
-use crate::base::config::{Document, InputFile, Value, ValueKind};
-use crate::base::error::{Error, SourceLocation};
-use crate::base::files::ResultsFolder;
+use hbsim_base::config::{Document, InputFile, Value, ValueKind};
+use hbsim_base::error::{Error, SourceLocation};
+use hbsim_base::files::ResultsFolder;
 
 /// Writes a scenario to the file `name`, and the files that it names to the subfolder `files`.
 pub(crate) fn write_scenario(

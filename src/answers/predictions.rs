@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::theory::{PredictedValue, Prediction, timeout_range};
-use crate::answers::formats::{Block, DataTable, Report, ReportTable, push_wrapped};
-use crate::base::units::numbers::{
-    format_number, format_seconds, format_seconds_in_one_unit, precise_number,
+use hbsim_base::units::{
+    MinMax, Span, format_number, format_seconds, format_seconds_in_one_unit, precise_number,
 };
-use crate::base::units::{MinMax, Span};
-use crate::model::metrics::DetectedBy;
-use crate::model::scenario::Scenario;
+use hbsim_report::{Block, DataTable, Report, ReportTable, push_wrapped};
+use hbsim_sim::results::DetectedBy;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::theory::{PredictedValue, Prediction, timeout_range};
 
 /// What theory predicts for a scenario, and its main parameters.
 pub(crate) struct SystemPrediction {

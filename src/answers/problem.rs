@@ -1,10 +1,10 @@
 //! What was observed in the runs of a setting that its detection time and its false positives do
 //! not show.
 
-use crate::analysis::theory;
-use crate::model::faults::FaultConfig;
-use crate::model::metrics::{Estimates, Metric};
-use crate::model::scenario::Scenario;
+use hbsim_sim::model::FaultConfig;
+use hbsim_sim::results::{Estimates, Metric};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::theory;
 
 /// Something for which a row is marked.
 #[derive(Debug)]

@@ -1,11 +1,11 @@
 //! Says if the runs are too short for a fault that recurs. Their count of false positives then
 //! lacks what that fault would cause.
 
+use hbsim_base::units::{Span, round_with};
+use hbsim_sim::model::FaultConfig;
+use hbsim_sim::scenario::Scenario;
+
 use super::setup::list_text;
-use crate::base::units::Span;
-use crate::base::units::numbers::round_with;
-use crate::model::faults::FaultConfig;
-use crate::model::scenario::Scenario;
 
 /// With this many expected occurrences, runs without any are as rare as an interval that is wrong.
 const A_FEW_TIMES: f64 = 3.0;

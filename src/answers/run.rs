@@ -5,7 +5,6 @@ mod charts;
 mod clients;
 mod distribution;
 mod facts;
-pub(super) mod files;
 mod headline;
 mod membership;
 mod metrics;
@@ -13,17 +12,17 @@ mod regions;
 #[cfg(test)]
 mod tests;
 
+use hbsim_base::config::Assignment;
+use hbsim_base::statistics::Estimate;
+use hbsim_report::chart::Chart;
+use hbsim_report::{Block, Report, Section};
+use hbsim_sim::results::{Cause, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
+
 use super::conditions::{before_and_after, conditions_notes};
 use super::rare_faults::too_short_sentence;
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
 use super::{Alternative, ChartData, Explanation, Summary, Timeline};
-use crate::answers::formats::chart::Chart;
-use crate::answers::formats::{Block, Report, Section};
-use crate::base::config::Assignment;
-use crate::base::statistics::Estimate;
-use crate::engine::outcome::run_outcome::Cause;
-use crate::model::metrics::{Metric, RunRecord};
-use crate::model::scenario::Scenario;
 use headline::Question;
 
 /// A cause in words, and the metrics that count its false positives and its wrong opinions.

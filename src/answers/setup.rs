@@ -1,16 +1,14 @@
 //! Describes what was simulated. The texts follow from the values of the scenario, so they stay
 //! true after `--set`.
 
-use crate::answers::formats::{Block, Remark, Section};
-use crate::base::units::numbers::{
-    counted, format_bytes, format_number, format_seconds, percent, short_duration,
+use hbsim_base::units::{
+    MinMax, Span, counted, format_bytes, format_number, format_seconds, percent, short_duration,
 };
-use crate::base::units::{MinMax, Span};
-use crate::engine::monitoring::CheckSchedule;
-use crate::engine::protocol::{Authority, NodeRole};
-use crate::model::detectors::DetectorKind;
-use crate::model::scenario::Scenario;
-use crate::model::topologies::{DetectionModel, TopologyConfig};
+use hbsim_report::{Block, Remark, Section};
+use hbsim_sim::model::{
+    Authority, CheckSchedule, DetectionModel, DetectorKind, NodeRole, TopologyConfig,
+};
+use hbsim_sim::scenario::Scenario;
 
 /// Who sends what to whom, and when a node is declared dead.
 pub(super) fn cluster_text(scenario: &Scenario) -> String {

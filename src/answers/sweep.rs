@@ -1,15 +1,16 @@
 //! What a sweep says, and the columns of its keys.
 
+use hbsim_base::units::{counted, exact_seconds};
+use hbsim_report::{Block, Report, column_name};
+use hbsim_sim::model::FaultConfig;
+use hbsim_sim::results::Metric;
+use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
+use hbsim_sim::sweep::SweepAxis;
+
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::formats::{Block, Report, column_name};
 use super::metric_columns::SETTING_COLUMNS;
 use super::setup::{author_notes, list_text, places_text};
 use super::{Summary, conditions_notes};
-use crate::base::units::numbers::{counted, exact_seconds};
-use crate::model::faults::FaultConfig;
-use crate::model::metrics::Metric;
-use crate::model::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
-use crate::model::sweep::SweepAxis;
 
 /// The keys whose values are in core columns, with the names of these columns.
 const CORE_KEYS: [(&str, &str); 5] = [

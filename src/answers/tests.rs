@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use hbsim_base::config::{Assignment, Document};
+use hbsim_report::chart::{Chart, Curve, Drawing};
+use hbsim_report::{Block, Report};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::results::{RunRecord, RunSink};
+use hbsim_sim::runner::RunControl;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
+
 use super::*;
-use crate::analysis::cell::CellResult;
-use crate::analysis::single_run::run_alone;
-use crate::answers::formats::chart::{Chart, Curve, Drawing};
-use crate::answers::formats::{Block, Report};
-use crate::base::config::{Assignment, Document};
 use crate::commands::{Request, ScenarioInput, Session};
-use crate::engine::control::RunControl;
-use crate::model::metrics::{RunRecord, RunSink};
-use crate::model::scenario::Scenario;
 
 pub(super) const SMALL: &str = "name = 'small'\nduration = '2m'\ncluster.nodes = 12\n\
     topology = { kind = 'centralized', interval = '1s' }\n\

@@ -8,23 +8,18 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation_text};
-pub(crate) use replay::Replay;
+use hbsim_base::units::{Time, TimeRange, counted, format_number, short_duration, sort_by_number};
+use hbsim_report::Block;
+use hbsim_report::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
+use hbsim_sim::events::{Event, EventFilter, RecordedEvents};
+use hbsim_sim::model::{Authority, NodeId, Opinion};
+use hbsim_sim::results::{History, Outcome};
+use hbsim_sim::scenario::Scenario;
 
 use super::charts::time_axis;
 use super::setup::list_text;
-use crate::answers::formats::Block;
-use crate::answers::formats::chart::{
-    Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod,
-};
-use crate::base::units::Time;
-use crate::base::units::numbers::{counted, format_number, short_duration, sort_by_number};
-use crate::base::units::range::TimeRange;
-use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
-use crate::engine::outcome::history::History;
-use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::{Authority, NodeId, Opinion};
-use crate::model::scenario::Scenario;
+pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation_text};
+pub(crate) use replay::Replay;
 
 /// The maximum number of observers per lane.
 const MAX_OBSERVERS: usize = 4;

@@ -1,20 +1,18 @@
 //! What a comparison of topologies says. It is shown like a sweep of topology and timeout.
 
+use hbsim_base::config::Assignment;
+use hbsim_base::statistics::Bounds;
+use hbsim_base::units::{format_number, percent, precise_number, short_duration, sort_by_number};
+use hbsim_report::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::model::NodeRole;
+use hbsim_sim::results::{Digest, Metric};
+
 use super::alternatives::columns::{COSTS, MEDIAN};
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::formats::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
 use super::setup::places_text;
 use super::{Summary, conditions_notes};
-use crate::analysis::cell::CellResult;
 use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
-use crate::base::config::Assignment;
-use crate::base::statistics::Bounds;
-use crate::base::units::numbers::{
-    format_number, percent, precise_number, short_duration, sort_by_number,
-};
-use crate::engine::outcome::digest::Digest;
-use crate::engine::protocol::NodeRole;
-use crate::model::metrics::Metric;
 
 /// The name of the row with the scenario itself.
 const OWN_ROW: &str = "yours";

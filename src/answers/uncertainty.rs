@@ -3,9 +3,10 @@
 //! If nothing was counted, the value is a plain 0, so that it cannot be taken for a small number.
 //! Its upper limit is then given once, below the table.
 
+use hbsim_base::statistics::{Estimate, Interval};
+use hbsim_base::units::{format_number, round_with};
+
 use super::charts::{is_bound, upper_bound};
-use crate::base::statistics::{Estimate, Interval};
-use crate::base::units::numbers::{format_number, round_with};
 
 /// Special cases, such as crashes of nodes that are already marked down, get a sentence or a column
 /// if they are more than this share of all. Fewer hardly change what a result means.
@@ -50,8 +51,9 @@ pub(super) fn limit_of_zeros(estimates: impl Iterator<Item = Estimate>) -> Optio
 
 #[cfg(test)]
 mod tests {
+    use hbsim_base::units::short_duration;
+
     use super::*;
-    use crate::base::units::numbers::short_duration;
 
     #[test]
     fn an_interval_is_written_where_it_says_something() {

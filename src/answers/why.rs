@@ -10,22 +10,18 @@ mod wrong_opinion;
 
 use std::sync::Arc;
 
-use serde::Serialize;
-
-use crate::answers::formats::{Block, Report, ReportTable};
-use crate::base::units::range::TimeRange;
-use crate::base::units::{Span, Time};
-use crate::engine::event_log::{
+use hbsim_base::units::{Span, Time, TimeRange};
+use hbsim_report::{Block, Report, ReportTable};
+use hbsim_sim::events::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence,
     TimedEvent,
 };
-use crate::engine::network::partitions::Partitions;
-use crate::engine::outcome::history::History;
-use crate::engine::outcome::run_outcome::{
-    Cause, CrashRecord, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
+use hbsim_sim::model::{DegradedLinks, FaultEffect, NodeId, Opinion, Pair, Partitions};
+use hbsim_sim::results::{
+    Cause, CrashRecord, History, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
 };
-use crate::engine::protocol::{DegradedLinks, FaultEffect, NodeId, Opinion, Pair};
-use crate::model::scenario::Scenario;
+use hbsim_sim::scenario::Scenario;
+use serde::Serialize;
 
 /// The wrong opinion or the crash to explain.
 #[derive(Clone, Copy, Debug)]
@@ -450,7 +446,7 @@ fn format_time(time: Time) -> String {
 
 /// `420.8 ms`.
 fn format_duration(span: Span) -> String {
-    crate::base::units::numbers::format_seconds(span.seconds())
+    hbsim_base::units::format_seconds(span.seconds())
 }
 
 /// `1 heartbeat`, `3 heartbeats`.

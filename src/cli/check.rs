@@ -1,12 +1,13 @@
 //! `hbsim check`: reads a scenario and estimates its cost without simulating it.
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print_cost};
 use super::session::Resources;
-use crate::base::error::Error;
-use crate::commands::{self, Session};
+use crate::commands;
+use crate::commands::Session;
 
 #[derive(Debug, Args)]
 pub(super) struct CheckArguments {

@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use hbsim_base::error::{Error, printable};
+use hbsim_base::files::ResultsFolder;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::{Overrides, read_scenario};
 use super::printing::Status;
-use crate::base::error::{Error, printable};
-use crate::base::files::ResultsFolder;
+use crate::built_in;
 use crate::cli::storage::StoredResults;
 use crate::commands::{Job, Request, Session};
-use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct CompareArguments {

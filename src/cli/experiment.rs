@@ -7,6 +7,11 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
+use hbsim_base::error::Error;
+use hbsim_base::files::{OutputFile, Replaces, shown};
+use hbsim_report::{DataFormat, HTML_SIGNATURE, Report, SVG_SIGNATURE};
+use hbsim_sim::results::Metric;
+use hbsim_sim::runner::Shard;
 
 use super::inputs::paths_of;
 use super::printing::{
@@ -14,13 +19,8 @@ use super::printing::{
 };
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
-use crate::analysis::runner::Shard;
-use crate::answers::formats::{DataFormat, HTML_SIGNATURE, Report, SVG_SIGNATURE};
-use crate::base::error::Error;
-use crate::base::files::{OutputFile, Replaces, shown};
 use crate::cli::storage::Store;
 use crate::commands::{Detail, Job, Request, Session, Workspace};
-use crate::model::metrics::Metric;
 
 /// What to use instead of a file that cannot be replaced.
 pub(super) const REPORT_HELP: &str = "use another name, such as report.html";

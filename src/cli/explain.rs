@@ -1,11 +1,11 @@
 //! `hbsim explain`: shows theoretical predictions and compares them with the simulation.
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::{Resources, with_progress};
-use crate::base::error::Error;
 use crate::commands::{Request, Session};
 
 #[derive(Debug, Args)]

@@ -1,10 +1,10 @@
 //! `hbsim generate`: prints files for editors, shells and `man`.
 
 use clap::{Command, Subcommand, ValueEnum};
+use hbsim_base::error::Error;
+use hbsim_sim::scenario::{conditions_schema, scenario_schema};
 
 use super::printing::{Status, print};
-use crate::base::error::Error;
-use crate::model::scenario::{conditions_schema, scenario_schema};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum GeneratedFile {

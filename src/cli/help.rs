@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use clap::{Args, Command};
+use hbsim_base::error::Error;
 
 use super::printing::{Status, print, print_report, screen};
-use crate::base::error::Error;
 use crate::commands::explain_name;
 
 /// The commands by purpose. The everyday ones come first.

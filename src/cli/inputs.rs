@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
+use hbsim_base::config::{Assignment, Document, InputFile};
+use hbsim_base::error::{Error, printable};
+use hbsim_base::files::file_error;
+use hbsim_base::logs::decode;
 
-use crate::base::config::{Assignment, Document, InputFile};
-use crate::base::error::{Error, printable};
-use crate::base::files::file_error;
+use crate::built_in::presets_of;
 use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
-use crate::model::logs::decode;
-use crate::model::scenario::built_in::presets_of;
 
 /// The maximum size of the logs of one kind: months of pings.
 const MAX_LOG_BYTES: u64 = 512 << 20;

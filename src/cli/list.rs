@@ -2,11 +2,11 @@
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
+use hbsim_base::error::Error;
 
 use super::printing::{OutputFormat, Status, print, print_report};
-use crate::base::error::Error;
+use crate::built_in::{BuiltIn, SYSTEMS};
 use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
-use crate::model::scenario::built_in::{BuiltIn, SYSTEMS};
 
 #[derive(Debug, Args)]
 pub(super) struct ListArguments {

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::experiment::{ExperimentOptions, OutputOptions};
 use super::printing::{Status, print_to_stderr};
 use super::session::Resources;
-use crate::base::error::Error;
 use crate::cli::storage::Parts;
 use crate::commands::{Job, Session};
 

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hbsim_base::error::Error;
+use hbsim_base::files::create_new;
 
 use super::printing::{Status, print, print_to_stderr};
-use crate::base::error::Error;
-use crate::base::files::create_new;
 
 /// The scenario that `hbsim new` writes.
 const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");

@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use clap::Args;
+use hbsim_base::config::InputFile;
+use hbsim_base::error::Error;
+use hbsim_base::files::file_error;
 
 use super::inputs::{Overrides, read_scenario};
 use super::printing::{Status, output_target, print, print_to_stderr};
-use crate::base::config::InputFile;
-use crate::base::error::Error;
-use crate::base::files::file_error;
 use crate::commands::{ConditionsInput, ScenarioInput};
 
 /// The page, or nothing. See `build.rs`.

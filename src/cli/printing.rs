@@ -7,11 +7,11 @@ use std::path::Path;
 use anstream::ColorChoice;
 use anstyle::{AnsiColor, Style};
 use clap::ValueEnum;
+use hbsim_base::error::Error;
+use hbsim_base::files::{OutputFile, Replaces};
+use hbsim_report::{Report, Screen};
 use terminal_size::{Width, terminal_size_of};
 
-use crate::answers::formats::{Report, Screen};
-use crate::base::error::Error;
-use crate::base::files::{OutputFile, Replaces};
 use crate::commands::CostEstimate;
 
 /// As in cargo.

@@ -6,11 +6,11 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use hbsim_base::units::rough_duration;
+use hbsim_sim::runner::Progress;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::printing::print_to_stderr;
-use crate::base::units::numbers::rough_duration;
-use crate::engine::control::Progress;
 
 /// The bar appears after this time, so that short simulations show none.
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::experiment::{REPORT_HELP, ReportFormat, ShownMetrics};
 use super::printing::{Status, output_target};
 use super::session::with_progress;
-use crate::base::error::Error;
 use crate::cli::storage::StoredResults;
 use crate::commands::Session;
 

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::compare::side_by_side;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
 use super::trace::{OPTIONS_OF_RESULTS, TraceOptions, trace};
-use crate::base::error::Error;
 use crate::commands::{Job, Request, Session};
 
 #[derive(Debug, Args)]

@@ -4,11 +4,11 @@
 use std::io;
 
 use clap::Args;
+use hbsim_base::error::Error;
+use hbsim_sim::runner::Shard;
 
 use super::experiment::ExperimentOptions;
 use super::printing::Status;
-use crate::analysis::runner::Shard;
-use crate::base::error::Error;
 use crate::commands::{Job, Session};
 
 #[derive(Debug, Args)]

@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use hbsim_base::error::Error;
+use hbsim_base::files::create_new;
+use hbsim_sim::scenario::Conditions;
 
 use super::inputs::{Overrides, read_conditions, read_scenario};
 use super::printing::{Status, print, print_to_stderr};
-use crate::base::error::Error;
-use crate::base::files::create_new;
+use crate::built_in;
 use crate::commands::{Request, Session};
-use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct ShowArguments {
@@ -53,14 +54,14 @@ fn scenario_text(
         if !resolved && let Some(text) = built_in::find_file(name) {
             return Ok(text.to_owned());
         }
-        if let Some(conditions) = built_in::find_conditions(name) {
+        if let Some(conditions) = Conditions::built_in_text(name) {
             if *resolved || !overrides.is_empty() {
                 return Err(Error::invalid(
                     "conditions are not a scenario, so they can only be printed without options",
                 )
                 .with_help(format!("to add logs to them, write --in {name}")));
             }
-            return Ok(conditions.text.to_owned());
+            return Ok(conditions.to_owned());
         }
     }
 

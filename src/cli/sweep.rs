@@ -1,13 +1,13 @@
 //! `hbsim sweep`: simulates all cells of a sweep on all cores.
 
 use clap::Args;
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_sim::runner::Shard;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print};
-use crate::analysis::runner::Shard;
-use crate::base::config::Assignment;
-use crate::base::error::Error;
 use crate::commands::{Job, Request, Session};
 
 #[derive(Debug, Args)]

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use clap::Args;
+use hbsim_base::error::Error;
+use hbsim_base::units::Span;
 
 use super::experiment::ExperimentOptions;
 use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
-use crate::base::error::Error;
-use crate::base::units::Span;
-use crate::commands::{self, ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
+use crate::commands;
+use crate::commands::{ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
 /// These would have no effect on a trace.
 pub(super) const OPTIONS_OF_RESULTS: [&str; 8] =

@@ -1,14 +1,14 @@
 //! `hbsim tune`: reviews an interval and a timeout, and recommends others.
 
 use clap::Args;
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_sim::sweep::split_axes;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use crate::base::config::Assignment;
-use crate::base::error::Error;
 use crate::commands::{DetectionGoal, Job, MessagesGoal, Request, Session, SurvivalGoal};
-use crate::model::sweep::split_axes;
 
 // The answer of `tune` always has all details and columns.
 #[derive(Debug, Args)]

@@ -1,11 +1,11 @@
 //! `hbsim why`: explains one wrong opinion, or how one crash was detected.
 
 use clap::Args;
+use hbsim_base::error::Error;
 
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::with_progress;
-use crate::base::error::Error;
 use crate::commands::{Request, Session};
 
 #[derive(Debug, Args)]

@@ -1,14 +1,14 @@
 //! `check` and the dry runs of `sweep` and `compare`: what a simulation would cost.
 
+use hbsim_base::error::Error;
+use hbsim_base::units::{format_bytes, format_number, precise_number, rough_duration};
+use hbsim_report::{Block, DataTable, Report, ReportTable};
+use hbsim_sim::model::{Cluster, FaultConfig};
+use hbsim_sim::repeatability::check_repeatable;
+use hbsim_sim::runner::{Plan, Row};
+
 use super::{ScenarioInput, Session};
-use crate::analysis::repeatability::check_repeatable;
-use crate::analysis::runner::{Plan, Row};
-use crate::answers::formats::{Block, DataTable, Report, ReportTable};
 use crate::answers::{TOO_LARGE, impossible_text, message_size_text, predicted_detection};
-use crate::base::error::Error;
-use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
-use crate::engine::protocol::Cluster;
-use crate::model::faults::FaultConfig;
 
 /// The cost of a simulation, and why it is too high, if it is.
 pub(crate) struct CostEstimate {

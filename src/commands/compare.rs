@@ -1,12 +1,13 @@
 //! `compare`: simulates several scenarios side by side.
 
+use hbsim_base::error::Error;
+use hbsim_report::Report;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::runner::{Plan, Runner};
+use hbsim_sim::scenario::Scenario;
+
 use super::{ScenarioInput, Workspace};
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Plan, Runner};
-use crate::answers::formats::Report;
 use crate::answers::{Summary, comparison_report};
-use crate::base::error::Error;
-use crate::model::scenario::Scenario;
 
 pub(super) struct CompareCommand {
     scenarios: Vec<Scenario>,

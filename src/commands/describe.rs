@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use hbsim_base::config::{Assignment, ValueKind};
+use hbsim_base::error::Error;
+use hbsim_base::units::Span;
+use hbsim_report::Report;
+use hbsim_sim::ENGINE_REVISION;
+use hbsim_sim::cost::RunCost;
+use hbsim_sim::runner::Plan;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::sweep::Sweep;
 use serde::Serialize;
 
 use super::{ScenarioInput, Session};
-use crate::analysis::cost::RunCost;
-use crate::analysis::runner::Plan;
-use crate::answers::formats::Report;
-use crate::base::config::{Assignment, ValueKind};
-use crate::base::error::Error;
-use crate::base::units::Span;
-use crate::engine::ENGINE_REVISION;
-use crate::model::scenario::Scenario;
-use crate::model::sweep::Sweep;
 
 #[derive(Serialize)]
 struct Description<'a> {

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use hbsim_base::error::printable;
+use hbsim_sim::ENGINE_REVISION;
+use hbsim_sim::runner::JournalHeader;
 use serde::{Deserialize, Serialize};
 
 use super::command_line::{CommandOption, command_and_options, command_line, scenario_options};
 use super::{Request, ScenarioInput, Session};
-use crate::analysis::runner::JournalHeader;
-use crate::base::error::printable;
-use crate::engine::ENGINE_REVISION;
 
 /// Everything that the results of an experiment depend on.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -151,8 +151,9 @@ fn first_difference<T: PartialEq>(there: &[T], here: &[T]) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use hbsim_base::config::{Assignment, InputFile};
+
     use super::*;
-    use crate::base::config::{Assignment, InputFile};
     use crate::commands::ConditionsInput;
 
     fn conditions(text: &str) -> Option<ConditionsInput> {

@@ -1,10 +1,11 @@
 //! `explain`: shows what theory predicts, and compares it with the simulation.
 
+use hbsim_base::error::Error;
+use hbsim_report::Report;
+
 use super::simulation::simulate_all;
 use super::{ScenarioInput, Session};
-use crate::answers::formats::Report;
 use crate::answers::{Explanation, Summary};
-use crate::base::error::Error;
 
 pub(super) fn explain(
     input: &ScenarioInput,

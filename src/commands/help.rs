@@ -1,15 +1,16 @@
 //! `help KEY`: explains a key, a table or a kind, from the declarations that also make the
 //! reference.
 
-use crate::answers::formats::{Block, Report, Section};
-use crate::answers::setup::list_text;
-use crate::base::config::{
+use hbsim_base::config::{
     DefaultValue, KeyDeclaration, TableDeclaration, closest_match, without_item_numbers,
 };
-use crate::base::error::{Error, printable};
-use crate::model::metrics::Metric;
-use crate::model::scenario::built_in::{BuiltIn, SYSTEMS};
-use crate::model::scenario::keys::{ALL_KEYS, DeclaredKey, nearest_keys};
+use hbsim_base::error::{Error, printable};
+use hbsim_report::{Block, Report, Section};
+use hbsim_sim::results::Metric;
+use hbsim_sim::scenario::keys::{ALL_KEYS, DeclaredKey, nearest_keys};
+
+use crate::answers::setup::list_text;
+use crate::built_in::{BuiltIn, SYSTEMS};
 
 /// Explains all that has this name, or else the keys that have it as one of their words.
 pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {

@@ -2,19 +2,19 @@
 
 use std::path::PathBuf;
 
+use hbsim_base::config::{
+    Assignment, Document, InputFile, InputFiles, Value, closest_match, parse_path,
+};
+use hbsim_base::error::{Error, SourceLocation, printable};
+use hbsim_sim::scenario::{
+    Conditions, NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables,
+    set_key, use_conditions_file,
+};
+use hbsim_sim::sweep::Sweep;
 use serde::{Deserialize, Serialize};
 
 use super::{Protocols, list_presets};
-use crate::base::config::{
-    Assignment, Document, InputFile, InputFiles, Value, closest_match, parse_path,
-};
-use crate::base::error::{Error, SourceLocation, printable};
-use crate::model::scenario::built_in::{self, BuiltIn};
-use crate::model::scenario::{
-    NODES_KEY, Scenario, TriedKinds, change_kinds, full_path, remove_empty_tables, set_key,
-    use_conditions_file,
-};
-use crate::model::sweep::Sweep;
+use crate::built_in;
 
 /// The text of a scenario, and the changes to it. It is checked when a request is answered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -227,7 +227,7 @@ fn no_such_scenario(name: &str) -> Error {
         _ if built_in::scenarios_in(name).next().is_some() => {
             format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
         }
-        _ if built_in::find_conditions(name).is_some() => {
+        _ if Conditions::built_in_text(name).is_some() => {
             format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
         }
         _ if !similar.is_empty() => format!("did you mean {}?", similar.join(" or ")),
@@ -247,13 +247,11 @@ impl ConditionsInput {
 
     pub(crate) fn text(&self) -> Result<&str, Error> {
         match self {
-            ConditionsInput::BuiltIn(name) => {
-                built_in::find_conditions(name).map(|found| found.text).ok_or_else(|| {
-                    let names: Vec<&str> = built_in::CONDITIONS.iter().map(BuiltIn::name).collect();
-                    Error::invalid(format!("there are no conditions {}", printable(name)))
-                        .with_help(format!("use a file, or one of {}", names.join(", ")))
-                })
-            }
+            ConditionsInput::BuiltIn(name) => Conditions::built_in_text(name).ok_or_else(|| {
+                let names = Conditions::built_in_names();
+                Error::invalid(format!("there are no conditions {}", printable(name)))
+                    .with_help(format!("use a file, or one of {}", names.join(", ")))
+            }),
             ConditionsInput::File(file) => Ok(&file.text),
             ConditionsInput::Measured { text, .. } => Ok(text),
         }

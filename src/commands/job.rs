@@ -5,6 +5,9 @@
 
 use std::io::Write;
 
+use hbsim_base::error::Error;
+use hbsim_report::{DataFormat, Report};
+
 use super::check::{CostEstimate, cost_of_parts};
 use super::compare::CompareCommand;
 use super::run::RunCommand;
@@ -12,8 +15,6 @@ use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::{Goals, TuneCommand};
 use super::{Experiment, Request, Session, Workspace};
-use crate::answers::formats::{DataFormat, Report};
-use crate::base::error::Error;
 
 /// A request that is valid and ready to be simulated.
 pub(crate) struct Job {

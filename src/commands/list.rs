@@ -1,13 +1,12 @@
 //! `list`: the built-in scenarios, and what theory predicts for real systems.
 
+use hbsim_base::error::Error;
+use hbsim_report::{Block, DataTable, Report, push_wrapped};
+use hbsim_sim::scenario::{Conditions, Scenario};
+
 use super::ScenarioInput;
-use crate::answers::formats::{Block, DataTable, Report, push_wrapped};
 use crate::answers::{SystemPrediction, predictions_report};
-use crate::base::error::Error;
-use crate::model::scenario::Scenario;
-use crate::model::scenario::built_in::{
-    BuiltIn, CONDITIONS, OUTAGES, SWEEPS, SYSTEMS, examples_by_heading, presets_of,
-};
+use crate::built_in::{BuiltIn, OUTAGES, SWEEPS, SYSTEMS, examples_by_heading, presets_of};
 
 /// Sets the names apart from their headings.
 const INDENT: &str = "  ";
@@ -24,7 +23,7 @@ pub(crate) fn list_all() -> Result<Report, Error> {
     );
     let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::name).collect();
     push_wrapped(&mut page, INDENT, &names.join(" "));
-    let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::name).collect();
+    let conditions = Conditions::built_in_names();
     page.push_str(&format!("\nConditions (--in NAME):\n{INDENT}{}\n", conditions.join(" ")));
     page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\n");
     page.push_str("If you are new here, begin with: hbsim run first\n");

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use hbsim_base::config::{FileError, InputFile};
+use hbsim_base::error::Error;
+use hbsim_base::logs::{BaseConditions, Log, LogEntry, Measurements, PauseLog, PingLog};
+use hbsim_report::{Block, Remark, Report, WIDTH, wrap_text};
+
 use super::ConditionsInput;
-use crate::answers::formats::{Block, Remark, Report, WIDTH, wrap_text};
-use crate::base::config::{FileError, InputFile};
-use crate::base::error::Error;
-use crate::model::logs::{BaseConditions, Log, LogEntry, Measurements, PauseLog, PingLog};
 
 /// The conditions that logs are added to, unless the user names others.
 const DEFAULT_BASE: &str = "zone";

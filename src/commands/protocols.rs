@@ -1,12 +1,12 @@
 //! The protocols that the user's program adds to a session.
 
+use hbsim_base::config::AddedKind;
+use hbsim_sim::model::{Own, TopologyConfig};
+use hbsim_sim::own::Node;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Request, ScenarioInput, Session};
-use crate::base::config::AddedKind;
-use crate::model::topologies::own::Node;
-use crate::model::topologies::{Own, TopologyConfig};
 
 /// The protocols of a [`Session`].
 #[derive(Clone, Debug, Default)]

@@ -1,12 +1,13 @@
 //! A part of one run, for a program that animates it.
 
+use hbsim_base::error::Error;
+use hbsim_base::units::TimeRange;
+use hbsim_report::Report;
+use hbsim_sim::single_run::{run_alone, run_in_detail};
+
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Session};
-use crate::analysis::single_run::{run_alone, run_in_detail};
 use crate::answers::Replay;
-use crate::answers::formats::Report;
-use crate::base::error::Error;
-use crate::base::units::range::TimeRange;
 
 pub(super) fn replay(
     input: &ScenarioInput,

@@ -1,9 +1,9 @@
 //! The questions that hbsim answers.
 
+use hbsim_base::config::{Assignment, InputFile};
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, DetectionGoal, MessagesGoal, ScenarioInput, SurvivalGoal};
-use crate::base::config::{Assignment, InputFile};
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
 ///

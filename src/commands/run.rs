@@ -1,20 +1,18 @@
 //! `run`: simulates a scenario.
 
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_report::{Remark, Report};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::cost::RunCost;
+use hbsim_sim::results::RunRecord;
+use hbsim_sim::run_files::RunFiles;
+use hbsim_sim::runner::{Plan, RunControl, RunDetails, Runner};
+use hbsim_sim::scenario::{NODES_KEY, Scenario};
+use hbsim_sim::single_run::run_in_detail;
+
 use super::{Detail, ScenarioInput, Workspace};
-use crate::analysis::cell::CellResult;
-use crate::analysis::cost::RunCost;
-use crate::analysis::runner::{Plan, Runner};
-use crate::analysis::single_run::run_in_detail;
-use crate::answers::formats::{Remark, Report};
-use crate::answers::{
-    ChartData, RunFiles, RunReport, Summary, Timeline, add_goals, write_scenario,
-};
-use crate::base::config::Assignment;
-use crate::base::error::Error;
-use crate::engine::control::RunControl;
-use crate::engine::simulation::RunDetails;
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::{NODES_KEY, Scenario};
+use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than
 /// this.

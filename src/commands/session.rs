@@ -4,11 +4,11 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use hbsim_base::error::{Error, ErrorKind};
+use hbsim_sim::runner::{Plan, Progress, ProgressCallback, RunControl, available_memory};
+use hbsim_sim::scenario::Scenario;
+
 use super::Protocols;
-use crate::analysis::runner::{Plan, available_memory};
-use crate::base::error::{Error, ErrorKind};
-use crate::engine::control::{Progress, ProgressCallback, RunControl};
-use crate::model::scenario::Scenario;
 
 /// Answers requests. Threads, memory and progress never change a result.
 #[derive(Clone, Default)]

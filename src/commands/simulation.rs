@@ -1,13 +1,13 @@
 //! Simulates a scenario for Rust code that wants numbers instead of a report.
 
+use hbsim_base::error::Error;
+use hbsim_sim::own::{AnyDetector, Detector, DynDetector};
+use hbsim_sim::results::RunRecord;
+use hbsim_sim::runner::{Plan, Runner};
+use hbsim_sim::scenario::Scenario;
+
 use super::{ScenarioInput, Session, Workspace};
-use crate::analysis::runner::{Plan, Runner};
 use crate::answers::Summary;
-use crate::base::error::Error;
-use crate::engine::protocol::Detector;
-use crate::model::detectors::{AnyDetector, DynDetector};
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::Scenario;
 
 /// Simulates all runs of a scenario, with its own detector or with yours.
 ///

@@ -1,11 +1,12 @@
 //! The steps of a search. They are stored under their numbers, so that the search can be resumed.
 
+use hbsim_base::error::Error;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::runner::{Plan, RunId, Runner};
+use hbsim_sim::scenario::Scenario;
+
 use super::Workspace;
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::topologies::Simulator;
-use crate::base::error::Error;
-use crate::model::scenario::Scenario;
 
 pub(super) struct NumberedSteps<'a> {
     pub workspace: &'a mut Workspace,

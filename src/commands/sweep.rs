@@ -3,19 +3,20 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_base::units::counted;
+use hbsim_report::{DataWriter, Remark, Report};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::results::Digest;
+use hbsim_sim::runner::{Journal, Plan, Row, Runner, Shard};
+use hbsim_sim::sweep::Sweep;
+
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, ScenarioInput, Session, Workspace};
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Journal, Plan, Row, Runner, Shard};
-use crate::answers::formats::{DataWriter, Remark, Report};
 use crate::answers::{
     Alternative, CellColumns, DetailFiles, Summary, sweep_report, write_scenario,
 };
-use crate::base::config::Assignment;
-use crate::base::error::Error;
-use crate::base::units::numbers::counted;
-use crate::engine::outcome::digest::Digest;
-use crate::model::sweep::Sweep;
 
 /// The report of a larger sweep would need too much memory. Its CSV has all cells.
 const MAX_SHOWN_CELLS: usize = 10_000;

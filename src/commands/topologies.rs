@@ -1,19 +1,20 @@
 //! `compare --topologies`: simulates one scenario with several topologies.
 
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_base::units::rough_duration;
+use hbsim_report::Report;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::runner::{Plan, work_of};
+use hbsim_sim::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
+
 use super::command_line::command_line;
 use super::steps::NumberedSteps;
 use super::{Request, ScenarioInput, Workspace};
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Plan, work_of};
 use crate::analysis::topologies::{
     Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies, expected_steps,
 };
 use crate::answers::TopologiesReport;
-use crate::answers::formats::Report;
-use crate::base::config::Assignment;
-use crate::base::error::Error;
-use crate::base::units::numbers::rough_duration;
-use crate::model::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
 
 /// Users are told beforehand if a comparison takes more seconds than this.
 const LONG: f64 = 60.0;

@@ -4,17 +4,16 @@
 use std::io;
 use std::sync::Arc;
 
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, Time, TimeRange, exact_seconds};
+use hbsim_sim::events::{EventFilter, EventSelector, RecordedEvents};
+use hbsim_sim::model::NodeId;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_in_detail;
+use hbsim_sim::trace::Trace;
+
 use super::why::check_run;
 use super::{ScenarioInput, Session};
-use crate::analysis::single_run::run_in_detail;
-use crate::answers::Trace;
-use crate::base::error::Error;
-use crate::base::units::numbers::exact_seconds;
-use crate::base::units::range::TimeRange;
-use crate::base::units::{Span, Time};
-use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
-use crate::engine::protocol::NodeId;
-use crate::model::scenario::Scenario;
 
 /// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must
 /// not replace.

@@ -1,5 +1,9 @@
 //! `tune`: hands a request to `advice`, which nothing else may import.
 
+use hbsim_base::config::Assignment;
+use hbsim_base::error::Error;
+use hbsim_report::Report;
+use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -9,10 +13,6 @@ use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
 use crate::advice::{LongerCount, Question, Steps, Workers};
-use crate::answers::formats::Report;
-use crate::base::config::Assignment;
-use crate::base::error::Error;
-use crate::model::scenario::Scenario;
 
 pub(super) struct TuneCommand {
     /// The scenario in the conditions in which it is judged.

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, Time};
+use hbsim_report::Report;
+use hbsim_sim::events::EventFilter;
+use hbsim_sim::model::Authority;
+use hbsim_sim::results::{Cause, History, Outcome};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_in_detail;
+
 use super::{ScenarioInput, Session};
 use crate::analysis::settings::{Setting, Settings};
-use crate::analysis::single_run::run_in_detail;
-use crate::answers::formats::Report;
 use crate::answers::{Incident, IncidentKind};
-use crate::base::error::Error;
-use crate::base::units::{Span, Time};
-use crate::engine::event_log::EventFilter;
-use crate::engine::outcome::history::History;
-use crate::engine::outcome::run_outcome::{Cause, Outcome};
-use crate::engine::protocol::Authority;
-use crate::model::scenario::Scenario;
 
 /// What to explain. Numbers start at 1.
 #[derive(Clone, Copy)]

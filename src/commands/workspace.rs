@@ -1,19 +1,18 @@
 //! Where the runs of an experiment are kept, and where its tables go. All commands that need many
 //! runs ask it for them, and it has the missing ones simulated.
 
+use hbsim_base::error::{Error, ErrorKind, printable};
+use hbsim_base::files::{Manifest, ResultsFolder};
+use hbsim_report::{DataFormat, DataTable};
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::results::{Metric, RunSink};
+use hbsim_sim::runner::{Journal, Plan, RunControl, RunId, Runner, missing_runs};
+use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Session;
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Journal, Plan, RunId, Runner, missing_runs};
 use crate::answers::DetailFiles;
-use crate::answers::formats::{DataFormat, DataTable};
-use crate::base::error::{Error, ErrorKind, printable};
-use crate::base::files::{Manifest, ResultsFolder};
-use crate::engine::control::RunControl;
-use crate::model::metrics::{Metric, RunSink};
-use crate::model::scenario::Scenario;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
 pub(crate) struct Workspace {

@@ -4,8 +4,9 @@
 
 use std::fs;
 
-use hbsim::internals::{StoredResults, encode_block};
+use hbsim::cli::StoredResults;
 use hbsim_fuzz::{show, small_session};
+use hbsim_sim::runner::encode_block;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let folder = tempfile::tempdir().expect("a folder");

@@ -2,9 +2,10 @@
 
 #![no_main]
 
-use hbsim::internals::{Document, Sweep};
 use hbsim::{Request, ScenarioInput};
+use hbsim_base::config::Document;
 use hbsim_fuzz::{show, small_session};
+use hbsim_sim::sweep::Sweep;
 
 /// All cells are read before a sweep starts, which rightly takes long for millions.
 const MAX_CELLS: u64 = 50;

@@ -36,10 +36,13 @@ use std::fs;
 use std::path::Path;
 
 use cpu_time::ThreadTime;
-use hbsim::internals::{Document, Scenario, Sweep};
+use hbsim_base::config::Document;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::sweep::Sweep;
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
 
-use crate::golden::{difference, must_all_agree};
-use crate::program::{CPU_LIMIT_S, ProgramOutput, project, run, scratch, utf8, with_limits};
+use crate::program::{CPU_LIMIT_S, ProgramOutput, run, scratch, utf8, with_limits};
 
 /// The folder of the cases and of the files that they name.
 const FOLDER: &str = "tests/data/bad";

@@ -17,7 +17,12 @@ mod start_up;
 
 use std::path::Path;
 
-use hbsim::internals::{Cause, Document, RunControl, RunRecord, Scenario, WrongOpinion, run_alone};
+use hbsim_base::config::Document;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::{Cause, WrongOpinion};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
 
 /// A scenario and the wrong opinions in it.
 struct Case {

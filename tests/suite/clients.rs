@@ -1,13 +1,15 @@
 //! What clients experience, and what actions do. All answers are derived by hand.
 
-use hbsim::Time;
-use hbsim::internals::{
-    Document, EngineOutput, RunControl, Scenario, Status, StopReason, built_in, run_alone,
-    run_in_detail,
-};
+use hbsim::{Time, built_in};
+use hbsim_base::config::Document;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::outcome::{Status, StopReason};
+use hbsim_engine::simulation::EngineOutput;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::{run_alone, run_in_detail};
+use hbsim_test_support::built_in::scenarios;
 
 use crate::csv_table::CsvTable;
-use crate::golden;
 use crate::program::{hbsim, hbsim_ok, shows};
 
 /// scenario, changes, and for some columns the known value of one run
@@ -592,7 +594,7 @@ fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_dig
 /// Returns how many of the scenarios in a folder have false downtime.
 fn compare_with_and_without_clients(folder: &str) -> u32 {
     let mut with_downtime = 0;
-    for name in golden::scenarios().into_iter().filter(|path| path.starts_with(folder)) {
+    for name in scenarios().into_iter().filter(|path| path.starts_with(folder)) {
         let text = built_in::find(&name).expect("it is built in").text;
         let mut table: toml::Table = text.parse().expect("it is TOML");
         let mut text = text.to_owned();

@@ -5,20 +5,23 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use hbsim_test_support::project;
 use serde_json::Value;
 
-use crate::program::{project, run, scratch};
+use crate::program::{run, scratch};
 
 /// The pages, and the sections of them in which the examples are.
 const RECIPES: [(&str, &str); 2] =
     [("CONTRIBUTING.md", "Adding a topology"), ("CONTRIBUTING.md", "Adding other parts")];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 8] = [
+const SOURCES: [&str; 10] = [
     "Cargo.toml",
     "Cargo.lock",
     "build.rs",
     "src",
+    "crates",
+    "tests/support",
     "scenarios",
     "examples/own_detector.rs",
     "examples/ring.rs",
@@ -33,7 +36,7 @@ fn follow(section: &str, folder: &Path) -> Vec<String> {
     while let (Some(text), Some(block)) = (parts.next(), parts.next()) {
         if let Some(code) = block.strip_prefix("rust\n") {
             let name =
-                text.split('`').rfind(|word| word.starts_with("src/")).expect("a file is named");
+                text.split('`').rfind(|word| word.starts_with("crates/")).expect("a file is named");
             let file = folder.join(name);
             let code = match fs::read_to_string(&file) {
                 Err(_) => code.to_owned(),

@@ -2,7 +2,11 @@
 
 use std::path::Path;
 
-use hbsim::internals::{Document, RunControl, RunRecord, Scenario, run_alone};
+use hbsim_base::config::Document;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
 
 use crate::clients::compare;
 use crate::csv_table::CsvTable;

@@ -6,8 +6,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use hbsim_test_support::project;
+
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim_ok, project, run, scratch, utf8};
+use crate::program::{hbsim_ok, run, scratch, utf8};
 
 /// Many wrong opinions with different causes, and random crashes.
 const LOSSY: &str = r#"

@@ -33,11 +33,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::is_rewriting;
+
+use crate::program::hbsim;
 use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
-
-use crate::golden::is_rewriting;
-use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
 const NOT_RUN: [(&str, &str); 16] = [

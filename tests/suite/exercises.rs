@@ -3,10 +3,11 @@
 
 use std::fs;
 
-use hbsim::internals::built_in;
+use hbsim::built_in;
+use hbsim_test_support::project;
+use hbsim_test_support::slice::slice;
 
-use crate::program::{hbsim, project, run, scratch, utf8, with_limits};
-use crate::slice::slice;
+use crate::program::{hbsim, run, scratch, utf8, with_limits};
 
 const SOLUTIONS: &str = "docs/guides/solutions.md";
 

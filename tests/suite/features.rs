@@ -2,12 +2,14 @@
 
 use std::fs;
 
-use hbsim::internals::{
-    Document, EngineOutput, RunControl, Scenario, TopologyConfig, run_in_detail,
-};
-
-use crate::golden::assert_stored;
-use crate::program::project;
+use hbsim_base::config::Document;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::simulation::EngineOutput;
+use hbsim_engine::topologies::TopologyConfig;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_in_detail;
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::assert_stored;
 
 /// A feature works if the scenario with it is valid, and has other results than without it.
 struct Feature {

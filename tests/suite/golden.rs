@@ -3,93 +3,17 @@
 //!
 //! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release` and read the diff.
 
-use std::fs;
 use std::path::Path;
 
-use snapbox::assert::{Action, DEFAULT_ACTION_ENV};
-use snapbox::{Assert, Data};
+use hbsim_test_support::built_in::scenarios;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
+use hbsim_test_support::{files_in, project};
 
 use crate::csv_table::CsvTable;
-use crate::program::{hbsim, project, scratch, utf8};
+use crate::program::{hbsim, scratch, utf8};
 
 /// Fewer runs than most scenarios have, so that the test is fast.
 const REPLICATIONS: &str = "2";
-
-/// The folders in `scenarios/` whose files are not single scenarios.
-const SWEEPS: [&str; 2] = ["sweeps/", "outages/"];
-const CONDITIONS: &str = "conditions/";
-
-/// The paths of all built-in scenarios, such as `faults/gc-pauses`, without sweeps and conditions.
-pub(crate) fn scenarios() -> Vec<String> {
-    let mut names = files_in(&project().join("scenarios"), "toml", "");
-    names.retain(|name| !is_sweep(name) && !name.starts_with(CONDITIONS));
-    names.sort_unstable();
-    names
-}
-
-/// What users call the scenario with this path.
-pub(crate) fn short_name(path: &str) -> &str {
-    path.split_once('/').map_or(path, |(_, name)| name)
-}
-
-/// The paths of the built-in sweeps.
-pub(crate) fn sweeps() -> Vec<String> {
-    let mut names = files_in(&project().join("scenarios"), "toml", "");
-    names.retain(|name| is_sweep(name));
-    names.sort_unstable();
-    names
-}
-
-fn is_sweep(path: &str) -> bool {
-    SWEEPS.iter().any(|folder| path.starts_with(folder))
-}
-
-/// The names of all files with an extension in a folder and its subfolders.
-pub(crate) fn files_in(folder: &Path, extension: &str, prefix: &str) -> Vec<String> {
-    let mut names = Vec::new();
-    for entry in fs::read_dir(folder).expect("the folder can be read") {
-        let path = entry.expect("the folder can be read").path();
-        let name = format!("{prefix}{}", path.file_stem().expect("a name").to_string_lossy());
-        if path.is_dir() {
-            names.extend(files_in(&path, extension, &format!("{name}/")));
-        } else if path.extension().is_some_and(|found| found == extension) {
-            names.push(name);
-        }
-    }
-    names
-}
-
-fn snapshots() -> Assert {
-    Assert::new().action_env(DEFAULT_ACTION_ENV)
-}
-
-/// Whether stored results are replaced instead of compared.
-pub(crate) fn is_rewriting() -> bool {
-    snapshots().selected_action() == Action::Overwrite
-}
-
-/// The difference between `text` and the stored file `path`, if any. With `SNAPSHOTS=overwrite`,
-/// `text` is stored instead.
-pub(crate) fn difference(path: &Path, text: &str) -> Option<String> {
-    let stored = Data::read_from(path, None).raw();
-    snapshots().try_eq(Some(&"now"), text.into(), stored).err().map(|error| error.to_string())
-}
-
-/// Fails unless a stored file has this text.
-pub(crate) fn assert_stored(path: &Path, text: &str) {
-    must_all_agree(difference(path, text).as_slice());
-}
-
-/// Fails if there are differences, and says how to accept them.
-pub(crate) fn must_all_agree(differences: &[String]) {
-    assert!(
-        differences.is_empty(),
-        "{}\n{} stored file(s) differ. To accept the changes: SNAPSHOTS=overwrite cargo test \
-         --release NAME -- --include-ignored",
-        differences.join("\n"),
-        differences.len()
-    );
-}
 
 /// One test, because simulating all scenarios takes long.
 #[test]

@@ -1,58 +1,39 @@
-//! Imports point down, in the order of the diagram in `docs/internals/architecture.md`.
+//! Within each crate, imports point down, in the order of the diagram in
+//! `docs/internals/architecture.md`. Cargo checks the imports between crates.
 
 use std::collections::BTreeMap;
 use std::fs;
 
-use crate::golden::files_in;
-use crate::program::project;
+use hbsim_test_support::{files_in, project};
 
-/// The files in `src` that only connect the others.
-const ROOTS: [&str; 3] = ["lib", "main", "internals"];
-/// The macros of `config`, which are used as `crate::table!`.
-const MACROS: [&str; 3] = ["table", "family", "kinds"];
+const PROGRAM: &str = "hbsim";
+/// The files that only connect the others.
+const ROOTS: [&str; 2] = ["lib", "main"];
 
-/// Modules that must not use certain others, although these are below them.
-const NOT_USED: [(&str, &[&str]); 4] = [
-    // The command line shows reports, and only commands make them.
-    ("cli", &["answers"]),
-    // An answer describes results. It never simulates.
-    ("answers", &["analysis/runner", "analysis/cost", "analysis/single_run"]),
-    // A format can write any report, so it knows nothing about simulations.
-    ("answers/formats", &["analysis/", "model/", "engine/", "base/config", "base/files"]),
-    // Logs are measurements of the real world.
-    ("model/logs", &["engine/"]),
-];
-
-/// The row of each module in the diagram, from the top. A module is a folder, or a part of one:
-/// `model/faults`.
+/// The row of each module of a crate, from the top.
 struct Diagram(BTreeMap<String, usize>);
 
 impl Diagram {
-    fn read() -> Diagram {
+    fn of(crate_name: &str) -> Diagram {
         let page = fs::read_to_string(project().join("docs/internals/architecture.md"))
             .expect("the document");
-        let (mut rows, mut folder) = (BTreeMap::new(), "");
+        let mut rows = BTreeMap::new();
+        let mut current_crate = "";
         for (row, line) in page.lines().enumerate() {
             let cells: Vec<&str> = line.split('│').map(str::trim).collect();
-            let [_, new_folder, parts, _] = cells[..] else { continue };
-            if !new_folder.is_empty() {
-                folder = new_folder;
+            let [_, next_crate, modules, _] = cells[..] else { continue };
+            if !next_crate.is_empty() {
+                current_crate = next_crate;
             }
-            if parts.is_empty() {
-                rows.insert(folder.to_owned(), row);
+            if current_crate == crate_name {
+                rows.extend(modules.split_whitespace().map(|module| (module.to_owned(), row)));
             }
-            rows.extend(parts.split_whitespace().map(|part| (format!("{folder}/{part}"), row)));
         }
         Diagram(rows)
     }
 
-    /// The module that contains a path such as `model/faults/pause`, and its row.
+    /// The module that contains a path such as `faults/pause`, and its row.
     fn module_of(&self, path: &str) -> (&str, usize) {
-        let path = match path {
-            "engine/ENGINE_REVISION" => "engine/protocol",
-            _ if MACROS.contains(&folder_of(path)) => "base/config",
-            _ => path,
-        };
         let folder_and_part = path.split('/').take(2).collect::<Vec<_>>().join("/");
         let found =
             self.0.get_key_value(&folder_and_part).or(self.0.get_key_value(folder_of(path)));
@@ -66,10 +47,14 @@ fn folder_of(path: &str) -> &str {
 }
 
 /// The name and the code of each source file, without tests and comments.
-fn sources() -> Vec<(String, String)> {
-    let names = files_in(&project().join("src"), "rs", "").into_iter();
+fn sources(crate_name: &str) -> Vec<(String, String)> {
+    let folder = match crate_name {
+        PROGRAM => project().join("src"),
+        library => project().join(format!("crates/{library}/src")),
+    };
+    let names = files_in(&folder, "rs", "").into_iter();
     let with_code = |name: String| {
-        let text = fs::read_to_string(project().join(format!("src/{name}.rs"))).expect("a source");
+        let text = fs::read_to_string(folder.join(format!("{name}.rs"))).expect("a source");
         let lines = text.lines().take_while(|line| *line != "mod tests {");
         (
             name,
@@ -91,10 +76,10 @@ fn names_after<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
     code.split(prefix).skip(1).filter_map(name).collect()
 }
 
-/// What a file names outside itself, as paths such as `model/faults/pause`.
+/// What a file names outside itself, as paths such as `faults/pause`.
 fn paths_used(file: &str, code: &str) -> Vec<String> {
-    // `pub(in crate::model)` uses nothing.
-    let code = code.replace("(in crate::", "(");
+    // `pub(in crate::faults)` uses nothing, and a macro is used where it is called.
+    let code = code.replace("(in crate::", "(").replace("$crate::", "");
     let paths_after = |prefix: &str| -> Vec<String> {
         let path = |rest: &str| {
             let end = rest
@@ -115,20 +100,16 @@ fn paths_used(file: &str, code: &str) -> Vec<String> {
 
 #[test]
 fn a_module_only_uses_modules_below_it() {
-    let diagram = Diagram::read();
-    for (file, code) in sources() {
-        for path in paths_used(&file, &code) {
-            let ((module, row), (used, used_row)) =
-                (diagram.module_of(&file), diagram.module_of(&path));
-            assert!(
-                used_row > row || used == module,
-                "src/{file}.rs uses `{used}`, which is not below it"
-            );
-            let forbidden =
-                NOT_USED.iter().filter(|(user, _)| *user == module).flat_map(|(_, names)| *names);
-            for name in forbidden {
-                let is_named = used == *name || name.ends_with('/') && used.starts_with(name);
-                assert!(!is_named, "src/{file}.rs must not use `{used}`");
+    for crate_name in [PROGRAM, "sim", "engine", "base"] {
+        let diagram = Diagram::of(crate_name);
+        for (file, code) in sources(crate_name) {
+            for path in paths_used(&file, &code) {
+                let (module, row) = diagram.module_of(&file);
+                let (used, used_row) = diagram.module_of(&path);
+                assert!(
+                    used_row > row || used == module,
+                    "{file}.rs of {crate_name} uses `{used}`, which is not below it"
+                );
             }
         }
     }
@@ -137,7 +118,7 @@ fn a_module_only_uses_modules_below_it() {
 #[test]
 fn only_the_dispatch_of_tune_imports_the_advice() {
     let mut importers = Vec::new();
-    for (file, code) in sources() {
+    for (file, code) in sources(PROGRAM) {
         let imports = paths_used(&file, &code).iter().any(|path| folder_of(path) == "advice");
         if imports && folder_of(&file) != "advice" {
             importers.push(file);
@@ -148,7 +129,7 @@ fn only_the_dispatch_of_tune_imports_the_advice() {
 
 #[test]
 fn the_files_of_the_command_line_have_no_cycle() {
-    let sources = sources();
+    let sources = sources(PROGRAM);
     // In a subfolder, `super` is another module.
     let uses = sources.iter().filter(|(file, _)| file.matches('/').count() == 1).filter_map(
         |(file, code)| Some((file.strip_prefix("cli/")?, names_after(code, "super::"))),
@@ -163,11 +144,13 @@ fn the_files_of_the_command_line_have_no_cycle() {
 
 #[test]
 fn each_layer_keeps_to_its_job() {
-    let sources = sources();
+    let sources = sources(PROGRAM);
     for (module, forbidden) in [
-        ("answers", &["engine::simulation"][..]),
+        // An answer describes results. It never simulates.
+        ("answers", &["sim::runner", "sim::cost", "sim::single_run", "sim::simulate"][..]),
         ("commands", &["std::fs", "File::", "Instant", "SystemTime", "stdout", "stderr"]),
-        ("cli", &["Runner", "Plan", "engine::simulation"]),
+        // The command line shows reports, and only commands make them.
+        ("cli", &["Runner", "Plan", "sim::single_run", "crate::answers"]),
     ] {
         for (file, code) in sources
             .iter()

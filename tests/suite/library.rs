@@ -6,9 +6,10 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use hbsim::{Error, ErrorKind, Report, ScenarioInput, Session, Simulation, Summary};
+use hbsim_test_support::project;
 use serde_json::{Value, json};
 
-use crate::program::{hbsim, hbsim_with_input, project, run};
+use crate::program::{hbsim, hbsim_with_input, run};
 
 const SMALL: &str = "duration = '5m'\nreplications = 10\ncluster.nodes = 20\nnetwork.loss = 0.1\n\
     topology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\

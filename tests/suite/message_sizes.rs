@@ -1,9 +1,15 @@
 //! A large message has several packets, and UDP cannot carry every size.
 
-use hbsim::internals::{Document, RunControl, RunRecord, Scenario, clopper_pearson, run_alone};
+use hbsim_base::config::Document;
+use hbsim_base::statistics::special::clopper_pearson;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
+use hbsim_test_support::project;
 
 use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, hbsim_with_input, project};
+use crate::program::{ProgramOutput, hbsim_with_input};
 
 /// 100,000 heartbeats. All arrive before the end.
 const HEARTBEATS: &str = "duration = '1000.9s'\ncluster.nodes = 100\n\

@@ -2,9 +2,11 @@
 
 use std::fs;
 
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::is_rewriting;
+
 use crate::csv_table::CsvTable;
-use crate::golden::is_rewriting;
-use crate::program::{hbsim_ok, project, scratch, utf8};
+use crate::program::{hbsim_ok, scratch, utf8};
 
 /// Each outage, and the metric that shows it.
 const OUTAGES: [(&str, &str); 9] = [

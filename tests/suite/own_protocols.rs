@@ -9,11 +9,11 @@ use std::fs;
 use hbsim::{
     Assignment, Error, Metric, Report, Request, ScenarioInput, Session, Simulation, Summary,
 };
+use hbsim_test_support::generated::Generated;
+use hbsim_test_support::project;
 use serde_json::json;
 
 use crate::csv_table::CsvTable;
-use crate::generated::Generated;
-use crate::program::project;
 use protocols::{Central, Everybody, Faulty, Successor};
 
 const SMALL: &str = "duration = '3m'\nreplications = 4\ncluster.nodes = 8\nnetwork.loss = 0.2\n\

@@ -4,6 +4,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
+use hbsim_test_support::project;
+
 /// What a program printed, and its exit code.
 #[derive(Clone)]
 pub(crate) struct ProgramOutput {
@@ -73,11 +75,6 @@ pub(crate) fn wait(child: Child) -> ProgramOutput {
 /// text.
 pub(crate) fn shows(stderr: &str, error: &str) -> bool {
     error.splitn(2, ": ").all(|part| stderr.contains(part))
-}
-
-/// The project folder.
-pub(crate) fn project() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// A new, empty folder for the files of one test.

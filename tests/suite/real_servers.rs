@@ -11,16 +11,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use hbsim::internals::{
-    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, built_in, clopper_pearson,
-    run_alone,
-};
-use hbsim::{Span, Time};
+use hbsim::{Span, Time, built_in};
+use hbsim_base::config::Document;
+use hbsim_base::statistics::special::clopper_pearson;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::CrashRecord;
+use hbsim_engine::protocol::NodeId;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
+use hbsim_test_support::{project, snapshots};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::golden;
-use crate::program::{hbsim, project};
+use crate::program::hbsim;
 use agreement::{Estimate, Measured};
 
 /// Trials in which the measuring script was delayed for longer are left out.
@@ -423,7 +427,7 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
             }
         }
     }
-    golden::assert_stored(&file("comparison.csv"), &table);
+    snapshots::assert_stored(&file("comparison.csv"), &table);
 
     let page =
         fs::read_to_string(project().join("docs/reference/validation.md")).expect("it exists");

@@ -1,7 +1,7 @@
 //! The recommendations of `hbsim tune` for real systems hold when they are simulated.
 
-use hbsim::internals::Bounds;
 use hbsim::{ConditionsInput, Metric, ScenarioInput};
+use hbsim_base::statistics::Bounds;
 use serde_json::Value;
 
 use crate::library::summary_with;

@@ -4,9 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use hbsim::{ScenarioInput, Session};
+use hbsim_test_support::project;
 use serde::Deserialize;
 
-use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
 /// Twelve nodes of which one crashes, on a network that loses one of ten messages.
 const SMALL: &str = "name = 'small'\nabout = 'Is it small?'\nnotice = 'It is.'\nduration = '3m'\n\

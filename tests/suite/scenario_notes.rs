@@ -1,6 +1,11 @@
 //! The texts `notice` and `try` of the built-in scenarios are true.
 
-use hbsim::internals::{Document, NodeId, RunControl, Scenario, built_in, run_alone};
+use hbsim::built_in;
+use hbsim_base::config::Document;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::protocol::NodeId;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
 
 use crate::csv_table::CsvTable;
 use crate::program::hbsim_ok;

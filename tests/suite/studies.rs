@@ -8,8 +8,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::golden::{difference, is_rewriting};
-use crate::program::{hbsim_ok, project, scratch, utf8};
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, is_rewriting};
+
+use crate::program::{hbsim_ok, scratch, utf8};
 
 /// Results that are not published, because they differ from run to run or are large.
 const UNPUBLISHED: [&str; 3] = ["manifest.toml", "records.part", "runs.csv"];

@@ -21,7 +21,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use hbsim::internals::{Experiment, Journal, mix};
+use hbsim::cli::Experiment;
+use hbsim_engine::protocol::mix;
+use hbsim_sim::runner::Journal;
 
 use crate::program::{ProgramOutput, command, run, scratch};
 

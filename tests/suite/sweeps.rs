@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use hbsim::internals::{Document, Sweep};
+use hbsim_base::config::Document;
+use hbsim_sim::sweep::Sweep;
+use hbsim_test_support::project;
 
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, shows};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, shows};
 
 /// The files in `tests/data/sweeps`, with the number of combinations before and after the condition
 /// `where`.

@@ -2,11 +2,12 @@
 
 use std::fs;
 
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::assert_stored;
 use serde_json::Value;
 
 use crate::csv_table::CsvTable;
-use crate::golden::assert_stored;
-use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, scratch, utf8};
 
 /// A small scenario whose region names contain special characters.
 const TINY: &str = "tests/data/trace/tiny.toml";

@@ -1,6 +1,6 @@
 // The frame of the page: the navigation, the address, and one of the three screens.
 
-import "../../../src/answers/formats/page.css";
+import "../../../crates/report/src/page.css";
 import "./style.css";
 import "./parts/marks.css";
 import "./essay/essay.css";

@@ -1,11 +1,12 @@
 //! What other timeouts and longer faults would do.
 
+use hbsim_base::units::sort_by_number;
+use hbsim_report::chart::{Chart, Curve, Drawing, VerticalLine};
+
 use super::{Advice, table};
 use crate::advice::node_fault::NodeFault;
 use crate::analysis::settings::Setting;
 use crate::answers::charts::{number_axis, round_for_chart, time_axis};
-use crate::answers::formats::chart::{Chart, Curve, Drawing, VerticalLine};
-use crate::base::units::numbers::sort_by_number;
 
 /// Lengths of a fault, each with the share of the trials that did harm.
 pub(crate) struct HarmCurve {

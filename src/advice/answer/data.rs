@@ -3,6 +3,10 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use hbsim_base::files::ResultsFolder;
+use hbsim_base::units::precise_number;
+use hbsim_report::{DataTable, Report, serialize_precisely};
+use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
 use super::{Advice, offer};
@@ -11,11 +15,7 @@ use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
 use crate::advice::review::Review;
-use crate::answers::formats::{DataTable, Report, serialize_precisely};
 use crate::answers::write_scenario;
-use crate::base::files::ResultsFolder;
-use crate::base::units::numbers::precise_number;
-use crate::model::detectors::in_one_unit;
 
 #[derive(Serialize)]
 struct Answer<'a> {

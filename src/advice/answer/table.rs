@@ -1,16 +1,15 @@
 //! The tables of `hbsim tune`: the chosen setting beside the goals, and what each fault does to it.
 
+use hbsim_base::statistics::{Bounds, Estimate, Interval};
+use hbsim_base::units::{byte_rate, format_seconds, percent, short_duration, short_number};
+use hbsim_report::ReportTable;
+
 use super::{Advice, noun};
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
 use crate::advice::recommendation::Tuning;
 use crate::advice::review::Review;
-use crate::answers::formats::ReportTable;
 use crate::answers::uncertainty::format_estimate;
-use crate::base::statistics::{Bounds, Estimate, Interval};
-use crate::base::units::numbers::{
-    byte_rate, format_seconds, percent, short_duration, short_number,
-};
 
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 24;

@@ -1,8 +1,7 @@
 //! The values that a search tries for one key.
 
-use crate::base::units::Span;
-use crate::base::units::numbers::precise_number;
-use crate::model::scenario::Parameter;
+use hbsim_base::units::{Span, precise_number};
+use hbsim_sim::scenario::Parameter;
 
 /// Durations are multiples of this many seconds.
 const FINEST_DURATION: f64 = 1e-4;

@@ -1,12 +1,13 @@
 //! The scenario with one of the compared topologies, as `--set topology=…` gives it.
 
-use crate::analysis::settings::Settings;
-use crate::base::config::{Assignment, Document, InputFiles, closest_match};
-use crate::base::error::{Error, printable};
-use crate::model::scenario::{
+use hbsim_base::config::{Assignment, Document, InputFiles, closest_match};
+use hbsim_base::error::{Error, printable};
+use hbsim_sim::model::TopologyConfig;
+use hbsim_sim::scenario::{
     DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
 };
-use crate::model::topologies::TopologyConfig;
+
+use crate::analysis::settings::Settings;
 
 /// A verdict can come an interval before the timeout has passed since the crash. This factor on
 /// both leaves room for jitter and slow clocks.

@@ -1,18 +1,19 @@
 //! The charts of alternatives follow one rule: a number is the x axis, a kind is the colour, and
 //! further keys make panels. The trade-off differs: there each design is a curve along its timeouts.
 
+use hbsim_base::statistics::Estimate;
+use hbsim_base::units::{short_duration, sort_by_number};
+use hbsim_report::chart::{
+    CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
+};
+
 use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVES, MESSAGES};
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key};
 use crate::answers::charts::{
     error_bar, finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis,
 };
-use crate::answers::formats::chart::{
-    CategoryAxis, Chart, Curve, Drawing, ErrorBar, HeatmapCell, Mark, NumberAxis,
-};
 use crate::answers::setup::range_text;
-use crate::base::statistics::Estimate;
-use crate::base::units::numbers::{short_duration, sort_by_number};
 
 /// More lines or panels cannot be told apart.
 const MAX_GROUPS: usize = 12;

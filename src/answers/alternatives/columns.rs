@@ -1,9 +1,10 @@
 //! The metrics that tables and charts show of each alternative.
 
+use hbsim_base::units::{byte_rate, short_duration};
+use hbsim_sim::results::Metric;
+
 use super::capitalised;
 use crate::answers::clients::{FAILURE_CAUSES, availability_text, request_count};
-use crate::base::units::numbers::{byte_rate, short_duration};
-use crate::model::metrics::Metric;
 
 /// A metric with its heading.
 #[derive(Clone, Copy)]

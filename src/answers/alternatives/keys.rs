@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_base::units::{Span, sort_by_number};
+use hbsim_report::chart::NumberAxis;
+
 use super::Alternative;
 use crate::answers::charts::{number_axis, time_axis};
-use crate::answers::formats::chart::NumberAxis;
-use crate::base::units::Span;
-use crate::base::units::numbers::sort_by_number;
 
 /// A logarithmic axis needs to span this factor to have useful ticks.
 const MIN_LOGARITHMIC_RATIO: f64 = 10.0;

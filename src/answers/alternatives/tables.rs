@@ -1,16 +1,17 @@
 //! Tables with a row for each alternative.
 
+use hbsim_report::{Block, ReportTable, Section};
+use hbsim_sim::results::Metric;
+
 use super::columns::{
     ALREADY_DOWN, AT_START, CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, ELECTIONS,
     FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVES, FLAPS, P99, PER_NODE_DAY, UNDETECTED,
     WRONG_OPINIONS, causes_of,
 };
 use super::{Alternative, Alternatives};
-use crate::answers::formats::{Block, ReportTable, Section};
 use crate::answers::problem::impossible_text;
 use crate::answers::setup::list_text;
 use crate::answers::uncertainty::{NOTABLE_SHARE, format_estimate, limit_of_zeros};
-use crate::model::metrics::Metric;
 
 /// A longer table is not read, but plotted or filtered.
 pub(super) const MAX_ROWS: usize = 200;

@@ -3,15 +3,15 @@
 
 use std::path::Path;
 
+use hbsim_base::config::Document;
+use hbsim_base::units::{Span, Time};
+use hbsim_sim::results::{
+    Cause, CrashRecord, Digest, Estimates, MessageCounts, Outcome, PossibleEvents, RunRecord,
+    WaitTimes,
+};
+use hbsim_sim::scenario::Scenario;
+
 use super::*;
-use crate::base::config::Document;
-use crate::base::units::{Span, Time};
-use crate::engine::network::receive_queue::WaitTimes;
-use crate::engine::outcome::digest::Digest;
-use crate::engine::outcome::message_counts::MessageCounts;
-use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome};
-use crate::model::metrics::{Estimates, PossibleEvents, RunRecord};
-use crate::model::scenario::Scenario;
 
 const HOUR: u64 = 3600;
 
@@ -54,7 +54,7 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
         let declared = Some(Time::ZERO + Span::from_secs(seconds));
         let (first, majority, all, acting) = (declared, declared, declared, declared);
         let (node, at, restarted, already_declared) =
-            (crate::engine::protocol::cluster::NodeId(0), Time::ZERO, None, false);
+            (hbsim_sim::model::NodeId(0), Time::ZERO, None, false);
         CrashRecord {
             node,
             at,

@@ -4,11 +4,9 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use crate::base::units::Span;
-use crate::base::units::range::TimeRange;
-use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
-use crate::model::metrics::{RunRecord, RunSink};
-use crate::model::scenario::Scenario;
+use hbsim_base::units::{Span, TimeRange};
+use hbsim_sim::results::{Cause, RunRecord, RunSink, WrongOpinion};
+use hbsim_sim::scenario::Scenario;
 
 /// Wrong opinions and messages of several runs per time bin.
 #[derive(Clone, Debug, PartialEq)]

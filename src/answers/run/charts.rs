@@ -1,14 +1,14 @@
 //! The charts of a scenario. The title of each is its finding. There is no chart of something that
 //! does not vary.
 
+use hbsim_base::statistics::PooledSamples;
+use hbsim_base::units::{TimeRange, counted, format_number, percent, short_duration, short_number};
+use hbsim_report::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
+use hbsim_sim::results::{CrashDuration, DetectedBy, Metric};
+
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{CAUSES, RunReport};
 use crate::answers::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
-use crate::answers::formats::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
-use crate::base::statistics::PooledSamples;
-use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
-use crate::base::units::range::TimeRange;
-use crate::model::metrics::{CrashDuration, DetectedBy, Metric};
 
 impl RunReport<'_> {
     /// The detection times, sorted. Those of undetected crashes are infinite.

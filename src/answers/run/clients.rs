@@ -1,10 +1,11 @@
 //! What clients and restarts add to the answer and to the main figures.
 
+use hbsim_base::units::{counted, format_number, percent, short_duration, short_number};
+use hbsim_sim::results::Metric;
+
 use super::RunReport;
 use crate::answers::clients::{FAILURE_CAUSES, availability_text, main_cause_text, request_count};
 use crate::answers::uncertainty::format_estimate;
-use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
-use crate::model::metrics::Metric;
 
 impl RunReport<'_> {
     /// Whether the scenario is about the consequences of verdicts. A preset is about its timeouts

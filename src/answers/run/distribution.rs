@@ -1,8 +1,9 @@
 //! Converts samples to a histogram or a cumulative distribution.
 
+use hbsim_base::statistics::{Interval, PooledSamples};
+use hbsim_report::chart::StackedBar;
+
 use crate::answers::charts::round_for_chart;
-use crate::answers::formats::chart::StackedBar;
-use crate::base::statistics::{Interval, PooledSamples};
 
 /// The number of steps that can be distinguished in each direction of a chart.
 const RESOLUTION: f64 = 400.0;

@@ -1,16 +1,16 @@
 //! The main figures of a scenario: how fast, how often wrong, at what cost.
 
-use super::RunReport;
-use crate::analysis::theory::{PredictedValue, Prediction};
-use crate::answers::charts::upper_bound;
-use crate::answers::setup::{conditions_text, message_size_text};
-use crate::answers::uncertainty::format_estimate;
-use crate::base::units::numbers::{
+use hbsim_base::units::{
     byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
     short_number,
 };
-use crate::engine::outcome::FLAP_WITHIN;
-use crate::model::metrics::Metric;
+use hbsim_sim::results::{FLAP_WITHIN, Metric};
+use hbsim_sim::theory::{PredictedValue, Prediction};
+
+use super::RunReport;
+use crate::answers::charts::upper_bound;
+use crate::answers::setup::{conditions_text, message_size_text};
+use crate::answers::uncertainty::format_estimate;
 
 impl RunReport<'_> {
     /// The figures that apply to this scenario, with their names.

@@ -2,20 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use hbsim_base::units::{
+    Span, Time, counted, format_number, how_often, percent, short_duration, short_number,
+};
+use hbsim_sim::model::{
+    Authority, FaultConfig, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, RandomStreams,
+    SilentRegion, plan_all,
+};
+use hbsim_sim::results::{CrashOutcome, CrashRecord, Metric, RunRecord};
+use hbsim_sim::theory::Prediction;
+
 use super::{CAUSES, RunReport};
-use crate::analysis::theory::Prediction;
 use crate::answers::uncertainty::NOTABLE_SHARE;
-use crate::base::units::numbers::{
-    counted, format_number, how_often, percent, short_duration, short_number,
-};
-use crate::base::units::{Span, Time};
-use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
-use crate::engine::protocol::{
-    Authority, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, RandomStreams,
-};
-use crate::model::faults::{FaultConfig, plan_all};
-use crate::model::metrics::{Metric, RunRecord};
-use crate::model::topologies::hierarchical::SilentRegion;
 
 /// What a scenario is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! What planned leaves and joins add to the answer and to the main figures.
 
+use hbsim_base::units::{counted, format_number, short_duration, short_number};
+use hbsim_sim::results::Metric;
+
 use super::RunReport;
 use crate::answers::uncertainty::format_estimate;
-use crate::base::units::numbers::{counted, format_number, short_duration, short_number};
-use crate::model::metrics::Metric;
 
 impl RunReport<'_> {
     pub(super) fn has_leaves_or_joins(&self) -> bool {

@@ -1,11 +1,12 @@
 //! The table of metrics: name, estimate and 95 % interval.
 
+use hbsim_base::units::{format_number, format_seconds};
+use hbsim_report::{Block, ReportTable};
+use hbsim_sim::results::Metric;
+
 use super::{CAUSES, RunReport};
 use crate::answers::clients::FAILURE_CAUSES;
-use crate::answers::formats::{Block, ReportTable};
 use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
-use crate::base::units::numbers::{format_number, format_seconds};
-use crate::model::metrics::Metric;
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or
 /// repeat the row that they belong to.

@@ -1,10 +1,10 @@
 //! The traffic between regions, and what happens when one falls silent.
 
+use hbsim_base::units::{byte_rate, short_duration, short_number};
+use hbsim_sim::model::{SilentRegion, TopologyConfig};
+use hbsim_sim::results::Metric;
+
 use super::RunReport;
-use crate::base::units::numbers::{byte_rate, short_duration, short_number};
-use crate::model::metrics::Metric;
-use crate::model::topologies::TopologyConfig;
-use crate::model::topologies::hierarchical::SilentRegion;
 
 impl RunReport<'_> {
     pub(super) fn regions_fact(&self) -> Option<String> {

@@ -1,9 +1,10 @@
 //! What the report of a run says about scenarios whose results are known.
 
-use crate::answers::formats::chart::{Drawing, NodeCondition};
-use crate::answers::formats::{Block, WIDTH};
+use hbsim_report::chart::{Drawing, NodeCondition};
+use hbsim_report::{Block, WIDTH};
+
 use crate::answers::tests::{SMALL, main_chart, run_report, words};
-use crate::model::scenario::built_in;
+use crate::built_in;
 
 fn shipped(name: &str) -> &'static str {
     built_in::find(name).expect("a built-in scenario").text

@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::answers::formats::chart::NodeCondition;
-use crate::base::units::Time;
-use crate::base::units::numbers::format_number;
-use crate::base::units::range::TimeRange;
-use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
-use crate::engine::protocol::{
+use hbsim_base::units::{Time, TimeRange, format_number};
+use hbsim_report::chart::NodeCondition;
+use hbsim_sim::events::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
+use hbsim_sim::model::{
     Degradation, DegradedLinks, ElectionRole, FaultEffect, NodeId, Pair, PauseScope,
 };
 

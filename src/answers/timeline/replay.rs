@@ -4,22 +4,17 @@ mod selection;
 
 use std::collections::BTreeMap;
 
+use hbsim_base::units::{Time, TimeRange, counted, short_duration};
+use hbsim_report::Report;
+use hbsim_report::chart::{ConditionPeriod, NodeCondition, OpinionPeriod};
+use hbsim_sim::events::{Event, EventFilter, RecordedEvents, TimedEvent};
+use hbsim_sim::model::{NodeId, NodeRole, Opinion, Routing, Watches};
+use hbsim_sim::results::{History, Load, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 
 use super::{NodeHistories, Timeline, justifies};
 use crate::answers::Summary;
-use crate::answers::formats::Report;
-use crate::answers::formats::chart::{ConditionPeriod, NodeCondition, OpinionPeriod};
-use crate::base::units::Time;
-use crate::base::units::numbers::{counted, short_duration};
-use crate::base::units::range::TimeRange;
-use crate::engine::event_log::{Event, EventFilter, RecordedEvents, TimedEvent};
-use crate::engine::outcome::history::History;
-use crate::engine::outcome::load::Load;
-use crate::engine::protocol::{NodeId, NodeRole, Opinion, Watches};
-use crate::model::clients::Routing;
-use crate::model::metrics::{Metric, RunRecord};
-use crate::model::scenario::Scenario;
 use selection::{Fate, Selection, fate};
 
 /// A run up to this length is shown as a whole.

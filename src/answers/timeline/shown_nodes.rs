@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::base::units::Time;
-use crate::engine::event_log::{Event, EventFilter};
-use crate::engine::outcome::run_outcome::Outcome;
-use crate::engine::protocol::{
-    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NodeId, RandomStreams,
+use hbsim_base::units::Time;
+use hbsim_sim::events::{Event, EventFilter};
+use hbsim_sim::model::{
+    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NodeId, RandomStreams, plan_all,
 };
-use crate::model::faults::plan_all;
-use crate::model::scenario::Scenario;
+use hbsim_sim::results::Outcome;
+use hbsim_sim::scenario::Scenario;
 
 /// The maximum number of nodes.
 pub(super) const MAX_LANES: usize = 10;

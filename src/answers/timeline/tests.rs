@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use hbsim_base::config::{Document, FileLoader};
+use hbsim_sim::events::{EventFilter, EventSelector, OpinionChange};
+use hbsim_sim::runner::RunControl;
+use hbsim_sim::single_run::run_in_detail;
+
 use super::*;
-use crate::analysis::single_run::run_in_detail;
-use crate::base::config::{Document, FileLoader};
-use crate::engine::control::RunControl;
-use crate::engine::event_log::{EventFilter, EventSelector, OpinionChange};
 
 fn scenario(text: &str) -> Scenario {
     let document = Document::parse("test", text).expect("a document");

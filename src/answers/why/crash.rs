@@ -3,18 +3,17 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use hbsim_base::units::{Span, Time, TimeRange};
+use hbsim_sim::events::{Event, MessageStep, RecordedEvents, Silence};
+use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeId, NodeRole, Opinion};
+use hbsim_sim::results::CrashRecord;
+use hbsim_sim::scenario::Scenario;
+
 use super::repetitions::collapse;
 use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration,
     format_time,
 };
-use crate::base::units::range::TimeRange;
-use crate::base::units::{Span, Time};
-use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
-use crate::engine::monitoring::CheckSchedule;
-use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::protocol::{Authority, FaultEffect, NodeId, NodeRole, Opinion};
-use crate::model::scenario::Scenario;
 
 /// The observer that first detected the crash. If none did, the node that received most messages
 /// from it before.

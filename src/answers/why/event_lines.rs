@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_base::units::{Time, format_number};
+use hbsim_sim::events::{
+    ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
+};
+use hbsim_sim::model::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
+
 use super::repetitions::EventLine;
 use super::{IncidentContext, format_duration, format_time};
 use crate::answers::timeline::degradation_text;
-use crate::base::units::Time;
-use crate::base::units::numbers::format_number;
-use crate::engine::event_log::{
-    ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
-};
-use crate::engine::protocol::{ElectionRole, FaultEffect, NodeId, Opinion, Pair, PauseScope};
 
 /// The lines for all events.
 pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {

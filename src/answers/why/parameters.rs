@@ -1,9 +1,10 @@
 //! Says what to change, in the names of a real system if there is one.
 
+use hbsim_sim::scenario::{Parameter, ParameterRole, Scenario};
+
 use super::IncidentReport;
 use crate::analysis::settings::Setting;
 use crate::answers::setup::list_text;
-use crate::model::scenario::{Parameter, ParameterRole, Scenario};
 
 impl IncidentReport {
     /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.

@@ -1,9 +1,9 @@
 //! Remedies for partitions and overload, which a longer timeout would only hide.
 
+use hbsim_sim::model::{DetectionModel, rounded_up};
+use hbsim_sim::results::Outcome;
+
 use super::{Incident, SettingTest};
-use crate::engine::outcome::run_outcome::Outcome;
-use crate::model::detectors::rounded_up;
-use crate::model::topologies::DetectionModel;
 
 /// A setting that helps in this run.
 pub(super) struct Remedy {

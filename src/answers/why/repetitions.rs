@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use hbsim_base::units::Time;
+
 use super::{IncidentEvent, format_time};
-use crate::base::units::Time;
 
 /// A line about an event, before repetitions are collapsed.
 #[derive(Clone, Debug)]

@@ -2,18 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_base::units::Time;
+use hbsim_sim::events::{Event, MessageInfo, MessageStep, OpinionChange, Period};
+use hbsim_sim::model::{
+    Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion, in_one_unit, rounded_up,
+};
+use hbsim_sim::results::{Cause, WrongOpinion, WrongOpinionEnd};
+
 use super::event_lines::{is_role_of_other, kind_text};
-use super::remedies::{self, Remedy};
+use super::remedies::Remedy;
 use super::repetitions::collapse;
 use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text,
-    event_lines, format_duration, format_time,
+    event_lines, format_duration, format_time, remedies,
 };
-use crate::base::units::Time;
-use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange, Period};
-use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
-use crate::engine::protocol::{Authority, Capacity, FaultEffect, NodeId, NodeRole, Opinion};
-use crate::model::detectors::{in_one_unit, rounded_up};
 
 /// Creates the report of a wrong opinion.
 pub(super) fn explain_wrong_opinion(

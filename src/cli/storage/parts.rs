@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use hbsim_base::error::{Error, ErrorKind};
+use hbsim_base::files::{file_error, shown};
+use hbsim_sim::runner::{Journal, JournalHeader, Shard};
+
 use super::results::check_revision;
-use crate::analysis::runner::{Journal, JournalHeader, Shard};
-use crate::base::error::{Error, ErrorKind};
-use crate::base::files::{file_error, shown};
 use crate::commands::{Experiment, Job, Request, Session, Workspace, quote_for_shell};
 
 /// A folder with a file for each shard.

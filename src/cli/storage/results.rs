@@ -2,15 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
+use hbsim_base::error::{Error, printable};
+use hbsim_base::files::{ResultsFolder, shown};
+use hbsim_report::Report;
+use hbsim_sim::ENGINE_REVISION;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::results::Metric;
+use hbsim_sim::runner::{Journal, Plan, RunId};
+
 use super::RECORDS;
-use crate::analysis::cell::CellResult;
-use crate::analysis::runner::{Journal, Plan, RunId};
-use crate::answers::formats::Report;
-use crate::base::error::{Error, printable};
-use crate::base::files::{ResultsFolder, shown};
 use crate::commands::{Detail, Experiment, Job, Request, ScenarioInput, Session, Workspace};
-use crate::engine::ENGINE_REVISION;
-use crate::model::metrics::Metric;
 
 /// A finished experiment in a folder.
 pub struct StoredResults {

@@ -8,10 +8,11 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
+use hbsim_base::error::Error;
+use hbsim_base::files::{ResultsFolder, shown};
+use hbsim_sim::runner::{Journal, JournalHeader, Shard};
+
 use super::RECORDS;
-use crate::analysis::runner::{Journal, JournalHeader, Shard};
-use crate::base::error::Error;
-use crate::base::files::{ResultsFolder, shown};
 use crate::commands::{Experiment, Workspace};
 
 /// The time between two attempts to open a journal that another process is writing.

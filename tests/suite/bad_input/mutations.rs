@@ -5,10 +5,11 @@ use std::ops::Range;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::path::Path;
 
-use hbsim::internals::{Document, Scenario, Sweep};
-
-use crate::golden::scenarios;
-use crate::program::project;
+use hbsim_base::config::Document;
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::sweep::Sweep;
+use hbsim_test_support::built_in::scenarios;
+use hbsim_test_support::project;
 
 /// A SplitMix64 generator. It gives the same cases on every machine.
 struct Random(u64);

@@ -1,6 +1,6 @@
 //! Late heartbeats: the cause `latency`.
 
-use hbsim::internals::Cause::{Latency, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Latency, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

@@ -1,6 +1,6 @@
 //! Packet loss: the cause `loss`.
 
-use hbsim::internals::Cause::{Loss, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Loss, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

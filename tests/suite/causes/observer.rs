@@ -1,6 +1,6 @@
 //! Paused observers: the cause `observer-pause`.
 
-use hbsim::internals::Cause::{ObserverPause, Pause, ReportedByOther};
+use hbsim_engine::outcome::Cause::{ObserverPause, Pause, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

@@ -1,6 +1,6 @@
 //! Long or full receive queues: the cause `overload`.
 
-use hbsim::internals::Cause::{Overload, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Overload, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

@@ -1,6 +1,6 @@
 //! Partitions: the cause `partition`.
 
-use hbsim::internals::Cause::{Partition, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Partition, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

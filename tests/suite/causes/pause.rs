@@ -1,6 +1,6 @@
 //! Paused subjects: the cause `pause`.
 
-use hbsim::internals::Cause::{Pause, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Pause, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

@@ -1,6 +1,6 @@
 //! Opinions taken over from another node: the cause `relay`.
 
-use hbsim::internals::Cause::{Loss, Pause, ReportedByOther};
+use hbsim_engine::outcome::Cause::{Loss, Pause, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

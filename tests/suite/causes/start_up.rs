@@ -1,6 +1,6 @@
 //! Missing first heartbeats: the cause `start-up`.
 
-use hbsim::internals::Cause::{Latency, ReportedByOther, StartUp};
+use hbsim_engine::outcome::Cause::{Latency, ReportedByOther, StartUp};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

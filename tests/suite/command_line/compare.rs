@@ -2,9 +2,11 @@
 
 use std::fs;
 
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
+
 use crate::csv_table::CsvTable;
-use crate::golden::{difference, must_all_agree};
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
 #[test]
 fn the_table_has_a_row_for_each_scenario() {

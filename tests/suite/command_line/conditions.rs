@@ -49,7 +49,7 @@ fn a_file_of_measure_is_the_same_as_its_logs_and_is_not_overwritten() {
 
 #[test]
 fn logs_replace_only_what_they_can_measure() {
-    for base in ["rack", "zone", "busy", "wan", "scenarios/conditions/wan.toml"] {
+    for base in ["rack", "zone", "busy", "wan", "crates/sim/conditions/wan.toml"] {
         let before = &resolved(&["first", "--in", base])["conditions"];
         for (log, keeps_network) in [(&LOGS[..2], false), (&LOGS[2..], true)] {
             let after = &resolved(&[&["first", "--in", base], log].concat())["conditions"];

@@ -1,9 +1,11 @@
 //! `hbsim explain`: theory, and whether simulations agree with it.
 
+use hbsim_test_support::built_in::{scenarios, short_name};
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
 use serde_json::Value;
 
-use crate::golden::{difference, must_all_agree, scenarios, short_name};
-use crate::program::{hbsim_ok, hbsim_with_input, project};
+use crate::program::{hbsim_ok, hbsim_with_input};
 
 #[test]
 fn explanations_are_as_stored_in_tests_explain() {

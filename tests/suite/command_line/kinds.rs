@@ -1,7 +1,6 @@
 //! `--set topology=gossip` and `--sweep detector=timeout,phi`
 
-use hbsim::internals::built_in;
-use hbsim::{Request, ScenarioInput, Session};
+use hbsim::{Request, ScenarioInput, Session, built_in};
 
 use crate::csv_table::CsvTable;
 use crate::program::{ProgramOutput, hbsim_with_input};

@@ -3,9 +3,11 @@
 use std::fs;
 use std::path::Path;
 
+use hbsim_test_support::built_in::{scenarios, short_name, sweeps};
+use hbsim_test_support::project;
+
 use crate::csv_table::CsvTable;
-use crate::golden::{scenarios, short_name, sweeps};
-use crate::program::{ProgramOutput, command, hbsim, hbsim_ok, project, run, scratch, utf8};
+use crate::program::{ProgramOutput, command, hbsim, hbsim_ok, run, scratch, utf8};
 
 /// Runs `hbsim` in another folder than that of the project.
 fn hbsim_in(folder: &Path, arguments: &[&str]) -> ProgramOutput {

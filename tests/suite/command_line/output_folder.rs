@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use hbsim::Session;
-use hbsim::internals::StoredResults;
+use hbsim::cli::StoredResults;
 
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
 

@@ -3,10 +3,12 @@
 
 use std::fs;
 
-use hbsim::internals::{Document, Scenario};
+use hbsim_base::config::Document;
+use hbsim_sim::scenario::Scenario;
+use hbsim_test_support::built_in::scenarios;
+use hbsim_test_support::project;
 
-use crate::golden::scenarios;
-use crate::program::{hbsim_ok, project};
+use crate::program::hbsim_ok;
 
 /// The files in `tests/data/all-keys`. Together they use all keys and values.
 fn rich_scenarios() -> Vec<String> {
@@ -48,11 +50,11 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
         .iter()
         .map(|file| fs::read_to_string(project().join(file)).expect("a scenario"))
         .collect();
-    let kinds = hbsim::internals::DistributionKind::KINDS
+    let kinds = hbsim_engine::latencies::DistributionKind::KINDS
         .iter()
-        .chain(hbsim::internals::TopologyConfig::KINDS)
-        .chain(hbsim::internals::DetectorKind::KINDS)
-        .chain(hbsim::internals::FaultConfig::KINDS);
+        .chain(hbsim_engine::topologies::TopologyConfig::KINDS)
+        .chain(hbsim_engine::detectors::DetectorKind::KINDS)
+        .chain(hbsim_engine::faults::FaultConfig::KINDS);
     for kind in kinds {
         assert!(text.contains(&format!("kind = \"{kind}\"")), "no scenario has kind = \"{kind}\"");
     }

@@ -2,8 +2,10 @@
 
 use std::fs;
 
+use hbsim_test_support::project;
+
 use crate::csv_table::CsvTable;
-use crate::program::{command, hbsim, hbsim_ok, hbsim_with_input, project, run, scratch, utf8};
+use crate::program::{command, hbsim, hbsim_ok, hbsim_with_input, run, scratch, utf8};
 
 /// Runs `first` with two runs, which must succeed.
 fn run_first(options: &[&str]) -> crate::program::ProgramOutput {
@@ -152,7 +154,7 @@ fn traffic_adds_a_table_to_the_output_folder() {
 #[test]
 fn the_message_counts_of_all_tables_agree_for_every_topology() {
     let folder = scratch("run-messages");
-    for kind in hbsim::internals::TopologyConfig::KINDS {
+    for kind in hbsim_engine::topologies::TopologyConfig::KINDS {
         let out = folder.join(kind);
         let detector =
             if *kind == "swim" { "" } else { "detector = { kind = 'timeout', timeout = '10s' }\n" };

@@ -4,9 +4,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use hbsim_test_support::project;
+use hbsim_test_support::snapshots::{difference, must_all_agree};
+
 use crate::csv_table::CsvTable;
-use crate::golden::{difference, must_all_agree};
-use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
 #[test]
 fn explanations_are_as_stored_in_tests_why() {

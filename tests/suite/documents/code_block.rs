@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::program::project;
+use hbsim_test_support::project;
 
 /// A command in a document.
 pub(super) struct Command {

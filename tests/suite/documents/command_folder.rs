@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use crate::program::{ProgramOutput, project, run, scratch};
+use hbsim_test_support::project;
+
+use crate::program::{ProgramOutput, run, scratch};
 
 /// Where a file comes from.
 enum Source {

@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::Path;
 
+use hbsim_test_support::project;
+
 use super::pages;
-use crate::program::project;
 
 /// The text of a document without its code blocks.
 fn prose(path: &Path) -> String {

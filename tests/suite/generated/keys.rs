@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use hbsim_test_support::generated::Generated;
 use serde_json::Value;
 
-use super::Generated;
 use crate::program::hbsim_ok;
 
 /// Enough for the rarest combinations.
@@ -125,5 +125,5 @@ fn the_generator_sets_every_key_that_affects_the_simulation() {
         }
     }
     let missing: Vec<&String> = declared.found.difference(&set.found).collect();
-    panic!("add these to tests/suite/generated/generator.rs: {missing:#?}");
+    panic!("add these to tests/support/src/generated/generator.rs: {missing:#?}");
 }

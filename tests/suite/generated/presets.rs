@@ -3,13 +3,13 @@
 
 use std::fs;
 
-use hbsim::internals::built_in;
+use hbsim::built_in;
+use hbsim_test_support::generated::Generated;
+use hbsim_test_support::slice::slice;
 use serde_json::{Value, json};
 
-use super::Generated;
 use super::promises::{Recommendation, assert_most_are_kept};
 use crate::program::{hbsim_with_input, scratch, utf8};
-use crate::slice::slice;
 
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries
 /// round values.

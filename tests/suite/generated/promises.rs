@@ -2,12 +2,16 @@
 //! Its false positives are those of a plain run.
 
 use hbsim::Metric;
-use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
+use hbsim_base::statistics::Bounds;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::{Estimates, RunRecord};
+use hbsim_sim::scenario::Scenario;
+use hbsim_sim::single_run::run_alone;
+use hbsim_test_support::generated::{Generated, are_rare, for_each_scenario};
+use hbsim_test_support::slice::{is_exhaustive, slice};
 use serde_json::{Value, json};
 
-use super::{Generated, are_rare, for_each_scenario};
 use crate::program::hbsim_with_input;
-use crate::slice::{is_exhaustive, slice};
 
 /// Most scenarios get a review, which is the first step of every search, too.
 const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--messages", "5/s"]];

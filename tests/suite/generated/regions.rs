@@ -1,10 +1,10 @@
 //! What happens to a region happens to all its machines, in every topology.
 
+use hbsim_test_support::generated::{Generated, MANY, for_each_scenario};
+use hbsim_test_support::slice::slice;
 use serde_json::Value;
 
-use super::{Generated, MANY, for_each_scenario};
 use crate::program::hbsim_with_input;
-use crate::slice::slice;
 
 /// These keys bring a machine back, or put a link in the place of those between the regions.
 const REMOVED: [&str; 7] = [

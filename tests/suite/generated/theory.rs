@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use super::{Generated, for_each_scenario};
+use hbsim_test_support::generated::{Generated, for_each_scenario};
+
 use crate::theory::agreeing_claims;
 
 /// Most formulas are for crashes alone.

@@ -1,10 +1,11 @@
 //! A comparison of topologies either says why it is impossible, or has rows that plain runs and
 //! sweeps repeat.
 
-use super::{Generated, for_each_scenario};
+use hbsim_test_support::generated::{Generated, for_each_scenario};
+use hbsim_test_support::slice::{is_exhaustive, slice};
+
 use crate::csv_table::CsvTable;
 use crate::program::hbsim_with_input;
-use crate::slice::{is_exhaustive, slice};
 
 const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 

@@ -5,8 +5,10 @@ use std::io::read_to_string;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use hbsim_test_support::project;
+
 use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, command, project, scratch, wait};
+use crate::program::{ProgramOutput, command, scratch, wait};
 
 const SCENARIO: &str = "duration = '1m'\nreplications = 3\nseed = 7\ncluster.nodes = 2\n\
     topology.kind = 'pair'\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\

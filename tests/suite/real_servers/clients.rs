@@ -1,10 +1,14 @@
 //! What real clients saw, compared with `[clients]` of the presets.
 
 use hbsim::Time;
-use hbsim::internals::{ClientOutcome, RunControl, RunRecord, Status, run_alone, run_in_detail};
+use hbsim_engine::clients::ClientOutcome;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::Status;
+use hbsim_sim::single_run::{run_alone, run_in_detail};
+use hbsim_test_support::snapshots;
 
 use super::{Experiment, Sample, experiments, file, presets, samples_of};
-use crate::golden;
 
 /// How far the simulated mean may be from the real one, as a share of it.
 const TOLERANCE: f64 = 0.15;
@@ -117,6 +121,6 @@ fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
             }
         }
     }
-    golden::assert_stored(&file("clients.csv"), &table);
+    snapshots::assert_stored(&file("clients.csv"), &table);
     assert_eq!(differences, [""; 0]);
 }

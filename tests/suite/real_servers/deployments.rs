@@ -1,6 +1,7 @@
 //! Rolling restarts behind HAProxy, and leaves and joins of Serf.
 
-use hbsim::internals::{Durations, LeavesAndJoins, RunRecord};
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::{Durations, LeavesAndJoins};
 
 use super::agreement::{Estimate, Measured};
 use super::{Comparison, Experiment};

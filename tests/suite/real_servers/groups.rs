@@ -1,6 +1,6 @@
 //! Faults of a group of the 16 members of Serf: splits, and pauses in a row.
 
-use hbsim::internals::RunRecord;
+use hbsim_engine::metrics::RunRecord;
 
 use super::agreement::{Estimate, Measured};
 use super::{Comparison, Experiment};

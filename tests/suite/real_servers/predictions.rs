@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 use std::fs;
 
+use hbsim_test_support::{project, snapshots};
+
 use super::agreement::Estimate;
 use super::{Comparison, Experiment, Setting, file, presets, read_rows, samples_of};
-use crate::golden;
-use crate::program::project;
 
 const FILE: &str = "predictions.csv";
 
@@ -89,5 +89,5 @@ fn a_setting_without_samples_has_predictions() {
             }
         }
     }
-    golden::assert_stored(&file(FILE), &table);
+    snapshots::assert_stored(&file(FILE), &table);
 }

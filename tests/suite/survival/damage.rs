@@ -3,7 +3,8 @@
 
 use std::fs;
 
-use hbsim::internals::{Experiment, Journal};
+use hbsim::cli::Experiment;
+use hbsim_sim::runner::Journal;
 
 use super::{RESUME, RUNS, Random, SWEEP, TestFolder, assert_same_files};
 

@@ -8,8 +8,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use hbsim_test_support::project;
+
 use super::{Files, TestFolder, assert_same_files, results_in};
-use crate::program::{ProgramOutput, project, run, scratch};
+use crate::program::{ProgramOutput, run, scratch};
 
 /// A sweep of four combinations with two runs.
 const TINY: &str = r#"

@@ -4,14 +4,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use hbsim_base::units::{Span, Time, TimeRange};
+use hbsim_sim::events::{Event, EventFilter, MessageInfo, MessageStep};
+use hbsim_sim::model::{Cluster, NodeId, mix};
+use hbsim_sim::results::RunRecord;
+use hbsim_sim::scenario::Scenario;
+
 use crate::answers::timeline::shown_nodes;
-use crate::base::units::range::TimeRange;
-use crate::base::units::{Span, Time};
-use crate::engine::event_log::{Event, EventFilter, MessageInfo, MessageStep};
-use crate::engine::protocol::rng::mix;
-use crate::engine::protocol::{Cluster, NodeId};
-use crate::model::metrics::RunRecord;
-use crate::model::scenario::Scenario;
 
 /// Up to this number of nodes, all are recorded in detail.
 const MAX_DETAILED: u32 = 13;

@@ -1,0 +1,95 @@
+//! A kind of table that the user's program adds. Its keys are not known before.
+
+use std::any::Any;
+use std::fmt;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::TableReader;
+
+/// Checks the values of all keys. Only the family knows the type of its result.
+type Build = dyn Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync;
+
+/// A kind that [`family!`](crate::family) does not list.
+#[derive(Clone)]
+pub struct AddedKind {
+    /// The value of `kind` that chooses it.
+    pub name: &'static str,
+    /// Stored results remember it.
+    pub version: &'static str,
+    /// The names of its keys.
+    pub keys: Vec<&'static str>,
+    /// The value of `--protocol`, if another program provides it.
+    pub command: Option<String>,
+    /// An error if the type is no table.
+    defaults: Result<toml::Table, String>,
+    build: Arc<Build>,
+}
+
+impl AddedKind {
+    /// The fields of `defaults` are its keys.
+    pub fn new(
+        name: &'static str,
+        version: &'static str,
+        defaults: &impl Serialize,
+        build: impl Fn(toml::Table) -> Result<Box<dyn Any>, String> + Send + Sync + 'static,
+    ) -> AddedKind {
+        // TOML would leave out the fields that are `None`.
+        let json = serde_json::to_value(defaults).unwrap_or_default();
+        let fields = json.as_object().into_iter().flat_map(|fields| fields.keys());
+        // Readers keep the names of keys for good, as they do with those that are declared.
+        let keys = fields.map(|key| &*key.clone().leak()).collect();
+        let defaults = toml::Table::try_from(defaults).map_err(|error| error.to_string());
+        AddedKind { name, version, keys, command: None, defaults, build: Arc::new(build) }
+    }
+
+    /// What the values of all keys stand for, or what is wrong with them.
+    pub fn build<T: 'static>(&self, values: toml::Table) -> Result<T, String> {
+        Ok(*(self.build)(values)?.downcast().expect("it is of this family"))
+    }
+
+    /// Reads its keys. Returns all values with their defaults, and what was built from them.
+    pub fn read<T: 'static>(&self, table: &mut TableReader<'_>) -> Option<(toml::Table, T)> {
+        let in_code = |reason: &str| {
+            let reason = format!("the settings of {} cannot be used: {reason}", self.name);
+            table.report("kind", reason, "correct this type in the code of your protocol");
+        };
+        let defaults = self.defaults.as_ref().map_err(|reason| in_code(reason)).ok()?;
+
+        let (mut values, mut errors) = (defaults.clone(), Vec::new());
+        for key in &self.keys {
+            let Some(entry) = table.entry(key) else { continue };
+            // Serde stops at its first error, and does not say where that is. So each key is tried
+            // alone, too.
+            let text = entry.value.kind.to_string();
+            let value = text.parse().unwrap_or(toml::Value::String(text));
+            let mut alone = defaults.clone();
+            alone.insert((*key).to_owned(), value.clone());
+            errors.extend((self.build)(alone).err().map(|reason| (*key, reason)));
+            values.insert((*key).to_owned(), value);
+        }
+
+        let reason = match self.build(values.clone()) {
+            Ok(built) => return Some((values, built)),
+            Err(reason) => reason,
+        };
+        if errors.is_empty() {
+            errors.push(("kind", reason));
+        }
+        for (key, reason) in errors {
+            let help = match defaults.get(key) {
+                Some(default) => format!("write a value such as its default: {key} = {default}"),
+                None => format!("see the settings of {} in its code", self.name),
+            };
+            table.report(key, reason, help);
+        }
+        None
+    }
+}
+
+impl fmt::Debug for AddedKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} version {}", self.name, self.version)
+    }
+}

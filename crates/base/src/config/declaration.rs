@@ -1,0 +1,493 @@
+//! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the
+//! tables of `docs/reference/scenario.md` follow from the declaration.
+
+use std::marker::PhantomData;
+use std::ops::Bound;
+
+use serde::Serialize;
+
+use super::table_reader::TableReader;
+use super::value_type::{Bounds, UNBOUNDED, ValueType};
+use super::values::FromValue;
+
+/// Declares a table of the scenario file as a struct.
+///
+/// ```text
+/// hbsim_base::table! {
+///     /// The expected arrival of the next heartbeat plus a fixed margin.
+///     pub struct Chen(heartbeats: HeartbeatTiming) {
+///         /// How late the next heartbeat may arrive.
+///         margin: Span = required("2s").above(0),
+///         /// How many heartbeats the estimate uses.
+///         window: u32 = default(100).between(1, Window::MAX_VALUES),
+///         #[serde(skip)]
+///         interval: Span => heartbeats.interval,
+///     }
+///     check Chen::check;
+/// }
+/// ```
+///
+/// A field is one of these:
+///
+/// - `name: Type = key` is a key of the table. See [`required`], [`default`] and [`optional`].
+/// - `name: Type = key => expression` is a key whose value is converted. The expression can use the
+///   value (by its name), all fields above it, and the context. Such a key needs its own type:
+///   `optional::<Span>()`.
+/// - `name: Type => expression` is not a key.
+/// - `name: Type` stands for the keys of another table, which are written in the same table. It
+///   needs `#[serde(flatten)]`. With a conversion, write
+///   `name: Type = keys_of::<Table>() => expression`.
+///
+/// The context in parentheses is what the table needs to know about the rest of the scenario. It
+/// can be left out.
+///
+/// Rules between keys follow the struct. `one_of [every] or [bucket];` says which keys must be
+/// given together. `check function;` names a function that is called if all keys are valid. It
+/// reports what is wrong otherwise, and can complete the value.
+///
+/// The readers are `#[inline]`, so the crate that calls them compiles them. The engine declares most
+/// tables, and would spend much longer on optimising them.
+#[macro_export]
+macro_rules! table {
+    (
+        $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
+        $vis:vis struct $name:ident($context:ident: $context_type:ty) { $($fields:tt)* }
+        $($rules:tt)*
+    ) => {
+        $crate::table! {
+            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [] $context $context_type;
+                { $($fields)* } $($rules)*
+        }
+    };
+    (
+        $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
+        $vis:vis struct $name:ident { $($fields:tt)* } $($rules:tt)*
+    ) => {
+        $crate::table! {
+            @declared $(#[doc = $about])+ [$($($derive),+)?] $vis $name [C] context C;
+                { $($fields)* } $($rules)*
+        }
+    };
+    (
+        @declared $(#[doc = $about:literal])+ [$($derive:ident),*] $vis:vis $name:ident
+        [$($any:ident)?] $context:ident $context_type:ty;
+        {
+            $(
+                $(#[doc = $doc:literal])* $(#[serde($($serde:tt)+)])?
+                $field_vis:vis $field:ident: $type:ty $(= $key:expr)? $(=> $value:expr)?,
+            )*
+        }
+        $(one_of $([$($set:ident)+])or+;)*
+        $(check $check:path;)?
+    ) => {
+        $(#[doc = $about])+
+        #[derive(Clone, Debug, serde::Serialize, $($derive),*)]
+        $vis struct $name {
+            $($(#[doc = $doc])* $(#[serde($($serde)+)])? $field_vis $field: $type,)*
+        }
+
+        impl$(<$any>)? $crate::config::Table<$context_type> for $name {
+            #[inline]
+            fn declaration() -> $crate::config::TableDeclaration {
+                let about = concat!($($about),+).trim();
+                let mut declaration =
+                    $crate::config::TableDeclaration::new(stringify!($name), about);
+                $(
+                    $crate::table!(@key $type; $($key)?; $($value)?)
+                        .declare::<$context_type>(
+                            &mut declaration, stringify!($field), concat!($($doc),*),
+                        );
+                )*
+                $(declaration.key_sets.push(&[$(&[$(stringify!($set)),+]),+]);)*
+                declaration
+            }
+
+            #[allow(unused_mut, reason = "not every table has a check")]
+            #[allow(unused_variables, reason = "not every table needs the context")]
+            #[inline]
+            fn read(
+                table: &mut $crate::config::TableReader<'_>,
+                $context: &$context_type,
+            ) -> Option<Self> {
+                $(
+                    let $field = $crate::table!(@key $type; $($key)?; $($value)?)
+                        .read(table, stringify!($field), concat!($($doc),*), $context);
+                )*
+                $(table.require_one_of(&[$(&[$(stringify!($set)),+]),+]);)*
+                $(let $field = $field?; $(let $field: $type = $value;)?)*
+                let mut read = $name { $($field),* };
+                $(if !table.has_errors() { $check(&mut read, table, $context); })?
+                (!table.has_errors()).then_some(read)
+            }
+        }
+
+        $crate::table!(@from_value [$($any)?] $name $context_type);
+    };
+    // The table can be the value of a key.
+    (@from_value [$($any:ident)?] $name:ident $context:ty) => {
+        impl$(<$any>)? $crate::config::FromValue<$context> for $name {
+            #[inline]
+            fn value_type() -> $crate::config::ValueType {
+                $crate::config::ValueType::Table(
+                    <Self as $crate::config::Table<$context>>::declaration,
+                )
+            }
+
+            #[inline]
+            fn from_value(
+                value: &$crate::config::Value,
+                position: &$crate::config::ValuePosition<'_>,
+                context: &$context,
+            ) -> Option<Self> {
+                position
+                    .read_table(value, |table| $crate::config::Table::read(table, context))
+            }
+        }
+    };
+    // How a field is read: one case for each kind of field.
+    (@key $type:ty; $key:expr;) => { $crate::config::Key::<$type>::typed($key) };
+    (@key $type:ty; $key:expr; $value:expr) => { $key };
+    (@key $type:ty; ; $value:expr) => { $crate::config::NotAKey };
+    (@key $type:ty; ;) => { $crate::config::keys_of::<$type>() };
+}
+
+/// A table of the scenario file. Implemented by [`table!`](crate::table) and
+/// [`family!`](crate::family).
+///
+/// `Context` is what it needs to know about the rest of the scenario.
+pub trait Table<Context = ()>: Sized {
+    /// All keys, for the schema and the manual.
+    fn declaration() -> TableDeclaration;
+
+    /// Reads the keys and reports all errors. `None` if there are any.
+    fn read(table: &mut TableReader<'_>, context: &Context) -> Option<Self>;
+}
+
+/// Sets of keys, of which exactly one must be given.
+pub(crate) type KeySets = &'static [&'static [&'static str]];
+
+/// What a table can contain.
+#[derive(Clone, Debug)]
+pub struct TableDeclaration {
+    /// The name of its type, which is unique.
+    pub name: &'static str,
+    /// What it is for.
+    pub about: &'static str,
+    /// Its own keys.
+    pub keys: Vec<KeyDeclaration>,
+    /// Declarations whose keys are written in the same table.
+    pub parts: Vec<TableDeclaration>,
+    /// Further keys that depend on the value of `kind`.
+    pub kinds: Vec<(&'static str, TableDeclaration)>,
+    /// Groups of alternatives.
+    pub key_sets: Vec<KeySets>,
+}
+
+/// A key of a table.
+#[derive(Clone, Debug)]
+pub struct KeyDeclaration {
+    /// Its name.
+    pub name: &'static str,
+    /// What it means.
+    pub about: &'static str,
+    /// What it can be.
+    pub value_type: ValueType,
+    /// What stands for it.
+    pub default: DefaultValue,
+    /// The key without which it has no effect.
+    pub needs: Option<&'static str>,
+    /// A value that says more than one that follows from its default or its type.
+    pub(super) own_example: Option<&'static str>,
+}
+
+/// What stands for a missing key.
+#[derive(Clone, Debug, PartialEq)]
+pub enum DefaultValue {
+    /// Nothing: the key must be given.
+    Required,
+    /// Nothing.
+    None,
+    /// This value.
+    Value(serde_json::Value),
+    /// A value that depends on other keys, in words.
+    Computed(&'static str),
+}
+
+impl TableDeclaration {
+    /// All keys that do not depend on `kind`.
+    pub fn all_keys(&self) -> Vec<&KeyDeclaration> {
+        self.keys.iter().chain(self.parts.iter().flat_map(TableDeclaration::all_keys)).collect()
+    }
+
+    /// All groups of alternatives that do not depend on `kind`.
+    pub(crate) fn all_key_sets(&self) -> Vec<KeySets> {
+        let of_parts = self.parts.iter().flat_map(TableDeclaration::all_key_sets);
+        self.key_sets.iter().copied().chain(of_parts).collect()
+    }
+
+    /// The keys that depend on `kind`; empty without this key.
+    pub fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
+        let kinds =
+            || self.parts.iter().map(TableDeclaration::all_kinds).find(|kinds| !kinds.is_empty());
+        if self.kinds.is_empty() { kinds().unwrap_or_default() } else { &self.kinds }
+    }
+
+    /// The keys that only the table of this kind has.
+    pub fn keys_of_kind(&self, kind: &str) -> Vec<&KeyDeclaration> {
+        let found = self.all_kinds().iter().find(|(name, _)| *name == kind);
+        found.map_or(Vec::new(), |(_, table)| table.all_keys())
+    }
+
+    /// A table without keys.
+    pub fn new(name: &'static str, about: &'static str) -> TableDeclaration {
+        let (keys, parts, kinds, key_sets) = Default::default();
+        TableDeclaration { name, about, keys, parts, kinds, key_sets }
+    }
+
+    /// This table with the keys of another one.
+    pub fn with_part(mut self, part: TableDeclaration) -> TableDeclaration {
+        self.parts.push(part);
+        self
+    }
+
+    /// This table with a key that code reads in its own way.
+    pub fn with(
+        mut self,
+        name: &'static str,
+        about: &'static str,
+        value_type: ValueType,
+        default: DefaultValue,
+    ) -> TableDeclaration {
+        self.keys.push(KeyDeclaration {
+            name,
+            about,
+            value_type,
+            default,
+            needs: None,
+            own_example: None,
+        });
+        self
+    }
+}
+
+/// How the value of a key is read, and what stands for it if it is missing.
+pub struct Key<T> {
+    /// `None` if the key is required.
+    default: Option<T>,
+    default_text: Option<&'static str>,
+    bounds: Bounds,
+    pub(super) example: Option<&'static str>,
+    needs: Option<&'static str>,
+    pub(super) wrong_name: Option<&'static str>,
+    pub(super) synonym: Option<&'static str>,
+}
+
+/// A key that must be given. The error message shows the example, which is TOML; a text needs no
+/// quotes.
+pub fn required<T>(example: &'static str) -> Key<T> {
+    Key { example: Some(example), ..Key::new(None) }
+}
+
+/// A key with a default.
+pub fn default<T>(value: T) -> Key<T> {
+    Key::new(Some(value))
+}
+
+/// A key that can be left out.
+pub fn optional<T>() -> Key<Option<T>> {
+    Key::new(Some(None))
+}
+
+impl<T> Key<T> {
+    /// The key itself, of which the compiler now knows the type.
+    pub fn typed(key: Key<T>) -> Key<T> {
+        key
+    }
+
+    fn new(default: Option<T>) -> Key<T> {
+        Key {
+            default,
+            default_text: None,
+            bounds: UNBOUNDED,
+            example: None,
+            needs: None,
+            wrong_name: None,
+            synonym: None,
+        }
+    }
+
+    /// The value must be above `limit`. Durations are compared in seconds, lists by their length.
+    pub fn above(self, limit: impl Into<f64>) -> Key<T> {
+        Key { bounds: (Bound::Excluded(limit.into()), self.bounds.1), ..self }
+    }
+
+    /// The value must be at least `limit`.
+    pub fn at_least(self, limit: impl Into<f64>) -> Key<T> {
+        Key { bounds: (Bound::Included(limit.into()), self.bounds.1), ..self }
+    }
+
+    /// The value must be below `limit`.
+    pub fn below(self, limit: impl Into<f64>) -> Key<T> {
+        Key { bounds: (self.bounds.0, Bound::Excluded(limit.into())), ..self }
+    }
+
+    /// The value must be at most `limit`.
+    pub fn at_most(self, limit: impl Into<f64>) -> Key<T> {
+        Key { bounds: (self.bounds.0, Bound::Included(limit.into())), ..self }
+    }
+
+    /// The value must be within these limits.
+    pub fn between(self, min: impl Into<f64>, max: impl Into<f64>) -> Key<T> {
+        self.at_least(min).at_most(max)
+    }
+
+    /// An example for errors and for `hbsim help`, as for [`required`].
+    pub fn such_as(self, example: &'static str) -> Key<T> {
+        Key { example: Some(example), ..self }
+    }
+
+    /// Describes a default that depends on other keys, for the schema and the manual.
+    pub fn or(self, default: &'static str) -> Key<T> {
+        Key { default_text: Some(default), ..self }
+    }
+
+    /// The key has no effect without another one.
+    pub fn needs(self, other: &'static str) -> Key<T> {
+        Key { needs: Some(other), ..self }
+    }
+
+    /// A common wrong name of this key.
+    pub fn misnamed(self, wrong_name: &'static str) -> Key<T> {
+        Key { wrong_name: Some(wrong_name), ..self }
+    }
+
+    /// Another name that is accepted, because it can mean nothing else.
+    pub fn also_named(self, synonym: &'static str) -> Key<T> {
+        Key { synonym: Some(synonym), ..self }
+    }
+
+    /// Adds the key to a declaration.
+    pub fn declare<C>(self, table: &mut TableDeclaration, name: &'static str, about: &'static str)
+    where
+        T: FromValue<C> + Serialize,
+    {
+        table.keys.push(self.into_declaration(name, about));
+    }
+
+    fn into_declaration<C>(self, name: &'static str, about: &'static str) -> KeyDeclaration
+    where
+        T: FromValue<C> + Serialize,
+    {
+        let default = match (self.default_text, self.default.map(serde_json::to_value)) {
+            (Some(text), _) => DefaultValue::Computed(text),
+            (None, None) => DefaultValue::Required,
+            (None, Some(Ok(value))) if !value.is_null() => DefaultValue::Value(value),
+            (None, Some(_)) => DefaultValue::None,
+        };
+        KeyDeclaration {
+            name: name.trim_start_matches("r#"),
+            about: about.trim(),
+            value_type: T::value_type().with_bounds(self.bounds),
+            default,
+            needs: self.needs,
+            own_example: self.example,
+        }
+    }
+
+    /// Reads the key. `None` if it is invalid, or missing and required.
+    pub fn read<C>(
+        self,
+        table: &mut TableReader<'_>,
+        name: &'static str,
+        about: &'static str,
+        context: &C,
+    ) -> Option<T>
+    where
+        T: FromValue<C> + Serialize,
+    {
+        let name = name.trim_start_matches("r#");
+        table.add_key(name, &self);
+        match (table.value(name), self.needs) {
+            (Some(_), Some(other)) if !table.has(other) => {
+                report_without_effect(table, name, other);
+                None
+            }
+            (Some(value), _) => {
+                let earlier_errors = table.diagnostics().count();
+                let read = table.position(name).within(self.bounds).read(value, context);
+                if read.is_none() {
+                    show_example(&self.into_declaration(name, about), table, earlier_errors);
+                }
+                read
+            }
+            (None, _) if self.default.is_none() => {
+                table.report_missing(name, self.example.unwrap_or_default(), about.trim());
+                None
+            }
+            (None, _) => self.default,
+        }
+    }
+}
+
+/// Gives the latest errors a valid value as their help, unless they have better help.
+fn show_example(key: &KeyDeclaration, table: &TableReader<'_>, earlier_errors: usize) {
+    table.diagnostics().revise_after(earlier_errors, |error| {
+        error.help.get_or_insert_with(|| format!("for example, write {}", key.example()));
+    });
+}
+
+fn report_without_effect(table: &TableReader<'_>, name: &'static str, needed: &'static str) {
+    let help = format!("write {} too, or leave {name} out", table.assignment(needed));
+    table.report_unused(name, format!("`{name}` has no effect without `{needed}`"), help);
+}
+
+/// The keys of another table, which are written in the same table.
+pub struct KeysOf<T>(PhantomData<T>);
+
+/// The keys of another table, for fields whose value is converted.
+pub fn keys_of<T>() -> KeysOf<T> {
+    KeysOf(PhantomData)
+}
+
+impl<T> KeysOf<T> {
+    /// Adds them to a declaration.
+    pub fn declare<C>(self, table: &mut TableDeclaration, _: &'static str, _: &'static str)
+    where
+        T: Table<C>,
+    {
+        table.parts.push(T::declaration());
+    }
+
+    /// Reads them.
+    pub fn read<C>(
+        self,
+        table: &mut TableReader<'_>,
+        _: &'static str,
+        _: &'static str,
+        context: &C,
+    ) -> Option<T>
+    where
+        T: Table<C>,
+    {
+        T::read(table, context)
+    }
+}
+
+/// A field that is not a key.
+pub struct NotAKey;
+
+impl NotAKey {
+    /// Does nothing.
+    pub fn declare<C>(self, _: &mut TableDeclaration, _: &'static str, _: &'static str) {}
+
+    /// Does nothing.
+    pub fn read<C>(
+        self,
+        _: &mut TableReader<'_>,
+        _: &'static str,
+        _: &'static str,
+        _: &C,
+    ) -> Option<()> {
+        Some(())
+    }
+}

@@ -1,0 +1,448 @@
+//! A parsed TOML file, and the values that the command line changes in it.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use toml::de::{DeTable, DeValue};
+
+use super::{AddedKind, Assignment};
+use crate::error::{Diagnostic, Diagnostics, Error, SourceFile, SourceLocation, printable};
+
+/// A parsed TOML file with the changes of the command line.
+#[derive(Clone, Debug)]
+pub struct Document {
+    /// Shared by all of its values, and by the many documents that a sweep creates from it.
+    file: Arc<SourceFile>,
+    root: Value,
+    /// The root without any change.
+    written: Arc<Value>,
+    /// What changes have replaced besides their own keys. Users are told of it.
+    pub notes: Vec<String>,
+    /// The faults and keys that were removed, because they do not apply after a change.
+    pub left_out: Vec<String>,
+    /// The protocols of the user's program, which are further kinds of topologies.
+    pub added_kinds: Vec<AddedKind>,
+}
+
+/// A value and its location.
+#[derive(Clone, Debug)]
+pub struct Value {
+    /// The value itself.
+    pub kind: ValueKind,
+    /// Where it comes from.
+    pub origin: SourceLocation,
+}
+
+/// A TOML value.
+#[derive(Clone, Debug)]
+pub enum ValueKind {
+    /// `{ key = value }` or `[key]`.
+    Table(BTreeMap<String, TableEntry>),
+    /// `[value, value]` or `[[key]]`.
+    List(Vec<Value>),
+    /// `"text"`.
+    Text(String),
+    /// `12`; `None` if it does not fit into 64 bits.
+    Integer(Option<i64>),
+    /// `1.5`.
+    Float(f64),
+    /// `true`.
+    Bool(bool),
+    /// A date. No scenario key accepts one.
+    Date,
+}
+
+/// A key of a table with its value.
+#[derive(Clone, Debug)]
+pub struct TableEntry {
+    /// Where the key comes from.
+    pub key: SourceLocation,
+    /// Orders the keys of a table as they were written.
+    pub position: usize,
+    /// Its value.
+    pub value: Value,
+}
+
+/// The maximum number of steps of a path.
+const MAX_PATH_STEPS: usize = 64;
+
+impl Document {
+    /// The maximum size of a file in bytes.
+    pub const MAX_BYTES: usize = 1 << 20;
+
+    /// Decodes the content of a file. Of a large file, one byte more than `MAX_BYTES` is enough.
+    pub fn decode_text(name: &str, bytes: &[u8]) -> Result<String, Error> {
+        if bytes.len() > Self::MAX_BYTES {
+            return Err(too_large_error(name));
+        }
+        let not_utf_8 = std::str::from_utf8(bytes).err().map(|error| error.valid_up_to());
+        let nul = bytes.iter().position(|byte| *byte == 0);
+        let text = String::from_utf8_lossy(bytes).into_owned();
+        let Some(start) = not_utf_8.into_iter().chain(nul).min() else { return Ok(text) };
+        let diagnostic = Diagnostic {
+            misfit: None,
+            location: SourceLocation::File {
+                file: SourceFile::new(name, &text),
+                start,
+                end: start,
+            },
+            reason: "this is not UTF-8 text".to_owned(),
+            help: Some("a scenario is a TOML file; save it as UTF-8".to_owned()),
+        };
+        Err(Error::in_document(name, vec![diagnostic]))
+    }
+
+    /// Parses a TOML text. The error lists all syntax errors.
+    pub fn parse(name: &str, text: &str) -> Result<Document, Error> {
+        if text.len() > Self::MAX_BYTES {
+            return Err(too_large_error(name));
+        }
+        let file = SourceFile::new(name, text);
+        let locate = |span: &Range<usize>| SourceLocation::File {
+            file: Arc::clone(&file),
+            start: span.start,
+            end: span.end,
+        };
+        let (table, errors) = DeTable::parse_recoverable(text);
+        let diagnostics = Diagnostics::default();
+        let mut line_end = 0;
+        for error in &errors {
+            let origin = error.span().map_or(SourceLocation::Document, |span| locate(&span));
+            // One mistake often causes several errors in the same line. Only the first is useful.
+            if let SourceLocation::File { start, .. } = origin {
+                if start < line_end {
+                    continue;
+                }
+                line_end = text.as_bytes()[start..]
+                    .iter()
+                    .position(|byte| *byte == b'\n')
+                    .map_or(text.len(), |n| start + n);
+            }
+            let message = error.message().trim().trim_end_matches(", expected nothing");
+            diagnostics.add(&origin, format!("this is not TOML: {message}"), syntax_help(message));
+        }
+        if diagnostics.count() > 0 {
+            return Err(Error::in_document(name, diagnostics.into_sorted()));
+        }
+        let origin = SourceLocation::Document;
+        let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
+        let root = Value { kind, origin };
+        let (notes, left_out, added_kinds) = Default::default();
+        Ok(Document { written: Arc::new(root.clone()), root, file, notes, left_out, added_kinds })
+    }
+
+    /// The outermost table.
+    pub fn root(&self) -> &Value {
+        &self.root
+    }
+
+    /// The value at a path such as `topology.interval`.
+    pub fn at(&self, path: &str) -> Option<&Value> {
+        self.root.get(&parse_path(path).ok()?)
+    }
+
+    /// The same if it is a text.
+    pub fn text_at(&self, path: &str) -> Option<&str> {
+        match &self.at(path)?.kind {
+            ValueKind::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The file without any change.
+    pub fn as_written(&self) -> Document {
+        Document { root: Value::clone(&self.written), ..self.clone() }
+    }
+
+    /// Whether the value at a path comes from an option or a sweep.
+    pub fn is_given(&self, path: &str) -> bool {
+        let written = parse_path(path).ok().and_then(|steps| self.written.get(&steps));
+        self.at(path)
+            .is_some_and(|value| written.is_none_or(|written| written.origin != value.origin))
+    }
+
+    /// Applies `path=value`. The value is TOML; a string needs no quotes: `topology.interval=5s`.
+    pub fn set(&mut self, argument: &str) -> Result<(), Error> {
+        let Assignment { key, value } = Assignment::parse("--set", argument)?;
+        self.set_value(&format!("--set {argument}"), &key, &value)
+    }
+
+    /// Sets the value at `path`. `source` is the argument that asks for it, as error messages show
+    /// it.
+    pub fn set_value(&mut self, source: &str, path: &str, text: &str) -> Result<(), Error> {
+        let to_error = |reason: String| Error::in_argument(source, reason);
+        let origin = SourceLocation::Argument(source.into());
+        let value = Value::from_argument(text, &origin).map_err(to_error)?;
+        let steps = parse_path(path).map_err(to_error)?;
+        insert_at(&mut self.root, &steps, value, &origin).map_err(to_error)
+    }
+
+    /// Sets the value at the path `steps`. Tables that are created on the way get the location
+    /// `key`.
+    pub fn insert(
+        &mut self,
+        steps: &[String],
+        value: Value,
+        key: &SourceLocation,
+    ) -> Result<(), String> {
+        insert_at(&mut self.root, steps, value, key)
+    }
+
+    /// The file with its name and content.
+    pub fn file(&self) -> &Arc<SourceFile> {
+        &self.file
+    }
+
+    /// Removes the key at a path, and the tables that are empty without it.
+    pub fn remove(&mut self, path: &str) -> Option<TableEntry> {
+        remove_at(&mut self.root, path)
+    }
+
+    /// The errors that were found while this document was read.
+    pub fn error(&self, diagnostics: Diagnostics) -> Error {
+        Error::in_document(&self.file.name, diagnostics.into_sorted())
+    }
+}
+
+/// The steps of a path such as `topology.interval`.
+pub fn parse_path(path: &str) -> Result<Vec<String>, String> {
+    let steps: Vec<String> = path.trim().split('.').map(|step| step.trim().to_owned()).collect();
+    if steps.iter().any(String::is_empty) || steps.len() > MAX_PATH_STEPS {
+        return Err(format!("`{}` is not a path such as topology.interval", printable(path)));
+    }
+    Ok(steps)
+}
+
+/// Inserts `value` at the path `steps` and creates missing tables. An item 0 creates its list.
+fn insert_at(
+    at: &mut Value,
+    steps: &[String],
+    value: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    let [step, rest @ ..] = steps else {
+        *at = value;
+        return Ok(());
+    };
+    match &mut at.kind {
+        ValueKind::Table(entries) => {
+            let kind = match rest == ["0"] {
+                true => ValueKind::List(Vec::new()),
+                false => ValueKind::Table(BTreeMap::new()),
+            };
+            let entry = entries.entry(step.clone()).or_insert_with(|| TableEntry {
+                key: origin.clone(),
+                position: usize::MAX,
+                value: Value { kind, origin: origin.clone() },
+            });
+            insert_at(&mut entry.value, rest, value, origin)
+        }
+        ValueKind::List(items) => {
+            let count = items.len();
+            if rest.is_empty() && step.parse() == Ok(count) {
+                // The index after the last item appends one.
+                items.push(value);
+                return Ok(());
+            }
+            let item = step.parse().ok().and_then(|index: usize| items.get_mut(index)).ok_or_else(
+                || {
+                    format!(
+                        "there is no item `{}`: the list has {count} items, counted from 0",
+                        printable(step)
+                    )
+                },
+            )?;
+            insert_at(item, rest, value, origin)
+        }
+        other => Err(format!(
+            "`{}` cannot be set inside {}, which is not a table",
+            printable(step),
+            other.describe()
+        )),
+    }
+}
+
+fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
+    let entries = match &mut at.kind {
+        ValueKind::Table(entries) => entries,
+        ValueKind::List(items) => return remove_in_list(items, path),
+        _ => return None,
+    };
+    let Some((step, rest)) = path.split_once('.') else { return entries.remove(path) };
+    let inner = &mut entries.get_mut(step)?.value;
+    let removed = remove_at(inner, rest)?;
+    if matches!(&inner.kind, ValueKind::Table(others) if others.is_empty()) {
+        entries.remove(step);
+    }
+    Some(removed)
+}
+
+fn remove_in_list(items: &mut Vec<Value>, path: &str) -> Option<TableEntry> {
+    if let Some((index, rest)) = path.split_once('.') {
+        return remove_at(items.get_mut(index.parse::<usize>().ok()?)?, rest);
+    }
+    let position = path.parse().ok().filter(|index| *index < items.len())?;
+    let value = items.remove(position);
+    Some(TableEntry { key: value.origin.clone(), position, value })
+}
+
+/// Help for common syntax errors whose message does not say what to write.
+fn syntax_help(message: &str) -> Option<String> {
+    let help = match message.split(',').next()? {
+        "duplicate key" => {
+            "write each key and each [table] only once; only [[lists]] can be repeated"
+        }
+        "string values must be quoted"
+        | "invalid boolean"
+        | "invalid float"
+        | "invalid integer" => "write texts and durations in quotes: \"5s\"",
+        _ => return None,
+    };
+    Some(help.to_owned())
+}
+
+fn too_large_error(name: &str) -> Error {
+    let diagnostic = Diagnostic {
+        misfit: None,
+        location: SourceLocation::Document,
+        reason: "the file is larger than 1 MiB, the limit for a scenario".to_owned(),
+        help: Some(
+            "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }"
+                .to_owned(),
+        ),
+    };
+    Error::in_document(name, vec![diagnostic])
+}
+
+type LocationOf<'a> = dyn Fn(&Range<usize>) -> SourceLocation + 'a;
+
+fn read_entries(table: &DeTable<'_>, locate: &LocationOf<'_>) -> BTreeMap<String, TableEntry> {
+    table
+        .iter()
+        .map(|(key, value)| {
+            let entry = TableEntry {
+                key: locate(&key.span()),
+                position: key.span().start,
+                value: Value {
+                    kind: read_kind(value.get_ref(), locate),
+                    origin: locate(&value.span()),
+                },
+            };
+            (key.get_ref().to_string(), entry)
+        })
+        .collect()
+}
+
+fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
+    match value {
+        DeValue::String(text) => ValueKind::Text(text.to_string()),
+        DeValue::Integer(integer) => {
+            ValueKind::Integer(i64::from_str_radix(integer.as_str(), integer.radix()).ok())
+        }
+        DeValue::Float(float) => ValueKind::Float(float.as_str().parse().unwrap_or(f64::NAN)),
+        DeValue::Boolean(truth) => ValueKind::Bool(*truth),
+        DeValue::Datetime(_) => ValueKind::Date,
+        DeValue::Array(items) => ValueKind::List(
+            items
+                .iter()
+                .map(|item| Value {
+                    kind: read_kind(item.get_ref(), locate),
+                    origin: locate(&item.span()),
+                })
+                .collect(),
+        ),
+        DeValue::Table(table) => ValueKind::Table(read_entries(table, locate)),
+    }
+}
+
+impl Value {
+    /// Parses a value from the command line: TOML, or a string without quotes.
+    pub fn from_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
+        let text = text.trim();
+        let locate = |_: &Range<usize>| origin.clone();
+        let kind = match DeValue::parse(text) {
+            Ok(value) => read_kind(value.get_ref(), &locate),
+            Err(_) if text.starts_with(['{', '[', '"', '\'']) => {
+                return Err(format!("`{}` is not a TOML value", printable(text)));
+            }
+            Err(_) => ValueKind::Text(text.to_owned()),
+        };
+        Ok(Value { kind, origin: origin.clone() })
+    }
+
+    /// Whether a table is written inline in braces, not as `[table]` or with dotted keys.
+    pub fn is_inline_table(&self) -> bool {
+        match &self.origin {
+            SourceLocation::File { file, start, .. } => {
+                file.text.get(*start..).is_some_and(|text| text.starts_with('{'))
+            }
+            _ => true,
+        }
+    }
+
+    /// The location of a part of this string, or of the whole string if it contains escapes.
+    pub fn location_of(&self, part: &Range<usize>) -> SourceLocation {
+        if let (ValueKind::Text(text), SourceLocation::File { file, start, end }) =
+            (&self.kind, &self.origin)
+            && *end == start + text.len() + 2
+            && file.text.get(start + 1..end - 1) == Some(text)
+        {
+            let (start, end) = (start + 1 + part.start, start + 1 + part.end);
+            return SourceLocation::File { file: Arc::clone(file), start, end };
+        }
+        self.origin.clone()
+    }
+
+    /// The value at the path `steps`, if there is one.
+    pub fn get(&self, steps: &[String]) -> Option<&Value> {
+        steps.iter().try_fold(self, |value, step| match &value.kind {
+            ValueKind::Table(entries) => entries.get(step).map(|entry| &entry.value),
+            ValueKind::List(items) => step.parse().ok().and_then(|index: usize| items.get(index)),
+            _ => None,
+        })
+    }
+}
+
+impl ValueKind {
+    /// The value in words, for error messages.
+    pub fn describe(&self) -> String {
+        match self {
+            ValueKind::Table(_) => "a table".to_owned(),
+            ValueKind::List(items) if items.is_empty() => "an empty list".to_owned(),
+            ValueKind::List(items) => format!("a list of {}", items.len()),
+            ValueKind::Text(text) if text.trim().is_empty() => "an empty text".to_owned(),
+            ValueKind::Text(text) => format!("the text \"{}\"", printable(text)),
+            ValueKind::Integer(Some(integer)) => integer.to_string(),
+            ValueKind::Integer(None) => "a number with too many digits".to_owned(),
+            ValueKind::Float(float) => format!("{float:?}"),
+            ValueKind::Bool(truth) => format!("{truth}"),
+            ValueKind::Date => "a date".to_owned(),
+        }
+    }
+
+    /// The number in a string that consists of a number and one of these units.
+    pub(super) fn number_with_unit(&self, units: &[&str]) -> Option<f64> {
+        let ValueKind::Text(text) = self else { return None };
+        let stripped = units.iter().filter_map(|unit| text.trim().strip_suffix(unit));
+        stripped
+            .filter_map(|number| number.trim_end().parse().ok())
+            .find(|number: &f64| number.is_finite())
+    }
+
+    /// The share that a text such as `"5%"` stands for.
+    pub fn as_share(&self) -> Option<f64> {
+        // A division could differ in its last bit from the same number in the file.
+        format!("{}e-2", self.number_with_unit(&["%"])?).parse().ok()
+    }
+
+    /// The number of a percentage: 5 for `5`.
+    pub(super) fn percent(&self) -> Option<f64> {
+        let percent = match self {
+            ValueKind::Integer(Some(number @ 2..)) => *number as f64,
+            ValueKind::Float(number) if *number >= 2.0 => *number,
+            _ => return None,
+        };
+        (0.0..=100.0).contains(&percent).then_some(percent)
+    }
+}

@@ -1,0 +1,194 @@
+//! Parses formulas.
+//!
+//! Operator precedence, from highest to lowest: `* /`, `+ -`, comparisons, `not`, `and`, `or`.
+
+use std::ops::Range;
+
+use super::tokens::{Token, tokenize};
+use super::value::FormulaValue;
+use super::{Expression, ExpressionKind, FUNCTIONS, Formula, FormulaError, FormulaPath};
+use crate::config::{Value, parse_path};
+use crate::error::printable;
+
+/// The maximum depth of nested parentheses and `not`s.
+const MAX_DEPTH: usize = 64;
+
+const COMPARISONS: [&str; 6] = ["<", "<=", ">", ">=", "==", "!="];
+
+impl Formula {
+    /// Parses the condition `text`, which is the content of `value`.
+    pub fn parse(value: &Value, text: &str) -> Result<Formula, FormulaError> {
+        let tokens = tokenize(text)?;
+        let mut parser = Parser { tokens: &tokens, end: text.len(), paths: Vec::new(), depth: 0 };
+        let expression = parser.disjunction()?;
+        if let Some((token, span)) = parser.tokens.first() {
+            let reason =
+                format!("unexpected `{}` after the condition", printable(&text[span.clone()]));
+            let error = FormulaError::new(span.clone(), reason);
+            return Err(match token {
+                Token::Operator(operator) if COMPARISONS.contains(operator) => {
+                    error.with_help("combine two comparisons: a < b and b < c")
+                }
+                _ => error.with_help("write and, or, or a comparison before it"),
+            });
+        }
+        Ok(Formula { source: value.clone(), paths: parser.paths, expression })
+    }
+}
+
+struct Parser<'a> {
+    /// The remaining tokens.
+    tokens: &'a [(Token, Range<usize>)],
+    /// The end of the text.
+    end: usize,
+    paths: Vec<FormulaPath>,
+    depth: usize,
+}
+
+impl Parser<'_> {
+    /// Takes the next token if it is one of these operators.
+    fn take_operator(&mut self, operators: &[&str]) -> Option<&'static str> {
+        match self.tokens {
+            [(Token::Operator(operator), _), rest @ ..] if operators.contains(operator) => {
+                self.tokens = rest;
+                Some(operator)
+            }
+            _ => None,
+        }
+    }
+
+    /// Parses operands with these left-associative operators between them.
+    fn left_associative(
+        &mut self,
+        operators: &[&str],
+        mut parse_operand: impl FnMut(&mut Self) -> Result<Expression, FormulaError>,
+    ) -> Result<Expression, FormulaError> {
+        let mut left = parse_operand(self)?;
+        while let Some(operator) = self.take_operator(operators) {
+            let right = parse_operand(self)?;
+            left = operation(left, operator, right);
+        }
+        Ok(left)
+    }
+
+    fn disjunction(&mut self) -> Result<Expression, FormulaError> {
+        self.left_associative(&["or"], |parser| parser.left_associative(&["and"], Parser::negation))
+    }
+
+    fn negation(&mut self) -> Result<Expression, FormulaError> {
+        let start = self.next_start();
+        match self.take_operator(&["not"]) {
+            Some(_) => self.nested(|parser| {
+                let inner = parser.negation()?;
+                Ok(Expression {
+                    span: start..inner.span.end,
+                    kind: ExpressionKind::Not(Box::new(inner)),
+                })
+            }),
+            None => {
+                let left = self.sum()?;
+                match self.take_operator(&COMPARISONS) {
+                    Some(operator) => Ok(operation(left, operator, self.sum()?)),
+                    None => Ok(left),
+                }
+            }
+        }
+    }
+
+    fn sum(&mut self) -> Result<Expression, FormulaError> {
+        self.left_associative(&["+", "-"], |parser| {
+            parser.left_associative(&["*", "/"], Parser::operand)
+        })
+    }
+
+    /// Parses a value, a path, or an expression in parentheses.
+    fn operand(&mut self) -> Result<Expression, FormulaError> {
+        let start = self.next_start();
+        if self.take_operator(&["-"]).is_some() {
+            return self.nested(|parser| {
+                let inner = parser.operand()?;
+                let minus_one = Expression {
+                    span: start..start,
+                    kind: ExpressionKind::Value(FormulaValue::Number(-1.0)),
+                };
+                Ok(operation(minus_one, "*", inner))
+            });
+        }
+        if let Some(function) = self.take_operator(&FUNCTIONS) {
+            return self.nested(|parser| parser.arguments(function, start));
+        }
+        if self.take_operator(&["("]).is_some() {
+            let inner = self.nested(Parser::disjunction)?;
+            let end = self.tokens.first().map_or(self.end, |(_, span)| span.end);
+            return match self.take_operator(&[")"]) {
+                Some(_) => Ok(Expression { span: start..end, kind: inner.kind }),
+                None => Err(FormulaError::new(start..start + 1, "this parenthesis is not closed")
+                    .with_help("add )")),
+            };
+        }
+        let Some(((token, span), rest)) = self.tokens.split_first() else {
+            let reason = "the condition is incomplete: a value is missing";
+            let help = "write for example detector.timeout >= 2 * topology.interval";
+            return Err(FormulaError::new(self.end..self.end, reason).with_help(help));
+        };
+        let kind = match token {
+            Token::Value(value) => ExpressionKind::Value(value.clone()),
+            Token::Path(path) => {
+                let steps =
+                    parse_path(path).map_err(|reason| FormulaError::new(span.clone(), reason))?;
+                self.paths.push(FormulaPath { steps, span: span.clone() });
+                ExpressionKind::Path(self.paths.len() - 1)
+            }
+            Token::Operator(operator) => {
+                let reason = format!("expected a value, found `{operator}`");
+                let help = "a value is a path, a number, a duration, or a text in quotes";
+                return Err(FormulaError::new(span.clone(), reason).with_help(help));
+            }
+        };
+        self.tokens = rest;
+        Ok(Expression { span: span.clone(), kind })
+    }
+
+    /// Parses `(a, b)` after the name of a function.
+    fn arguments(
+        &mut self,
+        function: &'static str,
+        start: usize,
+    ) -> Result<Expression, FormulaError> {
+        let error = || {
+            FormulaError::new(start..start + function.len(), format!("expected {function}(a, b)"))
+        };
+        self.take_operator(&["("]).ok_or_else(error)?;
+        let first = self.sum()?;
+        self.take_operator(&[","]).ok_or_else(error)?;
+        let second = self.sum()?;
+        self.take_operator(&[")"]).ok_or_else(error)?;
+        Ok(operation(first, function, second))
+    }
+
+    /// The start of the next token.
+    fn next_start(&self) -> usize {
+        self.tokens.first().map_or(self.end, |(_, span)| span.start)
+    }
+
+    fn nested(
+        &mut self,
+        read: impl FnOnce(&mut Self) -> Result<Expression, FormulaError>,
+    ) -> Result<Expression, FormulaError> {
+        if self.depth == MAX_DEPTH {
+            return Err(FormulaError::new(
+                self.next_start()..self.end,
+                "the condition has too many nested parentheses",
+            ));
+        }
+        self.depth += 1;
+        let node = read(self);
+        self.depth -= 1;
+        node
+    }
+}
+
+fn operation(left: Expression, operator: &'static str, right: Expression) -> Expression {
+    let span = left.span.start..right.span.end;
+    Expression { span, kind: ExpressionKind::Operation(operator, Box::new([left, right])) }
+}

@@ -1,0 +1,160 @@
+//! Splits a formula into tokens.
+
+use std::ops::Range;
+
+use super::value::FormulaValue;
+use super::{FUNCTIONS, FormulaError};
+use crate::error::printable;
+use crate::units::Span;
+
+/// A token of a condition.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Token {
+    Value(FormulaValue),
+    Path(String),
+    /// A symbol, a function, or one of `and`, `or`, `not`.
+    Operator(&'static str),
+}
+
+/// All symbols. Longer ones come first.
+const OPERATORS: [&str; 13] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")", ","];
+
+/// Operators of other languages, and the right ones.
+const FOREIGN_OPERATORS: [(&str, &str); 8] = [
+    ("&&", "and"),
+    ("||", "or"),
+    ("=", "=="),
+    ("!", "not"),
+    ("≤", "<="),
+    ("≥", ">="),
+    ("≠", "!="),
+    ("×", "*"),
+];
+
+/// The maximum number of tokens.
+const MAX_TOKENS: usize = 1000;
+
+/// The tokens of `text` with their positions.
+pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FormulaError> {
+    let mut tokens = Vec::new();
+    let mut at = 0;
+    loop {
+        let rest = &text[at..];
+        let Some(found) = rest.find(|c: char| !c.is_whitespace()) else { return Ok(tokens) };
+        let (start, rest) = (at + found, &rest[found..]);
+        if tokens.len() == MAX_TOKENS {
+            return Err(FormulaError::new(start..text.len(), "the condition is too long"));
+        }
+        let (token, length) = next_token(rest).map_err(|error| error.shifted_by(start))?;
+        at = start + length;
+        tokens.push((token, start..at));
+    }
+}
+
+/// The first token of `rest` and its length in bytes.
+fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
+    let first = rest.chars().next().unwrap_or_default();
+    match first {
+        '0'..='9' => number_or_duration(rest),
+        '\'' | '"' => match rest[1..].find(first) {
+            Some(length) => {
+                Ok((Token::Value(FormulaValue::from_text(&rest[1..=length])), length + 2))
+            }
+            None => Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
+                .with_help("add the closing quote")),
+        },
+        _ if first.is_alphabetic() || first == '_' => {
+            let length = path_length(rest);
+            let token = match &rest[..length] {
+                "and" => Token::Operator("and"),
+                "or" => Token::Operator("or"),
+                "not" => Token::Operator("not"),
+                "true" => Token::Value(FormulaValue::Bool(true)),
+                "false" => Token::Value(FormulaValue::Bool(false)),
+                path => FUNCTIONS
+                    .into_iter()
+                    .find(|name| *name == path)
+                    .map_or_else(|| Token::Path(path.to_owned()), Token::Operator),
+            };
+            Ok((token, length))
+        }
+        _ => {
+            if let Some(operator) = OPERATORS.iter().find(|operator| rest.starts_with(**operator)) {
+                return Ok((Token::Operator(operator), operator.len()));
+            }
+            if let Some((foreign, operator)) =
+                FOREIGN_OPERATORS.iter().find(|(foreign, _)| rest.starts_with(foreign))
+            {
+                let reason = format!("`{foreign}` is not a valid operator");
+                return Err(FormulaError::new(0..foreign.len(), reason)
+                    .with_help(format!("write {operator}")));
+            }
+            let length = first.len_utf8();
+            let reason = format!("`{}` is not a valid operator", printable(&rest[..length]));
+            Err(FormulaError::new(0..length, reason))
+        }
+    }
+}
+
+/// The length of a path: names and numbers with dots between them. A dash belongs to a name if a
+/// letter follows, as in the names of regions. Otherwise it is a minus.
+fn path_length(rest: &str) -> usize {
+    let mut chars = rest.char_indices().peekable();
+    while let Some((at, c)) = chars.next() {
+        let next = chars.peek().map(|(_, c)| *c);
+        let is_part_of_path = match c {
+            '-' => next.is_some_and(char::is_alphabetic),
+            '.' => next.is_some_and(|next| next.is_alphanumeric() || next == '_'),
+            c => c.is_alphanumeric() || c == '_',
+        };
+        if !is_part_of_path {
+            return at;
+        }
+    }
+    rest.len()
+}
+
+/// Parses a number, or a duration such as `5s` or `1m 30s`.
+fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
+    let digits_of =
+        |text: &str| text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+    let is_unit = |c: char| c.is_alphabetic();
+    let mut length = digits_of(rest);
+    let exponent = rest[length..].strip_prefix(['e', 'E']);
+    let signed = exponent.map(|exponent| exponent.strip_prefix(['-', '+']).unwrap_or(exponent));
+    if let Some(power) = signed.filter(|power| power.starts_with(|c: char| c.is_ascii_digit())) {
+        length = rest.len() - power.len();
+        length += power.find(|c: char| !c.is_ascii_digit()).unwrap_or(power.len());
+    } else if rest[length..].starts_with(is_unit) {
+        length = duration_length(rest, digits_of);
+        let span = rest[..length]
+            .parse::<Span>()
+            .map_err(|error| FormulaError::new(0..length, error.to_string()))?;
+        return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
+    }
+    match rest[..length].parse::<f64>() {
+        Ok(number) if number.is_finite() => {
+            Ok((Token::Value(FormulaValue::Number(number)), length))
+        }
+        _ => Err(FormulaError::new(
+            0..length,
+            format!("`{}` is not a number", printable(&rest[..length])),
+        )),
+    }
+}
+
+/// The length of a duration: numbers with units, with or without spaces between them.
+fn duration_length(rest: &str, digits_of: impl Fn(&str) -> usize) -> usize {
+    let mut length = 0;
+    loop {
+        let after = &rest[length..];
+        let part = after.trim_start();
+        let digits = digits_of(part);
+        let unit = &part[digits..];
+        let unit = unit.find(|c: char| !c.is_alphabetic()).unwrap_or(unit.len());
+        if digits == 0 || unit == 0 {
+            return length;
+        }
+        length += after.len() - part.len() + digits + unit;
+    }
+}

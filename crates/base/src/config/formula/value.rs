@@ -1,0 +1,170 @@
+//! The values in a formula: numbers, durations, texts and booleans.
+
+use crate::config::ValueKind;
+use crate::error::printable;
+use crate::units::Span;
+
+/// A value in a condition.
+#[derive(Clone, Debug, PartialEq)]
+pub enum FormulaValue {
+    /// A number without a unit.
+    Number(f64),
+    /// Nanoseconds. Intermediate results can be negative.
+    Duration(f64),
+    /// A word or a text.
+    Text(String),
+    /// The result of a comparison.
+    Bool(bool),
+    /// A list, a table or another value that cannot be written in a condition.
+    Compound(&'static str),
+}
+
+/// Numbers with a smaller relative difference are equal, so that 0.1 + 0.2 == 0.3.
+const RELATIVE_TOLERANCE: f64 = 1e-12;
+
+impl FormulaValue {
+    /// A duration if the text is one, otherwise a text.
+    pub(super) fn from_text(text: &str) -> FormulaValue {
+        match text.parse::<Span>() {
+            Ok(span) => FormulaValue::Duration(span.nanos() as f64),
+            Err(_) => FormulaValue::Text(text.to_owned()),
+        }
+    }
+
+    /// A value from a document.
+    pub(super) fn from_document(kind: &ValueKind) -> FormulaValue {
+        match kind {
+            ValueKind::Table(_) => FormulaValue::Compound("a table"),
+            ValueKind::List(_) => FormulaValue::Compound("a list"),
+            ValueKind::Text(text) => FormulaValue::from_text(text),
+            ValueKind::Integer(Some(number)) => FormulaValue::Number(*number as f64),
+            ValueKind::Integer(None) => FormulaValue::Compound("a number with too many digits"),
+            ValueKind::Float(number) => FormulaValue::Number(*number),
+            ValueKind::Bool(truth) => FormulaValue::Bool(*truth),
+            ValueKind::Date => FormulaValue::Compound("a date"),
+        }
+    }
+
+    /// A value from a scenario with all defaults.
+    pub(super) fn from_toml(value: &toml::Value) -> FormulaValue {
+        match value {
+            toml::Value::Table(_) => FormulaValue::Compound("a table"),
+            toml::Value::Array(_) => FormulaValue::Compound("a list"),
+            toml::Value::String(text) => FormulaValue::from_text(text),
+            toml::Value::Integer(number) => FormulaValue::Number(*number as f64),
+            toml::Value::Float(number) => FormulaValue::Number(*number),
+            toml::Value::Boolean(truth) => FormulaValue::Bool(*truth),
+            toml::Value::Datetime(_) => FormulaValue::Compound("a date"),
+        }
+    }
+
+    /// The value in words.
+    pub(super) fn describe(&self) -> String {
+        match self {
+            FormulaValue::Number(number) => format!("the number {number}"),
+            FormulaValue::Duration(nanos) if *nanos >= 0.0 => {
+                format!("the duration {}", Span::from_seconds(nanos / 1e9))
+            }
+            FormulaValue::Duration(_) => "a duration below zero".to_owned(),
+            FormulaValue::Text(text) => format!("the text '{}'", printable(text)),
+            FormulaValue::Bool(truth) => truth.to_string(),
+            FormulaValue::Compound(what) => (*what).to_owned(),
+        }
+    }
+
+    fn type_mismatch(&self, operator: &str, other: &FormulaValue) -> String {
+        format!("`{operator}` cannot be used with {} and {}", self.describe(), other.describe())
+    }
+
+    /// The result of `+`, `-`, `*` or `/`, or why there is none.
+    pub(super) fn calculate(
+        &self,
+        operator: &str,
+        other: &FormulaValue,
+    ) -> Result<FormulaValue, String> {
+        use FormulaValue::{Duration, Number};
+        let result = match (self, operator, other) {
+            (_, "/", Number(0.0) | Duration(0.0)) => return Err("division by zero".to_owned()),
+            (Number(a), "+", Number(b)) => Number(a + b),
+            (Duration(a), "+", Duration(b)) => Duration(a + b),
+            (Number(a), "-", Number(b)) => Number(a - b),
+            (Duration(a), "-", Duration(b)) => Duration(a - b),
+            (Number(a), "*", Number(b)) => Number(a * b),
+            (Number(a), "*", Duration(b)) | (Duration(a), "*", Number(b)) => Duration(a * b),
+            (Number(a), "/", Number(b)) | (Duration(a), "/", Duration(b)) => Number(a / b),
+            (Duration(a), "/", Number(b)) => Duration(a / b),
+            _ => return Err(self.type_mismatch(operator, other)),
+        };
+        match result {
+            Number(value) | Duration(value) if !value.is_finite() => {
+                Err("the result is too large".to_owned())
+            }
+            result => Ok(result),
+        }
+    }
+
+    /// The result of a function, or why there is none.
+    pub(super) fn call(
+        &self,
+        function: &str,
+        other: &FormulaValue,
+    ) -> Result<FormulaValue, String> {
+        use FormulaValue::{Duration, Number};
+        let result = |a: f64, b: f64| match function {
+            "round_down" => libm::floor(a / b) * b,
+            "round_up" => libm::ceil(a / b) * b,
+            "max" => a.max(b),
+            _ => a.min(b),
+        };
+        match (self, other) {
+            (Number(a), Number(b)) => Ok(Number(result(*a, *b))),
+            (Duration(a), Duration(b)) => Ok(Duration(result(*a, *b))),
+            _ => Err(self.type_mismatch(function, other)),
+        }
+    }
+
+    /// A number or a duration as the value of a key.
+    pub fn into_toml(self) -> Result<ValueKind, String> {
+        match self {
+            FormulaValue::Number(number) if number.fract() == 0.0 => {
+                Ok(ValueKind::Integer(Some(number as i64)))
+            }
+            // Otherwise 1 - 0.85 would not be 0.15.
+            FormulaValue::Number(number) => {
+                Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
+            }
+            FormulaValue::Duration(nanos @ 0.0..) => {
+                Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
+            }
+            FormulaValue::Text(text) => Ok(ValueKind::Text(text)),
+            other => Err(format!("the result is {}", other.describe())),
+        }
+    }
+
+    /// Whether a comparison holds, or why nothing can be said.
+    pub(super) fn compare(&self, operator: &str, other: &FormulaValue) -> Result<bool, String> {
+        use FormulaValue::{Bool, Compound, Duration, Number, Text};
+        let order = match (self, other) {
+            (Number(a), Number(b)) | (Duration(a), Duration(b)) => {
+                let is_close = (a - b).abs() <= RELATIVE_TOLERANCE * a.abs().max(b.abs());
+                if is_close { Some(std::cmp::Ordering::Equal) } else { a.partial_cmp(b) }
+            }
+            (Text(a), Text(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
+            (Bool(a), Bool(b)) if matches!(operator, "==" | "!=") => Some(a.cmp(b)),
+            // Some keys can be a text or a table: `check = "timer"`, `check = { every = "1s" }`.
+            (Compound(_), _) | (_, Compound(_)) if matches!(operator, "==" | "!=") => {
+                return Ok(operator == "!=");
+            }
+            _ => return Err(self.type_mismatch(operator, other)),
+        };
+        let Some(order) = order else { return Err("the result is not a number".to_owned()) };
+        Ok(match operator {
+            "<" => order.is_lt(),
+            "<=" => order.is_le(),
+            ">" => order.is_gt(),
+            ">=" => order.is_ge(),
+            "==" => order.is_eq(),
+            _ => order.is_ne(),
+        })
+    }
+}

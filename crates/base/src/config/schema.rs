@@ -1,0 +1,262 @@
+//! The JSON schema of a table, as editors use it for completion, descriptions and validation.
+//!
+//! It has two layers. The first says which keys a table can have, and always applies. The second
+//! says which keys are required; its definitions have names that end in `.required`. It does not
+//! apply to scenarios with `[sweep]`, because a sweep may set required keys. Tables with kinds use
+//! `if` and `then` instead of `oneOf`, because editors then mark the wrong key and not the whole
+//! table.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use serde_json::{Map, Value, json};
+
+use super::declaration::{DefaultValue, KeyDeclaration, KeySets, TableDeclaration};
+use super::value_type::{Bounds, ValueType, is_share};
+
+/// A number in a duration, and one that is not zero.
+const NUMBER_PATTERN: &str = r"([0-9]+(\.[0-9]*)?|\.[0-9]+)";
+const POSITIVE_NUMBER_PATTERN: &str = r"([0-9]*[1-9][0-9]*(\.[0-9]*)?|[0-9]*\.[0-9]*[1-9][0-9]*)";
+/// The units of durations.
+const UNIT_PATTERN: &str = "(ns|us|µs|μs|ms|s|m|h|d)";
+/// A rate: a number per unit of time.
+const RATE_PATTERN: &str =
+    r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
+
+/// The definitions of all tables below this one, for both layers.
+pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
+    let mut tables = BTreeMap::new();
+    collect_tables(table, &mut tables);
+    let both = |table: &TableDeclaration| {
+        [(table.name.to_owned(), allowed_keys(table)), (required_name(table), required_keys(table))]
+    };
+    tables.values().flat_map(both).collect()
+}
+
+fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, TableDeclaration>) {
+    for nested in table.keys.iter().filter_map(|key| key.value_type.table()) {
+        if found.insert(nested.name, nested.clone()).is_none() {
+            collect_tables(&nested, found);
+        }
+    }
+    let kinds = table.kinds.iter().map(|(_, kind)| kind);
+    table.parts.iter().chain(kinds).for_each(|part| collect_tables(part, found));
+}
+
+/// A reference to a definition.
+pub fn reference(name: &str) -> Value {
+    json!({ "$ref": format!("#/definitions/{name}") })
+}
+
+fn required_name(table: &TableDeclaration) -> String {
+    format!("{}.required", table.name)
+}
+
+/// The first layer: which keys the table can have.
+pub fn allowed_keys(table: &TableDeclaration) -> Value {
+    let mut properties: Map<String, Value> =
+        table.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
+    let kinds = table.all_kinds();
+    let mut conditions = Vec::new();
+    if !kinds.is_empty() {
+        let words: Vec<&str> = kinds.iter().map(|(kind, _)| *kind).collect();
+        let about: Vec<String> =
+            kinds.iter().map(|(kind, keys)| format!("- `{kind}`: {}", keys.about)).collect();
+        properties
+            .insert("kind".to_owned(), json!({ "enum": words, "description": about.join("\n") }));
+    }
+    let common: Vec<String> = properties.keys().cloned().collect();
+    for (kind, keys) in kinds {
+        let own: Map<String, Value> =
+            keys.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
+        for (name, property) in &own {
+            // Several kinds can have a key of this name. The conditions tell them apart.
+            let text = format!(
+                "- kind `{kind}`: {}",
+                property["description"].as_str().unwrap_or_default()
+            );
+            let all =
+                &mut properties.entry(name).or_insert(json!({ "description": "" }))["description"];
+            *all = Value::from([all.as_str().unwrap_or_default(), &text].join("\n").trim());
+        }
+        let names: Vec<&String> = common.iter().chain(own.keys()).collect();
+        conditions.push((*kind, json!({ "properties": own, "propertyNames": { "enum": names } })));
+    }
+    let mut schema = conditional_on_kind(conditions);
+    schema["type"] = json!("object");
+    schema["description"] = json!(table.about);
+    schema["properties"] = Value::Object(properties);
+    schema["additionalProperties"] = json!(false);
+    schema
+}
+
+/// The type and the description of a key.
+fn property(key: &KeyDeclaration) -> Value {
+    let value_type = key.value_type.to_string();
+    let (first, rest) = value_type.split_at(value_type.chars().next().map_or(0, char::len_utf8));
+    let example =
+        if matches!(key.value_type, ValueType::Duration(_)) { ", such as `\"250ms\"`" } else { "" };
+    let mut text = format!("{}\n\n{}{rest}{example}.", key.about, first.to_uppercase());
+    let mut schema = type_schema(&key.value_type);
+    match &key.default {
+        DefaultValue::Required => text.push_str(" Required."),
+        DefaultValue::None => {}
+        DefaultValue::Computed(default) => text.push_str(&format!(" Default: {default}.")),
+        DefaultValue::Value(default) => {
+            text.push_str(&format!(" Default: `{default}`."));
+            schema["default"] = default.clone();
+        }
+    }
+    if let Some(other) = key.needs {
+        text.push_str(&format!(" Only with `{other}`."));
+    }
+    schema["description"] = Value::from(text);
+    schema
+}
+
+/// The second layer: which keys are required.
+pub fn required_keys(table: &TableDeclaration) -> Value {
+    let mut schema = requirements(table);
+    let kinds = table.all_kinds();
+    if !kinds.is_empty() {
+        let of_kinds = kinds.iter().map(|(kind, keys)| (*kind, requirements(keys))).collect();
+        let needs_kind = json!({ "required": ["kind"], "additionalProperties": true });
+        schema = json!({ "allOf": [schema, needs_kind, conditional_on_kind(of_kinds)] });
+    }
+    schema["additionalProperties"] = json!(true);
+    schema
+}
+
+/// The required keys that do not depend on `kind`.
+fn requirements(table: &TableDeclaration) -> Value {
+    let keys = table.all_keys();
+    let required =
+        keys.iter().filter(|key| key.default == DefaultValue::Required).map(|key| key.name);
+    let nested =
+        keys.iter().filter_map(|key| Some((key.name, nested_requirements(&key.value_type)?)));
+    let dependencies = keys.iter().filter_map(|key| Some((key.name, [key.needs?])));
+    let parts = [
+        ("required", json!(required.collect::<Vec<_>>())),
+        ("properties", json!(nested.collect::<BTreeMap<_, _>>())),
+        ("dependencies", json!(dependencies.collect::<BTreeMap<_, _>>())),
+        ("allOf", json!(table.all_key_sets().into_iter().map(one_key_set).collect::<Vec<_>>())),
+        ("additionalProperties", json!(true)),
+    ];
+    let is_empty = |part: &Value| *part == json!([]) || *part == json!({});
+    parts
+        .into_iter()
+        .filter(|(_, part)| !is_empty(part))
+        .map(|(name, part)| (name.to_owned(), part))
+        .collect()
+}
+
+/// The required keys of the tables in a value, if there are any.
+fn nested_requirements(value_type: &ValueType) -> Option<Value> {
+    match value_type {
+        ValueType::List(item, _) => Some(json!({ "items": nested_requirements(item)? })),
+        // Requirements have no effect on values that are no tables.
+        _ => value_type.table().map(|table| reference(&required_name(&table))),
+    }
+}
+
+/// Applies a schema to each kind of a table, as a chain of `if`, `then` and `else`.
+fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
+    schemas.into_iter().rev().fold(json!({}), |otherwise, (kind, mut then)| {
+        then["additionalProperties"] = json!(true);
+        json!({ "if": has_kind(&[kind]), "then": then, "else": otherwise })
+    })
+}
+
+/// Whether a table has one of these kinds.
+pub fn has_kind(kinds: &[&str]) -> Value {
+    json!({
+        "properties": { "kind": { "enum": kinds } },
+        "required": ["kind"],
+        "additionalProperties": true,
+    })
+}
+
+/// Requires exactly one of these sets of keys, without the keys of the others.
+fn one_key_set(sets: KeySets) -> Value {
+    let one = |set: &&[&'static str]| {
+        let others =
+            sets.concat().into_iter().filter(|key| !set.contains(key)).map(|key| (key, false));
+        let others: BTreeMap<&str, bool> = others.collect();
+        json!({ "required": set, "properties": others, "additionalProperties": true })
+    };
+    json!({ "anyOf": sets.iter().map(one).collect::<Vec<_>>() })
+}
+
+/// The JSON schema of a type.
+pub(crate) fn type_schema(value_type: &ValueType) -> Value {
+    match value_type {
+        ValueType::Text { pattern: None, .. } => json!({ "type": "string" }),
+        ValueType::Text { pattern: Some(pattern), .. } => {
+            json!({ "type": "string", "pattern": pattern })
+        }
+        ValueType::Duration((low, _)) => {
+            let pattern = duration_pattern(matches!(low, Bound::Excluded(_)));
+            json!({ "type": "string", "pattern": pattern })
+        }
+        ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
+        ValueType::Number(bounds) if is_share(*bounds) => {
+            let percent =
+                json!({ "type": "string", "pattern": format!(r"^\s*{NUMBER_PATTERN}\s*%\s*$") });
+            json!({ "anyOf": [bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"]), percent] })
+        }
+        ValueType::Number(bounds) => {
+            bounded(json!({ "type": "number" }), *bounds, ["minimum", "maximum"])
+        }
+        ValueType::Integer(bounds) => {
+            bounded(json!({ "type": "integer" }), *bounds, ["minimum", "maximum"])
+        }
+        ValueType::Boolean => json!({ "type": "boolean" }),
+        ValueType::OneOf(words) => json!({ "type": "string", "enum": words }),
+        ValueType::Pair(item) => {
+            json!({ "type": "array", "items": type_schema(item), "minItems": 2, "maxItems": 2 })
+        }
+        ValueType::List(item, length) => bounded(
+            json!({ "type": "array", "items": type_schema(item) }),
+            *length,
+            ["minItems", "maxItems"],
+        ),
+        ValueType::Table(declaration) => reference(declaration().name),
+        ValueType::Map { pattern, item, size } => {
+            let map = json!({
+                "type": "object",
+                "propertyNames": { "pattern": pattern },
+                "additionalProperties": type_schema(item),
+            });
+            bounded(map, *size, ["minProperties", "maxProperties"])
+        }
+        ValueType::Settings => json!({ "type": "object", "additionalProperties": true }),
+        ValueType::AnyOf(types) => {
+            json!({ "anyOf": types.iter().map(type_schema).collect::<Vec<_>>() })
+        }
+    }
+}
+
+/// Adds bounds under these names.
+fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Value {
+    for (bound, name, exclusive) in
+        [(low, min, "exclusiveMinimum"), (high, max, "exclusiveMaximum")]
+    {
+        match bound {
+            // Whole numbers are written without a decimal point, because `minItems` must be one.
+            Bound::Included(limit) if limit.fract() == 0.0 => schema[name] = json!(limit as i64),
+            Bound::Included(limit) => schema[name] = json!(limit),
+            Bound::Excluded(limit) => schema[exclusive] = json!(limit),
+            Bound::Unbounded => {}
+        }
+    }
+    schema
+}
+
+/// A pattern for durations. It also accepts durations that are too long or too precise.
+pub fn duration_pattern(positive: bool) -> String {
+    let any = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
+    match positive {
+        true => format!(r"^\s*({any})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({any})*$"),
+        false => format!(r"^\s*({any})+$"),
+    }
+}

@@ -1,0 +1,525 @@
+//! Reads a TOML table. A key that nothing reads is reported as unknown.
+
+use std::collections::BTreeMap;
+
+use super::declaration::{Key, KeySets, Table};
+use super::document::{Document, TableEntry, Value, ValueKind};
+use super::example::as_toml;
+use super::spelling::closest_match;
+use super::value_type::{Bounds, MAX_LISTED_WORDS, UNBOUNDED, ValueType};
+use super::values::FromValue;
+use crate::error::{Diagnostics, Misfit, MisfitCause, SourceLocation, printable};
+
+/// A table that is being read. Read all keys before you return early, so that all errors are
+/// reported at once.
+pub struct TableReader<'a> {
+    /// Its place in the document, such as `network.links`; empty for the outermost table.
+    path: String,
+    /// Its name in error messages.
+    title: String,
+    origin: &'a SourceLocation,
+    entries: &'a BTreeMap<String, TableEntry>,
+    diagnostics: &'a Diagnostics,
+    /// The number of errors before this table.
+    earlier_errors: usize,
+    keys: Vec<KnownKey>,
+    /// They are reported last: if a key is only misspelt, one error is enough.
+    missing_keys: Vec<MissingKeys>,
+    /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are
+    /// not known.
+    ignores_unknown_keys: bool,
+    /// Further values of `kind`.
+    pub added_kinds: Vec<&'static str>,
+}
+
+/// A key that the table can have.
+struct KnownKey {
+    name: &'static str,
+    example: Option<&'static str>,
+    wrong_name: Option<&'static str>,
+    synonym: Option<&'static str>,
+}
+
+/// An error about a missing key, or about several of which one is missing.
+struct MissingKeys {
+    names: Vec<&'static str>,
+    reason: String,
+    help: String,
+}
+
+/// The key of a value that is being read, to report errors about it.
+#[derive(Clone, Copy)]
+pub struct ValuePosition<'a> {
+    table: &'a str,
+    key: &'a str,
+    pub(super) bounds: Bounds,
+    diagnostics: &'a Diagnostics,
+}
+
+/// Reads a whole document. Error messages call it `title`.
+pub fn read_document<'a, T>(
+    document: &'a Document,
+    title: &str,
+    diagnostics: &'a Diagnostics,
+    read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+) -> Option<T> {
+    read_titled(document.root(), ("", title.to_owned()), diagnostics, read)
+}
+
+/// Reads `value` as a table with `read`, then reports every key that `read` did not read. `path` is
+/// its place in the document, such as `network.links`.
+pub fn read_table<'a, T>(
+    value: &'a Value,
+    path: &str,
+    diagnostics: &'a Diagnostics,
+    read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+) -> Option<T> {
+    read_titled(value, (path, title_of(path)), diagnostics, read)
+}
+
+fn title_of(path: &str) -> String {
+    format!("[{}]", without_item_numbers(path))
+}
+
+/// `faults.for` for `faults.0.for`.
+pub fn without_item_numbers(path: &str) -> String {
+    Vec::from_iter(path.split('.').filter(|step| step.parse::<usize>().is_err())).join(".")
+}
+
+fn read_titled<'a, T>(
+    value: &'a Value,
+    (path, title): (&str, String),
+    diagnostics: &'a Diagnostics,
+    read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+) -> Option<T> {
+    let mut table = open_table(value, path, title, diagnostics)?;
+    let result = read(&mut table);
+    table.report_missing_and_unknown_keys();
+    result
+}
+
+fn open_table<'a>(
+    value: &'a Value,
+    path: &str,
+    title: String,
+    diagnostics: &'a Diagnostics,
+) -> Option<TableReader<'a>> {
+    let ValueKind::Table(entries) = &value.kind else {
+        let reason = format!("{title} must be a table, found {}", value.kind.describe());
+        let help = match value.kind {
+            ValueKind::List(_) => {
+                "only one such table is possible: write single brackets".to_owned()
+            }
+            _ => format!("write {title} and below it its keys; hbsim help {path} lists them"),
+        };
+        diagnostics.add(&value.origin, reason, Some(help));
+        return None;
+    };
+    Some(TableReader {
+        path: path.to_owned(),
+        title,
+        origin: &value.origin,
+        entries,
+        diagnostics,
+        earlier_errors: diagnostics.count(),
+        keys: Vec::new(),
+        missing_keys: Vec::new(),
+        ignores_unknown_keys: false,
+        added_kinds: Vec::new(),
+    })
+}
+
+/// A table without keys.
+static EMPTY_TABLE: Value =
+    Value { kind: ValueKind::Table(BTreeMap::new()), origin: SourceLocation::Document };
+
+/// The table with all defaults; `None` if a key is required.
+pub fn defaults<C, T: Table<C>>(context: &C) -> Option<T> {
+    read_table(&EMPTY_TABLE, "", &Diagnostics::default(), |table| T::read(table, context))
+}
+
+impl<'a> TableReader<'a> {
+    /// Whether `key` is present, even with an invalid value.
+    pub fn has(&self, key: &str) -> bool {
+        self.value(key).is_some()
+    }
+
+    /// Does not report the keys that are not read.
+    pub fn ignore_unknown_keys(&mut self) {
+        self.ignores_unknown_keys = true;
+    }
+
+    /// Whether anything in this table is wrong so far.
+    pub fn has_errors(&self) -> bool {
+        self.diagnostics.count() > self.earlier_errors || !self.missing_keys.is_empty()
+    }
+
+    /// The value of `key` as TOML.
+    pub(super) fn value(&self, key: &str) -> Option<&'a Value> {
+        self.entries.get(self.as_written(key)).map(|entry| &entry.value)
+    }
+
+    /// The other name of a key, unless the table has its usual one.
+    fn as_written<'k>(&self, key: &'k str) -> &'k str {
+        let synonym =
+            self.keys.iter().find(|known| known.name == key).and_then(|known| known.synonym);
+        if self.entries.contains_key(key) { key } else { synonym.unwrap_or(key) }
+    }
+
+    /// The key and its value as TOML, for code that reads it in its own way.
+    pub fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
+        self.keys.push(KnownKey { name, example: None, wrong_name: None, synonym: None });
+        self.entries.get(name)
+    }
+
+    /// The keys of the table under `key`, in the order in which they were written.
+    pub fn keys_in(&self, key: &str) -> Vec<String> {
+        let Some(Value { kind: ValueKind::Table(entries), .. }) = self.value(key) else {
+            return Vec::new();
+        };
+        let mut keys = Vec::from_iter(entries.keys().cloned());
+        keys.sort_by_key(|key| entries[key].position);
+        keys
+    }
+
+    pub(super) fn add_key<T>(&mut self, name: &'static str, key: &Key<T>) {
+        self.keys.push(KnownKey {
+            name,
+            example: key.example,
+            wrong_name: key.wrong_name,
+            synonym: key.synonym,
+        });
+    }
+
+    /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by
+    /// it, such as `latency kind "normal"`.
+    pub fn kind(&mut self, what: &str, kinds: &[&'static str]) -> Option<&'static str> {
+        let kinds = &[kinds, &self.added_kinds].concat();
+        let found = match self.entry("kind") {
+            Some(entry) => {
+                self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind"))
+            }
+            None => {
+                self.report_missing("kind", kinds[0], &format!("It can be {}.", kinds.join(", ")));
+                None
+            }
+        };
+        match found {
+            Some(kind) => self.title = format!("{what} kind \"{kind}\""),
+            None => self.ignores_unknown_keys = true,
+        }
+        found
+    }
+
+    /// Reads the table under `key`, which is required. `example` is one of its keys for the error
+    /// message.
+    pub fn required_table<T>(
+        &mut self,
+        key: &'static str,
+        example: &str,
+        read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+    ) -> Option<T> {
+        if !self.has(key) {
+            let reason = format!("{} needs [{key}]", self.title);
+            let help = format!("write [{key}] and below it {example}");
+            self.missing_keys.push(MissingKeys { names: vec![key], reason, help });
+        }
+        self.optional_table(key, read)
+    }
+
+    /// Reads the table under `key`, if there is one.
+    pub fn optional_table<T>(
+        &mut self,
+        key: &'static str,
+        read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+    ) -> Option<T> {
+        let entry = self.entry(key)?;
+        read_table(&entry.value, key, self.diagnostics, read)
+    }
+
+    /// Reads the table under `key`. If it is missing, an empty one is read.
+    pub fn table_or_defaults<T>(
+        &mut self,
+        key: &'static str,
+        read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
+    ) -> Option<T> {
+        let value = self.entry(key).map_or(&EMPTY_TABLE, |entry| &entry.value);
+        read_table(value, key, self.diagnostics, read)
+    }
+
+    /// Reads each table of the list under `key`.
+    pub fn tables<T>(
+        &mut self,
+        key: &'static str,
+        mut read: impl FnMut(&mut TableReader<'a>) -> Option<T>,
+    ) -> Vec<T> {
+        let Some(TableEntry { value, .. }) = self.entry(key) else { return Vec::new() };
+        let ValueKind::List(items) = &value.kind else {
+            let reason =
+                format!("[[{key}]] must be a list of tables, found {}", value.kind.describe());
+            let help = format!("write [[{key}]] with double brackets above each table");
+            self.diagnostics.add(&value.origin, reason, Some(help));
+            return Vec::new();
+        };
+        let read_item = |(number, item)| {
+            let names = (&*format!("{key}.{number}"), format!("[[{key}]]"));
+            read_titled(item, names, self.diagnostics, &mut read)
+        };
+        items.iter().enumerate().filter_map(read_item).collect()
+    }
+
+    /// Reports that a key is missing. `about` says what it is.
+    pub(super) fn report_missing(&mut self, key: &'static str, example: &str, about: &str) {
+        let reason = format!("{} needs `{key}`", self.title);
+        let help = format!("write {}. {about}", assignment(key, Some(example)));
+        self.missing_keys.push(MissingKeys { names: vec![key], reason, help });
+    }
+
+    /// Reports an error unless exactly the keys of one of these sets are present.
+    pub fn require_one_of(&mut self, sets: KeySets) {
+        let names = self.keys.iter().map(|known| known.name);
+        let given: Vec<&'static str> =
+            names.filter(|key| self.has(key) && sets.concat().contains(key)).collect();
+        let includes = |set: &[&str], keys: &[&str]| keys.iter().all(|key| set.contains(key));
+        if sets.iter().any(|set| includes(set, &given) && includes(&given, set)) {
+            return;
+        }
+        // Sets that only add keys to a shorter one are not listed.
+        let adds_keys =
+            |set: &[&str]| sets.iter().any(|other| other.len() < set.len() && includes(set, other));
+        let listed = |write: &dyn Fn(&&'static str) -> String| {
+            let sets = sets.iter().filter(|set| !adds_keys(set));
+            let sets = sets.map(|set| set.iter().map(write).collect::<Vec<_>>().join(" and "));
+            sets.collect::<Vec<_>>().join(", or ")
+        };
+        let help = format!("write {}", listed(&|key| self.assignment(key)));
+        if sets.iter().any(|set| includes(set, &given)) {
+            let reason = format!("{} needs {}", self.title, listed(&|key| format!("`{key}`")));
+            self.missing_keys.push(MissingKeys { names: sets.concat(), reason, help });
+        } else if let Some((last, others)) = given.split_last() {
+            let reason = format!("`{}` and `{last}` exclude each other", others.join("`, `"));
+            self.report(last, reason, help);
+        }
+    }
+
+    /// A key with an example of its value, if there is one.
+    pub(super) fn assignment(&self, key: &str) -> String {
+        assignment(key, self.example(key))
+    }
+
+    fn example(&self, key: &str) -> Option<&'static str> {
+        self.keys.iter().find(|known| known.name == key)?.example
+    }
+
+    /// Reports that the value of `key` contradicts other keys. If the key is missing, the error is
+    /// in the table. `key` can be a path such as `channels.0.name`.
+    pub fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
+        let misfit = self.position(key).misfit(MisfitCause::Conflict);
+        self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
+    }
+
+    /// Reports that `key` would have no effect, because of other keys.
+    pub fn report_unused(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
+        let misfit = self.position(key).misfit(MisfitCause::Unused);
+        self.diagnostics.add_misfit(self.origin_of(key), reason, help, misfit);
+    }
+
+    fn origin_of(&self, key: &str) -> &SourceLocation {
+        let mut steps = key.split('.').map(str::to_owned);
+        let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
+        value.map_or(self.origin, |value| &value.origin)
+    }
+
+    /// All errors so far, for code that reads values without a `TableReader`.
+    pub fn diagnostics(&self) -> &'a Diagnostics {
+        self.diagnostics
+    }
+
+    /// The position of the value of `key`.
+    pub fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
+        ValuePosition { table: &self.path, key, bounds: UNBOUNDED, diagnostics: self.diagnostics }
+    }
+
+    /// Reports the keys that are missing, and those that were not read. If one is probably the
+    /// other with a spelling mistake, there is only one error.
+    fn report_missing_and_unknown_keys(&self) {
+        let is_known = |key: &str| {
+            self.keys.iter().any(|known| {
+                known.name == key || known.synonym.is_some() && self.as_written(known.name) == key
+            })
+        };
+        let unknown =
+            self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
+        let unknown = Vec::from_iter(unknown.take(MAX_UNKNOWN_KEYS));
+
+        let suggestions =
+            Vec::from_iter(unknown.iter().filter_map(|(key, _)| self.suggestion(key)));
+        for MissingKeys { names, reason, help } in &self.missing_keys {
+            if !names.iter().any(|name| suggestions.contains(name)) {
+                self.diagnostics.add(self.origin, reason, Some(help.clone()));
+            }
+        }
+        for (key, entry) in unknown {
+            // An option may have replaced the value of a key that the file has, too.
+            let is_option = matches!(entry.value.origin, SourceLocation::Argument(_));
+            self.report_unknown_key(key, if is_option { &entry.value.origin } else { &entry.key });
+        }
+    }
+
+    fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
+        let reason = format!("`{}` is not a key of {}", printable(key), self.title);
+        let suggestion = self.suggestion(key);
+        let help = match suggestion {
+            Some(suggestion) => format!("did you mean `{suggestion}`?"),
+            None if self.keys.is_empty() => "it has no keys".to_owned(),
+            None => {
+                let mut names: Vec<&str> = self.keys.iter().map(|known| known.name).collect();
+                names.sort_unstable();
+                format!("its keys are {}", names.join(", "))
+            }
+        };
+
+        // Then it does not matter that another table has a key of this name.
+        let is_needed = |name| self.missing_keys.iter().any(|keys| keys.names.contains(&name));
+        if self.misnamed(key).is_some() || suggestion.is_some_and(is_needed) {
+            return self.diagnostics.add(origin, reason, Some(help));
+        }
+        let misfit = self.position(key).misfit(MisfitCause::Unknown);
+        self.diagnostics.add_misfit(origin, reason, help, misfit);
+    }
+
+    /// The valid key that `key` is probably meant to be. Keys that are missing from the table are
+    /// preferred.
+    fn suggestion(&self, key: &str) -> Option<&'static str> {
+        let names = || self.keys.iter().map(|known| known.name);
+        let closest = || closest_match(key, names().filter(|name| !self.has(name)));
+        self.misnamed(key).or_else(closest).or_else(|| closest_match(key, names()))
+    }
+
+    /// The missing key that people often call by this name.
+    fn misnamed(&self, key: &str) -> Option<&'static str> {
+        let is_meant = |known: &&KnownKey| known.wrong_name == Some(key) && !self.has(known.name);
+        self.keys.iter().find(is_meant).map(|known| known.name)
+    }
+}
+
+/// The maximum number of unknown keys that are reported.
+const MAX_UNKNOWN_KEYS: usize = 1000;
+
+/// A key with an example of its value.
+fn assignment(key: &str, example: Option<&str>) -> String {
+    example.map_or(key.to_owned(), |example| format!("{key} = {}", as_toml(example)))
+}
+
+impl<'a> ValuePosition<'a> {
+    /// All errors so far.
+    pub fn diagnostics(&self) -> &'a Diagnostics {
+        self.diagnostics
+    }
+
+    /// The key of the value.
+    pub fn key(&self) -> &'a str {
+        self.key
+    }
+
+    /// The same position with bounds for the value.
+    pub(super) fn within(self, bounds: Bounds) -> ValuePosition<'a> {
+        ValuePosition { bounds, ..self }
+    }
+
+    /// Reads a value of this type, and checks the bounds.
+    pub fn read<C, T: FromValue<C>>(&self, value: &Value, context: &C) -> Option<T> {
+        let read = T::from_value(value, self, context)?;
+        if read.is_within(self.bounds) { Some(read) } else { self.mismatch(value, T::value_type()) }
+    }
+
+    /// Reads a table.
+    pub fn read_table<'v, T>(
+        &self,
+        value: &'v Value,
+        read: impl FnOnce(&mut TableReader<'v>) -> Option<T>,
+    ) -> Option<T>
+    where
+        'a: 'v,
+    {
+        match value.kind {
+            ValueKind::Table(_) => read_table(value, &self.path(), self.diagnostics, read),
+            _ => {
+                let (title, found) = (title_of(&self.path()), value.kind.describe());
+                self.report(value, format!("{title} must be a table, found {found}"))
+            }
+        }
+    }
+
+    fn path(&self) -> String {
+        match self.table {
+            "" => self.key.to_owned(),
+            table => format!("{table}.{}", self.key),
+        }
+    }
+
+    fn misfit(&self, cause: MisfitCause) -> Misfit {
+        Misfit { path: self.path(), cause }
+    }
+
+    /// Reads a string that must be one of `words`. `what` describes them in the error message.
+    pub(super) fn read_word(
+        &self,
+        value: &Value,
+        words: &[&'static str],
+        what: &str,
+    ) -> Option<&'static str> {
+        let ValueKind::Text(text) = &value.kind else {
+            return self.mismatch(value, ValueType::OneOf(words.to_vec()));
+        };
+        if let Some(word) = words.iter().find(|word| *word == text) {
+            return Some(word);
+        }
+        // The most similar word can be the opposite of what was meant, as "pull" is of "push".
+        let all = format!("can be \"{}\"", words.join("\", \""));
+        let help = match closest_match(text, words.iter().copied()) {
+            Some(meant) if words.len() > MAX_LISTED_WORDS => format!("did you mean \"{meant}\"?"),
+            Some(meant) => format!("did you mean \"{meant}\"? It {all}"),
+            None => format!("it {all}"),
+        };
+        self.report_with_help(value, format!("\"{}\" is not {what}", printable(text)), help)
+    }
+
+    /// Reports that a value has another type than this one. Returns `None`.
+    pub fn mismatch<T>(&self, value: &Value, expected: ValueType) -> Option<T> {
+        let expected = expected.with_bounds(self.bounds);
+        let help = expected.correction(self.key, &value.kind);
+        let reason = format!("expected {expected}, found {}", value.kind.describe());
+        self.diagnostics.add(&value.origin, reason, help);
+        None
+    }
+
+    /// Reports that `value` could be right in another scenario. Returns `None`.
+    pub fn report_misfit<T>(
+        &self,
+        value: &Value,
+        cause: MisfitCause,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+    ) -> Option<T> {
+        self.diagnostics.add_misfit(&value.origin, reason, help, self.misfit(cause));
+        None
+    }
+
+    /// Reports an error in `value`. Its help will be the example of the key. Returns `None`.
+    pub fn report<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
+        self.diagnostics.add(&value.origin, reason, None);
+        None
+    }
+
+    /// Reports an error in `value` and says what to write instead. Returns `None`.
+    pub fn report_with_help<T>(
+        &self,
+        value: &Value,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+    ) -> Option<T> {
+        self.diagnostics.add(&value.origin, reason, Some(help.into()));
+        None
+    }
+}

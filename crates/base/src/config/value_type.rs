@@ -1,0 +1,193 @@
+//! What a key can be, for error messages, the JSON schema and the manual.
+
+use std::fmt::{self, Display, Formatter};
+use std::ops::{Bound, RangeBounds};
+
+use super::declaration::TableDeclaration;
+use super::document::ValueKind;
+
+/// The type of a value.
+#[derive(Clone, Debug)]
+pub enum ValueType {
+    /// A string.
+    Text {
+        /// What it is called, such as "text".
+        noun: &'static str,
+        /// A regular expression that it must match.
+        pattern: Option<&'static str>,
+    },
+    /// A duration such as `"250ms"`, limited in seconds.
+    Duration(Bounds),
+    /// A rate such as `"6/m"`.
+    Rate,
+    /// A number.
+    Number(Bounds),
+    /// A whole number.
+    Integer(Bounds),
+    /// True or false.
+    Boolean,
+    /// One of these strings.
+    OneOf(Vec<&'static str>),
+    /// A list of two values.
+    Pair(Box<ValueType>),
+    /// A list of any other length within these bounds.
+    List(Box<ValueType>, Bounds),
+    /// A table.
+    Table(fn() -> TableDeclaration),
+    /// A table with keys chosen by the user, at least one.
+    Map {
+        /// A regular expression for the keys.
+        pattern: &'static str,
+        /// The type of the values.
+        item: Box<ValueType>,
+        /// How many keys there can be.
+        size: Bounds,
+    },
+    /// A table from paths such as `network.loss` to values.
+    Settings,
+    /// Any of these types.
+    AnyOf(Vec<ValueType>),
+}
+
+/// The lowest and the highest number.
+pub(crate) type Bounds = (Bound<f64>, Bound<f64>);
+
+/// Any number.
+pub(crate) const UNBOUNDED: Bounds = (Bound::Unbounded, Bound::Unbounded);
+
+/// Whether a number with these bounds can be written in percent.
+pub(super) fn is_share((_, high): Bounds) -> bool {
+    high == Bound::Included(1.0)
+}
+
+impl ValueType {
+    /// Any string.
+    pub const TEXT: ValueType = ValueType::Text { noun: "text", pattern: None };
+
+    /// A list of at least `min` values of this type.
+    pub fn list(self, min: u32) -> ValueType {
+        ValueType::List(Box::new(self), (Bound::Included(f64::from(min)), Bound::Unbounded))
+    }
+
+    /// This type with stricter bounds for its numbers, or for the length of its list.
+    pub fn with_bounds(self, (low, high): Bounds) -> ValueType {
+        let stricter = |(own_low, own_high): Bounds| {
+            let or = |bound, own| if bound == Bound::Unbounded { own } else { bound };
+            (or(low, own_low), or(high, own_high))
+        };
+        match self {
+            ValueType::Duration(bounds) => ValueType::Duration(stricter(bounds)),
+            ValueType::Number(bounds) => ValueType::Number(stricter(bounds)),
+            ValueType::Integer(bounds) => ValueType::Integer(stricter(bounds)),
+            ValueType::Pair(item) => ValueType::Pair(Box::new(item.with_bounds((low, high)))),
+            ValueType::List(item, bounds) => ValueType::List(item, stricter(bounds)),
+            ValueType::Map { pattern, item, size } => {
+                ValueType::Map { pattern, item, size: stricter(size) }
+            }
+            ValueType::AnyOf(types) => ValueType::AnyOf(
+                types.into_iter().map(|each| each.with_bounds((low, high))).collect(),
+            ),
+            other => other,
+        }
+    }
+
+    /// The declaration of the table, or of the tables in the list.
+    pub fn table(&self) -> Option<TableDeclaration> {
+        match self {
+            ValueType::Table(declaration) => Some(declaration()),
+            ValueType::List(item, _) | ValueType::Pair(item) => item.table(),
+            ValueType::AnyOf(types) => types.iter().find_map(ValueType::table),
+            _ => None,
+        }
+    }
+
+    /// What to write instead of `found` as the value of `key`, if it is clear what was meant.
+    pub(super) fn correction(&self, key: &str, found: &ValueKind) -> Option<String> {
+        Some(match (self, found) {
+            (ValueType::Duration(_), ValueKind::Integer(Some(number @ 1..))) => {
+                format!("write {key} = \"{number}s\" or {key} = \"{number}ms\"")
+            }
+            (ValueType::Rate, ValueKind::Integer(Some(number @ 1..))) => {
+                format!("write {key} = \"{number}/s\" or {key} = \"{number}/m\"")
+            }
+            (ValueType::Number(bounds), _) if is_share(*bounds) && found.percent().is_some() => {
+                let percent = found.percent()?;
+                format!("write {key} = {} for {percent} %", percent / 100.0)
+            }
+            (ValueType::Number(bounds), _) => {
+                let number = found.number_with_unit(&["", "ppm", "x"]);
+                format!("write {key} = {}", number.filter(|number| bounds.contains(number))?)
+            }
+            (ValueType::Boolean, _) => {
+                format!("write {key} = true or {key} = false, without quotes")
+            }
+            _ => return None,
+        })
+    }
+
+    /// Its name in the plural.
+    fn plural(&self) -> String {
+        match self {
+            ValueType::Text { noun, .. } => format!("{noun}s"),
+            ValueType::Duration(_) => "durations".to_owned(),
+            ValueType::Number(_) | ValueType::Integer(_) => "numbers".to_owned(),
+            ValueType::Table(_) => "tables".to_owned(),
+            _ => "values".to_owned(),
+        }
+    }
+}
+
+/// Sentences do not list more words than this.
+pub(super) const MAX_LISTED_WORDS: usize = 12;
+
+impl Display for ValueType {
+    /// Writes the type as in "expected a number from 0 to 1".
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            ValueType::Text { noun, .. } => write!(f, "a {noun}"),
+            ValueType::Duration(bounds) => write!(f, "a duration{}", BoundsText(*bounds)),
+            ValueType::Rate => f.write_str("a rate"),
+            ValueType::Number(bounds) => write!(f, "a number{}", BoundsText(*bounds)),
+            ValueType::Integer(bounds) => write!(f, "a whole number{}", BoundsText(*bounds)),
+            ValueType::Boolean => f.write_str("true or false"),
+            ValueType::OneOf(words) if words.len() > MAX_LISTED_WORDS => {
+                write!(f, "one of {} words", words.len())
+            }
+            ValueType::OneOf(words) => write!(f, "\"{}\"", words.join("\" or \"")),
+            ValueType::Pair(item) => write!(f, "two {}", item.plural()),
+            ValueType::List(item, (_, Bound::Included(max))) => {
+                write!(f, "a list of up to {max} {}", item.plural())
+            }
+            ValueType::List(item, _) => write!(f, "a list of {}", item.plural()),
+            ValueType::Table(_) | ValueType::Map { .. } | ValueType::Settings => {
+                f.write_str("a table")
+            }
+            ValueType::AnyOf(types) => {
+                let types: Vec<String> = types.iter().map(ValueType::to_string).collect();
+                f.write_str(&types.join(" or "))
+            }
+        }
+    }
+}
+
+/// Writes bounds as in " from 0 to 1".
+struct BoundsText(Bounds);
+
+impl Display for BoundsText {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let BoundsText((low, high)) = *self;
+        match low {
+            Bound::Included(low) => write!(f, " from {low}")?,
+            Bound::Excluded(low) => write!(f, " above {low}")?,
+            Bound::Unbounded => {}
+        }
+        match (low, high) {
+            (Bound::Included(_), Bound::Included(high)) => write!(f, " to {high}"),
+            (Bound::Excluded(_), Bound::Included(high)) => write!(f, " and up to {high}"),
+            (_, Bound::Included(high)) => write!(f, " up to {high}"),
+            (Bound::Unbounded, Bound::Excluded(high)) => write!(f, " below {high}"),
+            (_, Bound::Excluded(high)) => write!(f, " and below {high}"),
+            (_, Bound::Unbounded) => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,352 @@
+//! Errors in a scenario file: where they are, what is wrong, and what to write instead.
+
+use std::cell::RefCell;
+use std::ops::Range;
+use std::sync::Arc;
+
+use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
+use serde::{Serialize, Serializer};
+
+/// Where a key or a value comes from.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub enum SourceLocation {
+    /// Bytes `start..end` of a file.
+    File {
+        /// The file.
+        file: Arc<SourceFile>,
+        /// First byte.
+        start: usize,
+        /// One past the last byte.
+        end: usize,
+    },
+    /// The command line: the whole argument.
+    Argument(Arc<str>),
+    /// The document as a whole.
+    #[default]
+    Document,
+}
+
+/// A file that was read.
+#[derive(Debug, PartialEq, Eq)]
+pub struct SourceFile {
+    /// Its name as the user gave it.
+    pub name: String,
+    /// Its content.
+    pub(crate) text: String,
+}
+
+impl SourceFile {
+    pub(crate) fn new(name: &str, text: &str) -> Arc<SourceFile> {
+        Arc::new(SourceFile { name: name.to_owned(), text: text.to_owned() })
+    }
+}
+
+/// One thing that is wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Diagnostic {
+    /// Where it is.
+    pub(crate) location: SourceLocation,
+    /// What is wrong.
+    pub reason: String,
+    /// What to write instead.
+    pub help: Option<String>,
+    /// `None` if the value itself is wrong.
+    pub misfit: Option<Misfit>,
+}
+
+/// A key that does not fit the rest of its scenario. Sweeps and changes of a kind can often go on
+/// without it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Misfit {
+    /// Such as `topology.quorum`.
+    pub path: String,
+    /// Why the key does not fit.
+    pub cause: MisfitCause,
+}
+
+/// Why a key does not fit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MisfitCause {
+    /// Its table never has such a key.
+    Unknown,
+    /// It would have no effect, such as the threshold of phi beside a fixed timeout.
+    Unused,
+    /// Its value contradicts another one, such as a quorum of 3 with one monitor.
+    Conflict,
+    /// This value in it names something that the topology lacks, such as `"m0"` in gossip.
+    Absent(String),
+}
+
+/// All errors found so far, in the order in which they were found.
+#[derive(Debug, Default)]
+pub struct Diagnostics {
+    found: RefCell<Vec<Diagnostic>>,
+}
+
+/// Further errors are only counted.
+const MAX_SHOWN: usize = 20;
+/// Further errors are ignored.
+const MAX_COUNTED: usize = 1000;
+/// Longer messages are truncated.
+const MAX_MESSAGE_CHARS: usize = 1000;
+/// Longer quotations are truncated.
+const MAX_QUOTED_CHARS: usize = 100;
+
+impl Diagnostics {
+    /// Adds an error.
+    pub fn add(&self, origin: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
+        self.push(Diagnostic {
+            location: origin.clone(),
+            reason: reason.into(),
+            help,
+            misfit: None,
+        });
+    }
+
+    /// Adds an error about a key that does not fit.
+    pub fn add_misfit(
+        &self,
+        origin: &SourceLocation,
+        reason: impl Into<String>,
+        help: impl Into<String>,
+        misfit: Misfit,
+    ) {
+        self.push(Diagnostic {
+            location: origin.clone(),
+            reason: reason.into(),
+            help: Some(help.into()),
+            misfit: Some(misfit),
+        });
+    }
+
+    /// Lets a caller that knows more improve the errors after the first `count`.
+    pub fn revise_after(&self, count: usize, revise: impl FnMut(&mut Diagnostic)) {
+        self.found.borrow_mut().iter_mut().skip(count).for_each(revise);
+    }
+
+    fn push(&self, diagnostic: Diagnostic) {
+        if self.count() < MAX_COUNTED {
+            self.found.borrow_mut().push(diagnostic);
+        }
+    }
+
+    /// The number of errors.
+    pub fn count(&self) -> usize {
+        self.found.borrow().len()
+    }
+
+    /// The errors sorted by location, without duplicates.
+    pub fn into_sorted(self) -> Vec<Diagnostic> {
+        let mut all = self.found.into_inner();
+        all.sort_by(|a, b| a.location.sort_key().cmp(&b.location.sort_key()));
+        all.dedup();
+        all
+    }
+}
+
+impl SourceLocation {
+    fn sort_key(&self) -> (u8, &str, usize, usize) {
+        match self {
+            SourceLocation::File { file, start, end } => (0, &file.name, *start, *end),
+            SourceLocation::Argument(_) => (1, "", 0, 0),
+            SourceLocation::Document => (2, "", 0, 0),
+        }
+    }
+}
+
+/// Formats errors in the document `name`: the reason, the marked source line, and what to write
+/// instead. The first lacks its `error: `, which is for the caller to print.
+pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic], renderer: &Renderer) -> String {
+    let name = truncated(name, MAX_MESSAGE_CHARS);
+    let levels = std::iter::once(Level::ERROR.no_name()).chain(std::iter::repeat(Level::ERROR));
+    let shown = diagnostics.iter().take(MAX_SHOWN).zip(levels);
+    let shown = shown.map(|(diagnostic, level)| diagnostic.render(level, &name, renderer) + "\n\n");
+    let more = match diagnostics.len() {
+        0..=MAX_SHOWN => String::new(),
+        count => format!("… and {} more errors\n\n", count - MAX_SHOWN),
+    };
+    let count = match diagnostics.len() {
+        1 => "1 error".to_owned(),
+        MAX_COUNTED.. => format!("{MAX_COUNTED} or more errors"),
+        count => format!("{count} errors"),
+    };
+    format!("{}{more}{count} in {name}; nothing was run", shown.collect::<String>())
+}
+
+impl Serialize for Diagnostic {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct Fields<'a> {
+            reason: &'a str,
+            help: &'a Option<String>,
+            source: Option<&'a str>,
+            range: Option<Range<usize>>,
+        }
+        Fields {
+            reason: &self.reason,
+            help: &self.help,
+            source: self.source(),
+            range: self.range(),
+        }
+        .serialize(serializer)
+    }
+}
+
+impl Diagnostic {
+    /// The name of the file that it is in, or an option such as `--set seed=x`.
+    pub fn source(&self) -> Option<&str> {
+        match &self.location {
+            SourceLocation::File { file, .. } => Some(&file.name),
+            SourceLocation::Argument(argument) => Some(argument),
+            SourceLocation::Document => None,
+        }
+    }
+
+    /// The bytes that are wrong, if it is in a file.
+    pub fn range(&self) -> Option<Range<usize>> {
+        match self.location {
+            SourceLocation::File { start, end, .. } => Some(start..end),
+            _ => None,
+        }
+    }
+
+    /// Formats an error that belongs to no document.
+    pub(super) fn render_alone(&self, renderer: &Renderer) -> String {
+        if self.location != SourceLocation::Document {
+            return self.render(Level::ERROR.no_name(), "", renderer);
+        }
+        let help = self.help.as_deref().unwrap_or_default().lines();
+        help.fold(self.reason.clone(), |text, line| format!("{text}\n  = {line}"))
+    }
+
+    /// Formats the error. `document` is the name of the file that it is about.
+    fn render(&self, level: Level<'_>, document: &str, renderer: &Renderer) -> String {
+        let title = level.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
+        let group = match &self.location {
+            SourceLocation::File { file, start, end } => {
+                let start =
+                    (0..=*start).rev().find(|at| file.text.is_char_boundary(*at)).unwrap_or(0);
+                // Only the first line is marked.
+                let line = file.text[start..].lines().next().unwrap_or_default();
+                let marked = line.get(..end.saturating_sub(start)).unwrap_or(line);
+                // A byte order mark is not part of the first line.
+                let text = file.text.trim_start_matches('\u{feff}');
+                let start = start.saturating_sub(file.text.len() - text.len());
+                let mark = AnnotationKind::Primary.span(start..start + marked.len());
+                title.element(Snippet::source(text).path(printable(&file.name)).annotation(mark))
+            }
+            SourceLocation::Argument(argument) => title.element(Origin::path(printable(argument))),
+            SourceLocation::Document => title.element(Origin::path(document)),
+        };
+        let help =
+            self.help.as_ref().map(|help| Level::HELP.message(truncated(help, MAX_MESSAGE_CHARS)));
+        renderer.render(&[group.elements(help)])
+    }
+}
+
+/// Replaces characters that would disturb the terminal: control characters, text direction marks,
+/// and tabs, which would shift the markers below a line.
+fn replace_control_char(c: char) -> char {
+    match c {
+        '\t' => ' ',
+        '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => '\u{fffd}',
+        c if c.is_control() => '\u{fffd}',
+        c => c,
+    }
+}
+
+/// A text from the user, made safe to print and short enough to quote.
+pub fn printable(text: &str) -> String {
+    truncated(text, MAX_QUOTED_CHARS)
+}
+
+/// The first `max_chars` characters of a text, made safe to print.
+pub fn truncated(text: &str, max_chars: usize) -> String {
+    let mut shown: String = text.chars().take(max_chars).map(replace_control_char).collect();
+    if text.chars().nth(max_chars).is_some() {
+        shown.push('…');
+    }
+    shown
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn page(text: &str, start: usize, end: usize) -> String {
+        let diagnostic = Diagnostic {
+            misfit: None,
+            location: SourceLocation::File { file: SourceFile::new("a.toml", text), start, end },
+            reason: "is wrong".into(),
+            help: Some("write it right".into()),
+        };
+        render_all("a.toml", &[diagnostic], &Renderer::plain())
+    }
+
+    #[test]
+    fn an_error_shows_its_line_and_marks_the_position() {
+        assert_eq!(
+            page("one = 1\ntwo = 22 # so\n", 14, 16),
+            "is wrong\n --> a.toml:2:7\n  |\n\
+             2 | two = 22 # so\n  |       ^^\n  |\n  = help: write it right\n\n\
+             1 error in a.toml; nothing was run"
+        );
+    }
+
+    #[test]
+    fn unusual_texts_and_positions_do_not_panic() {
+        for (text, start, end) in [
+            ("", 0, 0),
+            ("a", 5, 9),
+            ("\u{feff}a = 1\r\n", 3, 4),
+            ("ä = \"ö\"", 1, 3),
+            ("a\tb\u{7}c", 2, 3),
+            (&"x".repeat(5_000), 4_000, 4_900),
+        ] {
+            let page = page(text, start, end);
+            assert!(page.contains('^') && page.len() < 1_000, "{text:?}\n{page}");
+        }
+    }
+
+    #[test]
+    fn printed_texts_have_no_control_characters_and_a_limited_length() {
+        for (text, safe) in [
+            ("plain — ütf", "plain — ütf"),
+            ("\u{1b}[2J\r\n\u{7}\u{9b}\0", "\u{fffd}[2J\u{fffd}\u{fffd}\u{fffd}\u{fffd}\u{fffd}"),
+            ("a\tb", "a b"),
+            ("\u{202e}evil\u{2066}", "\u{fffd}evil\u{fffd}"),
+        ] {
+            assert_eq!(printable(text), safe);
+            let diagnostic = Diagnostic {
+                misfit: None,
+                location: SourceLocation::Document,
+                reason: text.into(),
+                help: Some(text.into()),
+            };
+            assert_eq!(
+                render_all(text, &[diagnostic], &Renderer::plain()),
+                format!(
+                    "{safe}\n--> {safe}\n = help: {safe}\n\n\
+                     1 error in {safe}; nothing was run"
+                )
+            );
+        }
+        assert_eq!(printable(&"ä".repeat(101)), format!("{}…", "ä".repeat(100)));
+    }
+
+    #[test]
+    fn only_the_first_errors_are_shown() {
+        let (diagnostics, file) =
+            (Diagnostics::default(), SourceFile::new("a.toml", &"x\n".repeat(1000)));
+        for start in 0..100_000 {
+            let location = SourceLocation::File { file: Arc::clone(&file), start, end: start + 1 };
+            diagnostics.add(&location, "is wrong", None);
+        }
+        let page = render_all("a.toml", &diagnostics.into_sorted(), &Renderer::plain());
+        assert!(
+            page.ends_with(
+                "… and 980 more errors\n\n1000 or more errors in a.toml; nothing was run"
+            )
+        );
+    }
+}

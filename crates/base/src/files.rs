@@ -1,0 +1,491 @@
+//! The only module that creates, replaces and deletes files.
+//!
+//! A result appears complete or not at all: it is written under a temporary name beside its target
+//! and renamed at the end. The temporary file is created before the simulation starts, so that a
+//! target that cannot be written is noticed early. hbsim replaces only files that it wrote itself.
+//! Errors name the file.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::{self, BufWriter, Read, Write};
+use std::path::{Path, PathBuf};
+
+use crate::error::printable;
+
+/// Facts about one execution, in the file `manifest.toml`.
+pub type Manifest = toml::Table;
+
+/// The file that identifies a folder of results. It lists all other files with their checksums.
+const MANIFEST: &str = "manifest.toml";
+const MANIFEST_COMMENT: &str =
+    "# Facts about this execution. Only this file differs between executions.\n";
+
+/// The suffix of temporary files and folders, and that of results while they are being replaced.
+const PARTIAL: &str = "partial";
+const EARLIER: &str = "earlier";
+
+/// The error for a file, as a sentence: `cannot write out/summary.csv: No space left on device`.
+pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
+}
+
+/// The error for a target that must not be written, with what to use instead.
+fn refusal(what: &str, path: &Path, reason: impl Display, help: &str) -> io::Error {
+    io::Error::other(format!("cannot write {what}{}: {reason}\n  = {help}", shown(path)))
+}
+
+/// A path as text that is safe to print.
+pub fn shown(path: &Path) -> String {
+    printable(&path.to_string_lossy())
+}
+
+/// Creates a file for the user to edit. An existing file is never changed.
+pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
+    let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
+    written.map_err(|error| file_error("write", path, &error))
+}
+
+/// Opens a file that grows during the simulation, and locks it. `None` if another process is
+/// writing it.
+pub fn open_growing(path: &Path) -> io::Result<Option<File>> {
+    let folder = parent_folder(path);
+    fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
+    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
+    let file = file.map_err(|error| file_error("open", path, &error))?;
+    match file.try_lock() {
+        Err(TryLockError::WouldBlock) => Ok(None),
+        // Another process may have deleted the file before it could be locked.
+        Ok(()) => Ok(is_same_file(&file, path).then_some(file)),
+        // The file system does not support locks.
+        Err(TryLockError::Error(_)) => Ok(Some(file)),
+    }
+}
+
+/// Whether `path` still refers to the open file.
+fn is_same_file(file: &File, path: &Path) -> bool {
+    #[cfg(unix)]
+    if let (Ok(ours), Ok(there)) = (file.metadata(), fs::metadata(path)) {
+        use std::os::unix::fs::MetadataExt;
+        return (ours.dev(), ours.ino()) == (there.dev(), there.ino());
+    }
+    path.exists() && file.metadata().is_ok()
+}
+
+/// Deletes a file that is no longer needed. If that fails, it stays.
+pub fn delete(path: &Path) {
+    let _ = fs::remove_file(path);
+}
+
+/// A file that appears when it is complete.
+pub struct OutputFile {
+    partial: Partial,
+    replaces: Replaces,
+}
+
+/// Which existing file an [`OutputFile`] may replace.
+#[derive(Clone, Copy)]
+pub enum Replaces {
+    /// No file.
+    Nothing,
+    /// One with this text near its beginning, because then hbsim wrote it.
+    Signed(&'static str),
+    /// Any file.
+    Anything,
+}
+
+impl Replaces {
+    /// Why this existing file must stay.
+    fn objection(self, path: &Path) -> io::Result<Option<&'static str>> {
+        Ok(match self {
+            Replaces::Nothing => Some("this file exists"),
+            Replaces::Signed(signature) if !starts_with(path, signature)? => {
+                Some("this file exists and was not written by hbsim as such a file")
+            }
+            Replaces::Signed(_) | Replaces::Anything => None,
+        })
+    }
+}
+
+impl OutputFile {
+    /// Prepares to write `path`. `help` says what to use instead.
+    pub fn create(path: &Path, replaces: Replaces, help: &str) -> io::Result<OutputFile> {
+        let refuse = |reason: &str, help: &str| Err(refusal("", path, reason, help));
+        if path.file_name().is_none() {
+            return refuse("this is not the name of a file", help);
+        }
+        // Follows symbolic links.
+        match fs::metadata(path) {
+            Ok(metadata) if !metadata.is_file() => {
+                return refuse("it exists and is not a file", help);
+            }
+            Ok(_) => {
+                if let Some(reason) = replaces.objection(path)? {
+                    return refuse(reason, help);
+                }
+            }
+            Err(_) if path.is_symlink() => return refuse("it is a link to a missing file", help),
+            _ => {}
+        }
+        if !parent_folder(path).is_dir() {
+            return refuse("the folder does not exist", "create it, or use another one");
+        }
+        let created = Partial::create(path, |partial| File::create_new(partial).map(Some));
+        let partial = created.map_err(|error| file_error("write", path, &error))?;
+        Ok(OutputFile { partial, replaces })
+    }
+
+    /// Writes the whole text and puts the file in its place.
+    pub fn write(self, text: &str) -> io::Result<()> {
+        let mut content = self.content()?;
+        content.write_all(text.as_bytes())?;
+        content.flush()?;
+        self.finish()
+    }
+
+    /// For content that is too large for memory. It must be flushed before [`OutputFile::finish`].
+    pub fn content(&self) -> io::Result<ResultFile> {
+        let Partial { shown, handle, .. } = &self.partial;
+        let file = handle.as_ref().expect("only folders have no handle").try_clone();
+        let file = file.map_err(|error| file_error("write", shown, &error))?;
+        Ok(ResultFile { file: BufWriter::new(file), shown: shown.clone() })
+    }
+
+    /// Puts the file in its place.
+    pub fn finish(self) -> io::Result<()> {
+        let Partial { path, target, shown, handle } = &self.partial;
+        if target.exists() && self.replaces.objection(target)?.is_some() {
+            return Err(refusal(
+                "",
+                shown,
+                "another program has written it meanwhile",
+                "use another name",
+            ));
+        }
+        let written = handle.as_ref().map_or(Ok(()), File::sync_all);
+        let moved = written.and_then(|()| fs::rename(path, target));
+        moved.map_err(|error| file_error("write", shown, &error))
+    }
+}
+
+/// Whether a file begins like a page or a trace of hbsim, with `signature` in its first 1000 bytes.
+fn starts_with(path: &Path, signature: &str) -> io::Result<bool> {
+    let mut bytes = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(1000).read_to_end(&mut bytes));
+    read.map_err(|error| file_error("read", path, &error))?;
+    let start = String::from_utf8_lossy(&bytes);
+    Ok(start.starts_with(['<', '{']) && start.contains(signature))
+}
+
+/// A folder of results that appears when it is complete.
+pub struct ResultsFolder {
+    partial: Partial,
+}
+
+impl ResultsFolder {
+    /// Whether there are results in the folder `path`.
+    pub fn contains_results(path: &Path) -> bool {
+        path.join(MANIFEST).is_file()
+    }
+
+    /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results.
+    /// `inputs` are the files and folders that are being read; the target must not contain them.
+    pub fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
+        let failed = |error: io::Error| file_error("write results to", target, &error);
+        if target.file_name().is_none() {
+            return Err(refusal(
+                "results to ",
+                target,
+                "it has no name",
+                "use the name of a new folder",
+            ));
+        }
+        let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
+        let partial = Partial::create(target, create).map_err(failed)?;
+        if partial.target.exists() {
+            let folder = partial.target.canonicalize().map_err(failed)?;
+            let is_read = |input: &&PathBuf| {
+                input.canonicalize().is_ok_and(|input| input.starts_with(&folder))
+            };
+            let foreign = match inputs.iter().find(is_read) {
+                Some(input) => Some(format!("{}, which is being read", shown(input))),
+                None => foreign_file(&partial.target).map_err(failed)?,
+            };
+            if let Some(foreign) = foreign {
+                let help = "choose an empty folder or a new one";
+                return Err(refusal("results to ", target, format!("it holds {foreign}"), help));
+            }
+        }
+        Ok(ResultsFolder { partial })
+    }
+
+    /// Creates a file in the folder, or in a subfolder.
+    pub fn file(&self, name: &str) -> io::Result<ResultFile> {
+        let (path, shown) = (self.partial.path.join(name), self.partial.shown.join(name));
+        let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create(&path));
+        let file = made.map_err(|error| file_error("write", &shown, &error))?;
+        Ok(ResultFile { file: BufWriter::new(file), shown })
+    }
+
+    /// Writes a whole file.
+    pub fn write(&self, name: &str, text: &str) -> io::Result<()> {
+        let mut file = self.file(name)?;
+        file.write_all(text.as_bytes()).and_then(|()| file.flush())
+    }
+
+    /// Adds the manifest and moves the folder to its place, where it replaces earlier results.
+    /// Everything is on the disk afterwards, so the data from which it was made may be deleted.
+    pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
+        let Partial { path, target, shown, .. } = &self.partial;
+        let failed = |error: &io::Error| file_error("write results to", shown, error);
+        let files = files_in(path).map_err(|error| failed(&error))?;
+        let files: io::Result<Manifest> = files
+            .into_iter()
+            .map(|name| {
+                let file = path.join(&name);
+                sync(&file)?;
+                Ok((name, checksum(&file)?.into()))
+            })
+            .collect();
+        manifest.insert("files".to_owned(), files.map_err(|error| failed(&error))?.into());
+        // Texts and numbers can always be written as TOML.
+        let manifest =
+            format!("{MANIFEST_COMMENT}{}", toml::to_string(&manifest).unwrap_or_default());
+        let manifest_path = path.join(MANIFEST);
+        let written = fs::write(&manifest_path, manifest).and_then(|()| sync(&manifest_path));
+        written.map_err(|error| file_error("write", &shown.join(MANIFEST), &error))?;
+        let earlier = path.with_extension(EARLIER);
+        let replaces = target.exists();
+        if replaces {
+            // Something may have been added during the simulation.
+            if let Some(foreign) = foreign_file(target).map_err(|error| failed(&error))? {
+                let help = "choose another folder";
+                return Err(refusal("results to ", shown, format!("it holds {foreign}"), help));
+            }
+            fs::rename(target, &earlier).map_err(|error| failed(&error))?;
+        }
+        let made = fs::create_dir_all(parent_folder(target));
+        if let Err(error) = made.and_then(|()| fs::rename(path, target)) {
+            if replaces && fs::rename(&earlier, target).is_err() {
+                // The next command with this target restores them.
+                let text = format!("{error}; the earlier results are in {}", self::shown(&earlier));
+                return Err(failed(&io::Error::other(text)));
+            }
+            return Err(failed(&error));
+        }
+        if let Ok(above) = File::open(parent_folder(target)) {
+            // Not every system can sync a folder. Its name then reaches the disk a little later.
+            let _ = above.sync_all();
+        }
+        // If this fails, the next command with this target deletes them.
+        let _ = fs::remove_dir_all(&earlier);
+        Ok(())
+    }
+}
+
+/// A file that is being written. Its errors name the file.
+pub struct ResultFile {
+    file: BufWriter<File>,
+    shown: PathBuf,
+}
+
+impl Write for ResultFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.file.write(bytes).map_err(|error| file_error("write", &self.shown, &error))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush().map_err(|error| file_error("write", &self.shown, &error))
+    }
+}
+
+/// The names of all files in a folder and its subfolders, in order.
+fn files_in(folder: &Path) -> io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        match entry.file_type()?.is_dir() {
+            true => names.extend(
+                files_in(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}")),
+            ),
+            false => names.push(name),
+        }
+    }
+    names.sort_unstable();
+    Ok(names)
+}
+
+/// Waits until a file is on the disk.
+fn sync(path: &Path) -> io::Result<()> {
+    OpenOptions::new().write(true).open(path)?.sync_all()
+}
+
+/// The checksum of a file, as it stands in the manifest.
+fn checksum(path: &Path) -> io::Result<String> {
+    let mut file = File::open(path)?;
+    let (mut hasher, mut buffer) = (crc32fast::Hasher::new(), vec![0; 1 << 16]);
+    loop {
+        match file.read(&mut buffer)? {
+            0 => break,
+            length => hasher.update(&buffer[..length]),
+        }
+    }
+    Ok(format!("{:08x}", hasher.finalize()))
+}
+
+/// Finds a file in a folder of results that hbsim did not write, or that was changed since.
+fn foreign_file(folder: &Path) -> io::Result<Option<String>> {
+    let names = files_in(folder)?;
+    let manifest =
+        fs::read_to_string(folder.join(MANIFEST)).unwrap_or_default().parse::<Manifest>();
+    let written: BTreeMap<String, toml::Value> = manifest
+        .ok()
+        .and_then(|mut manifest| manifest.remove("files")?.try_into().ok())
+        .unwrap_or_default();
+    for name in names.into_iter().filter(|name| name != MANIFEST || written.is_empty()) {
+        match written.get(&name).and_then(toml::Value::as_str) {
+            None => {
+                return Ok(Some(format!(
+                    "{}, which does not belong to earlier results",
+                    printable(&name)
+                )));
+            }
+            Some(written) if written != checksum(&folder.join(&name))? => {
+                return Ok(Some(format!(
+                    "{}, which was changed after hbsim wrote it",
+                    printable(&name)
+                )));
+            }
+            Some(_) => {}
+        }
+    }
+    Ok(None)
+}
+
+/// A file or folder under a temporary name. It is deleted when it is dropped, unless it was moved
+/// to its target.
+struct Partial {
+    path: PathBuf,
+    /// The target behind symbolic links.
+    target: PathBuf,
+    /// The target as the user wrote it.
+    shown: PathBuf,
+    /// Its lock shows other processes that this one is still running. Windows lets no other handle
+    /// write to a locked file, and has no handle for a folder.
+    handle: Option<File>,
+}
+
+/// Processes in different containers may have the same id and write to the same target. At most
+/// this many can.
+const MAX_SAME_PROCESS_ID: u32 = 1_000;
+
+impl Partial {
+    /// Creates and opens a file or folder with `create` in the nearest existing folder above the
+    /// target.
+    fn create(
+        shown: &Path,
+        create: impl Fn(&Path) -> io::Result<Option<File>>,
+    ) -> io::Result<Partial> {
+        let behind_link = shown.is_symlink().then(|| shown.canonicalize().ok()).flatten();
+        let target = behind_link.unwrap_or_else(|| shown.to_path_buf());
+        let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let mut above = target.ancestors().skip(1).filter(|above| *above != Path::new(""));
+        let folder = above.find(|above| above.exists()).unwrap_or(Path::new(".")).to_path_buf();
+        remove_leftovers(&folder, &name, &target);
+        let mut attempt = 0;
+        loop {
+            let process = std::process::id();
+            let number =
+                if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
+            let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
+            let handle = match create(&path) {
+                Err(error)
+                    if error.kind() == io::ErrorKind::AlreadyExists
+                        && attempt < MAX_SAME_PROCESS_ID =>
+                {
+                    attempt += 1;
+                    continue;
+                }
+                created => created?,
+            };
+            // Not every file system has locks.
+            let _ = handle.as_ref().map(File::lock);
+            // Another process may have deleted it before it was locked.
+            if path.exists() {
+                return Ok(Partial { path, target, shown: shown.to_path_buf(), handle });
+            }
+        }
+    }
+}
+
+impl Drop for Partial {
+    fn drop(&mut self) {
+        remove(&self.path);
+    }
+}
+
+/// Deletes a temporary file or folder. If that fails, the next command with the same target tries
+/// again.
+fn remove(path: &Path) {
+    let _ = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
+}
+
+/// Deletes the temporary files of processes that have ended, and restores earlier results that they
+/// had moved away.
+fn remove_leftovers(folder: &Path, name: &str, target: &Path) {
+    let Ok(entries) = fs::read_dir(folder) else { return };
+    for path in entries.filter_map(|entry| Some(entry.ok()?.path())) {
+        let Some(suffix) = suffix_of(&path, name) else { continue };
+        let (partial, earlier) = (path.with_extension(PARTIAL), path.with_extension(EARLIER));
+        if suffix == EARLIER && partial.exists() {
+            // It is handled with the partial folder.
+            continue;
+        }
+        let Some(_lock) = File::open(&path).ok().filter(|file| file.try_lock().is_ok()) else {
+            continue;
+        };
+        if earlier.exists() && !target.exists() {
+            let _ = fs::rename(&earlier, target);
+        }
+        remove(&earlier);
+        remove(&partial);
+    }
+}
+
+/// The suffix of a temporary file for the target `name`; `None` for any other path.
+fn suffix_of(path: &Path, name: &str) -> Option<&'static str> {
+    let rest =
+        path.file_name()?.to_str()?.strip_prefix('.')?.strip_prefix(name)?.strip_prefix('.')?;
+    let (number, suffix) = rest.split_once('.')?;
+    let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
+    [PARTIAL, EARLIER].into_iter().find(|known| is_number && !number.is_empty() && *known == suffix)
+}
+
+/// The folder of a file.
+fn parent_folder(path: &Path) -> &Path {
+    path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_temporary_files_of_this_target_are_recognized() {
+        for (name, suffix) in [
+            (".out.17.partial", Some(PARTIAL)),
+            (".out.17-2.partial", Some(PARTIAL)),
+            (".out.17.earlier", Some(EARLIER)),
+            (".out.1.17.partial", None),
+            (".out.partial", None),
+            (".out..partial", None),
+            (".out.mine.partial", None),
+            (".out.17.part", None),
+            ("out.17.partial", None),
+            (".other.17.partial", None),
+        ] {
+            assert_eq!(suffix_of(Path::new(name), "out"), suffix, "{name}");
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The conditions that logs are added to. A log is too short to show rare faults, so those of the
+//! base remain.
+
+use serde::Deserialize;
+use toml::{Table, Value};
+
+use crate::config::Document;
+use crate::error::Error;
+
+/// The keys of a conditions file. Their values are checked when a scenario uses them.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct BaseConditions {
+    pub(super) name: String,
+    #[serde(rename = "about")]
+    _about: String,
+    pub(super) notes: Vec<String>,
+    latency: Option<Value>,
+    loss: Option<Value>,
+    single_losses: Option<Value>,
+    faults: Vec<Table>,
+}
+
+impl BaseConditions {
+    /// Reads a conditions file. `name` is what the user has called it.
+    pub fn read(name: &str, text: &str) -> Result<BaseConditions, Error> {
+        // This reports syntax errors in the same way as without logs.
+        Document::parse(name, text)?;
+        let base = toml::from_str(text).map_err(|error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            let line = before.matches('\n').count() + 1;
+            let reason =
+                format!("{name} is not a conditions file: line {line}: {}", error.message());
+            Error::invalid(reason.replace(char::is_control, " "))
+                .with_help("hbsim show zone prints an example")
+        })?;
+        Ok(BaseConditions { name: name.replace(char::is_control, " "), ..base })
+    }
+
+    pub(super) fn has_faults(&self) -> bool {
+        !self.faults.is_empty()
+    }
+
+    /// Its latency and its packet loss, as TOML.
+    pub(super) fn network(&self) -> String {
+        let optional = |key, value: &Option<Value>| {
+            value.as_ref().map_or(String::new(), |value| line(key, value))
+        };
+        let loss = match &self.loss {
+            Some(loss) => line("loss", loss) + &optional("single_losses", &self.single_losses),
+            None => {
+                "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n".to_owned()
+            }
+        };
+        optional("latency", &self.latency) + &loss
+    }
+
+    /// Its faults, as TOML.
+    pub(super) fn faults(&self) -> String {
+        let mut text = String::new();
+        for fault in &self.faults {
+            text += "\n[[faults]]\n";
+            let (name, others): (Vec<_>, Vec<_>) =
+                fault.iter().partition(|(key, _)| *key == "name");
+            text.extend(name.into_iter().chain(others).map(|(key, value)| line(key, value)));
+        }
+        text
+    }
+}
+
+fn line(key: &str, value: &Value) -> String {
+    format!("{key} = {value}\n")
+}

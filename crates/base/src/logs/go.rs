@@ -1,0 +1,68 @@
+//! What a Go program prints with `GODEBUG=gctrace=1`:
+//! `gc 7 @12.345s 1%: 0.02+1.3+0.04 ms clock, …`.
+//!
+//! The first and the last phase of a collection stop the program. It runs during the others.
+
+use super::uptimes::Uptimes;
+use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};
+use crate::config::FileError;
+use crate::units::range::TimeRange;
+
+/// The number of the first such line in a text.
+pub(super) fn first_line(text: &str) -> Option<usize> {
+    (1..).zip(text.lines()).find(|(_, line)| collection(line).is_some()).map(|(number, _)| number)
+}
+
+/// Reads all pauses.
+pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
+    let (mut log, mut damaged) = (PauseLog::new(file), Vec::new());
+    let (mut at, mut uptimes) = (0.0, Uptimes::default());
+    for (number, line) in (1..).zip(text.lines()) {
+        let Some((uptime, phases)) = collection(line) else {
+            damaged.extend((line.contains("gc ") && line.contains(" @")).then_some(number));
+            continue;
+        };
+        // After a restart, the uptime begins again.
+        let has_restarted = uptimes.last().is_some_and(|last| uptime < last);
+        at += uptimes.last().map_or(0.0, |last| if has_restarted { uptime } else { uptime - last });
+        uptimes.add(uptime, has_restarted, number);
+        let (total, first, last) =
+            (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
+        // A container or syslog may have added the time at which the collection ended.
+        let time = Timestamp::leading(line).map(|(end, _)| end.plus(-total));
+        let start = Position { at, time, line: Some(number), file: 0 };
+        log.entries.extend([
+            LoggedPause { start, length: first, cause: "sweep termination".to_owned() },
+            LoggedPause {
+                start: start.plus(total - last),
+                length: last,
+                cause: "mark termination".to_owned(),
+            },
+        ]);
+        log.duration = log.duration.max(at + total);
+    }
+    uptimes.check(file)?;
+    let times = log
+        .entries
+        .iter()
+        .map(|pause| pause.start.time)
+        .collect::<Option<Vec<_>>>()
+        .unwrap_or_default();
+    log.period = times
+        .first()
+        .zip(times.last())
+        .map(|(from, until)| TimeRange { from: *from, until: *until });
+    log.note_damaged(&damaged);
+    log.notes.push(
+        "It does not show for how long goroutines waited or helped the collector.".to_owned(),
+    );
+    Ok(log)
+}
+
+/// The uptime at which a collection started, and the lengths of its phases.
+fn collection(line: &str) -> Option<(f64, Vec<f64>)> {
+    let rest = after(after(line, "gc ")?, " @")?;
+    let (phases, _) = after(rest, "%: ")?.split_once(" ms clock")?;
+    let phases = phases.split('+').map(|phase| Some(leading_number(phase)?.0 / 1e3));
+    Some((leading_duration(rest)?, phases.collect::<Option<_>>()?))
+}

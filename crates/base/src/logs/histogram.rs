@@ -1,0 +1,184 @@
+//! Histograms of Prometheus, such as the durations of etcd's fsync. Each observation is a pause.
+//!
+//! A histogram has neither exact lengths nor times. So each pause has the upper limit of its
+//! bucket, and the pauses are spread evenly over the time that the histogram covers.
+
+use std::collections::BTreeMap;
+
+use super::measurements::MAX_EVENTS;
+use super::{LoggedPause, PauseLog, Position, after, file_error};
+use crate::config::FileError;
+use crate::error::printable;
+use crate::units::numbers::{counted, short_duration, sort_by_number};
+
+/// The histograms that are chosen if there are several.
+const KNOWN: [&str; 4] = [
+    "etcd_disk_wal_fsync_duration_seconds",
+    "jvm_gc_pause_seconds",
+    "go_sched_pauses_total_gc_seconds",
+    "go_gc_pauses_seconds",
+];
+/// No pause in the last bucket is assumed to be longer than this.
+const LONGEST_SECONDS: f64 = 3600.0;
+
+/// The counters of some histograms, added up over all machines.
+#[derive(Default)]
+pub(super) struct Histograms {
+    /// By the name of a series, and its label `le` if it has one.
+    totals: BTreeMap<(String, String), f64>,
+    /// The time that they cover.
+    pub seconds: f64,
+}
+
+/// The observations between two lengths.
+struct Bucket {
+    above: f64,
+    up_to: f64,
+    count: f64,
+}
+
+/// Whether a text is what an endpoint `/metrics` returns.
+pub(super) fn is_scrape(text: &str) -> bool {
+    text.lines().any(|line| line.contains("_bucket{") && line.contains("le=\""))
+}
+
+/// Reads such a text. It counts since the start of the process.
+pub(super) fn read_scrape(file: &str, text: &str) -> Result<PauseLog, FileError> {
+    let mut histograms = Histograms::default();
+    for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.starts_with('#')) {
+        let (name, rest) = line.trim().split_once(['{', ' ']).unwrap_or((line, ""));
+        let (labels, values) = rest.split_once('}').unwrap_or(("", rest));
+        let limit =
+            labels.split(',').find_map(|label| after(label.trim().strip_prefix("le=")?, "\""));
+        let value = values.split_whitespace().next().and_then(|value| value.parse::<f64>().ok());
+        match value.filter(|value| (0.0..1e18).contains(value)) {
+            Some(value) => {
+                histograms.add(name, limit.unwrap_or_default().trim_end_matches('"'), value)
+            }
+            None if name.ends_with("_bucket") => {
+                return Err(file_error(
+                    file,
+                    &format!("has no count in line {number}"),
+                    "save /metrics again",
+                ));
+            }
+            None => {}
+        }
+    }
+    // A Go program collects garbage at least every two minutes.
+    let of_go = histograms
+        .total("go_memstats_last_gc_time_seconds")
+        .zip(histograms.total("process_start_time_seconds"));
+    let uptime =
+        histograms.total("process_uptime_seconds").or(of_go.map(|(now, start)| now - start));
+    histograms.seconds =
+        uptime.filter(|seconds| (1e-3..1e9).contains(seconds)).ok_or_else(|| {
+            let help = "save all of /metrics, or add a line with the uptime in seconds, such as: \
+            process_uptime_seconds 86400";
+            file_error(file, "does not say how much time its histogram covers", help)
+        })?;
+    histograms.to_pauses(file)
+}
+
+impl Histograms {
+    /// Adds to a counter. `limit` is its label `le`.
+    pub(super) fn add(&mut self, name: &str, limit: &str, value: f64) {
+        *self.totals.entry((name.to_owned(), limit.to_owned())).or_default() += value;
+    }
+
+    fn total(&self, name: &str) -> Option<f64> {
+        self.totals.get(&(name.to_owned(), String::new())).copied()
+    }
+
+    /// The longest pauses of a known histogram, or of the only one.
+    pub(super) fn to_pauses(&self, file: &str) -> Result<PauseLog, FileError> {
+        let name =
+            self.choose().map_err(|help| file_error(file, "has no histogram of pauses", &help))?;
+        let buckets = self.buckets(name);
+        if buckets.iter().any(|bucket| bucket.count < 0.0) {
+            let reason = format!("has buckets of {} that do not add up", printable(name));
+            return Err(file_error(file, &reason, "save all of its buckets at the same time"));
+        }
+        let mut log = PauseLog { duration: self.seconds, ..PauseLog::new(file) };
+        let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
+        log.notes.push(format!(
+            "These are the longest of {} in a histogram. Each has the upper limit of its bucket.",
+            counted(total, "observation")
+        ));
+        for (position, bucket) in
+            buckets.iter().enumerate().rev().filter(|(_, bucket)| bucket.count > 0.0)
+        {
+            let length = if bucket.up_to.is_finite() {
+                bucket.up_to
+            } else {
+                self.beyond_last(name, &buckets)
+            };
+            if bucket.up_to.is_infinite() {
+                let [above, length] = [bucket.above, length].map(short_duration);
+                log.notes.push(format!(
+                    "It has no limit for those above {above}: they count as {length}."
+                ));
+            }
+            // One more than is replayed shows that some are left out.
+            let count = (bucket.count.ceil() as usize).min(MAX_EVENTS + 1 - log.entries.len());
+            let phase = position as f64 / buckets.len() as f64;
+            log.entries.extend((0..count).map(|number| LoggedPause {
+                start: Position {
+                    at: self.seconds * (number as f64 + phase) / count as f64,
+                    ..Position::default()
+                },
+                length,
+                cause: printable(name),
+            }));
+        }
+        sort_by_number(&mut log.entries, |pause| pause.start.at);
+        Ok(log)
+    }
+
+    /// The error is what to do instead.
+    fn choose(&self) -> Result<&str, String> {
+        let mut names: Vec<&str> =
+            self.totals.keys().filter_map(|(name, _)| name.strip_suffix("_bucket")).collect();
+        names.dedup();
+        names.retain(|name| name.ends_with("_seconds"));
+        match (KNOWN.into_iter().find(|known| names.contains(known)), &names[..]) {
+            (Some(name), _) | (None, &[name]) => Ok(name),
+            _ => Err(format!("keep only one histogram in seconds, such as {}_bucket", KNOWN[0])),
+        }
+    }
+
+    /// In ascending order.
+    fn buckets(&self, name: &str) -> Vec<Bucket> {
+        let series = self
+            .totals
+            .iter()
+            .filter(|((other, _), _)| other.strip_suffix("_bucket") == Some(name));
+        let mut limits: Vec<(f64, f64)> =
+            series.filter_map(|((_, limit), count)| Some((limit.parse().ok()?, *count))).collect();
+        limits.retain(|(limit, _)| *limit > 0.0);
+        limits
+            .iter_mut()
+            .filter(|(limit, _)| *limit > 1e6)
+            .for_each(|(limit, _)| *limit = f64::INFINITY);
+        // Without the last bucket, the count still shows what is in it.
+        limits.extend(self.total(&format!("{name}_count")).map(|count| (f64::INFINITY, count)));
+        limits.push((0.0, 0.0));
+        sort_by_number(&mut limits, |(limit, _)| *limit);
+        limits.dedup_by_key(|(limit, _)| *limit);
+        let bucket = |pair: &[(f64, f64)]| Bucket {
+            above: pair[0].0,
+            up_to: pair[1].0,
+            count: pair[1].1 - pair[0].1,
+        };
+        limits.windows(2).map(bucket).collect()
+    }
+
+    /// The longest observation that the sum of all observations allows.
+    fn beyond_last(&self, name: &str, buckets: &[Bucket]) -> f64 {
+        let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
+        let excess =
+            self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));
+        let last = &buckets[buckets.len() - 1];
+        (last.above + excess).min(LONGEST_SECONDS).max(last.above)
+    }
+}

@@ -1,0 +1,349 @@
+//! The pings to one host: which of them were lost, and when each was sent. `ping` and `fping` share
+//! this.
+
+use std::collections::BTreeSet;
+
+use super::timestamp::DAY;
+use super::{Begins, Ping, PingLog, Position, Timestamp, file_error, median};
+use crate::config::FileError;
+use crate::units::range::TimeRange;
+
+/// Sequence numbers start again at 0 after this many.
+const SEQUENCE_NUMBERS: i64 = 65_536;
+/// A reply is at most this many pings late.
+const MAX_LATE: i64 = 1000;
+/// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of
+/// pings in this way.
+const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
+const MAX_PINGS: usize = 10_000_000;
+/// Windows waits 4 s for a reply, and another second before the next ping.
+const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
+/// `ping -c` waits this long at its end, if it has no reply.
+const SECONDS_UNTIL_EXIT: f64 = 10.0;
+
+/// Pings that one command has sent to one host.
+#[derive(Default)]
+pub(super) struct PingSeries {
+    /// The name of the host, if the log has it.
+    pub host: String,
+    /// One for each sequence number.
+    pub entries: Vec<Entry>,
+    /// The sequence number of the first entry; `None` on Windows.
+    pub first_sequence: Option<i64>,
+    /// The time between two pings, according to the statistics at the end.
+    pub interval: Option<f64>,
+    /// Whether each ping was a command of its own.
+    pub is_loop: bool,
+}
+
+/// What the log says about one ping.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Entry {
+    pub round_trip: Option<f64>,
+    /// When the line was written.
+    pub stamp: Option<Stamp>,
+    pub line: usize,
+    /// Whether there is a reply whose time cannot be read.
+    pub is_damaged: bool,
+}
+
+/// The time at the start of a line.
+#[derive(Clone, Copy)]
+pub(super) enum Stamp {
+    Date(Timestamp),
+    /// Seconds since midnight.
+    TimeOfDay(f64),
+}
+
+/// Why a log is not read. Skipping the line could hide a silence.
+pub(super) enum Refusal {
+    SecondHost,
+    SharedLine,
+    OutOfOrder,
+    TooManyLosses,
+    TooManyPings,
+}
+
+impl Refusal {
+    /// Limits the memory that this many lines can take.
+    pub(super) fn check_size(pings: usize, lines: usize) -> Result<(), Refusal> {
+        if pings > lines + MAX_PINGS_WITHOUT_LINE {
+            Err(Refusal::TooManyLosses)
+        } else if pings > MAX_PINGS {
+            Err(Refusal::TooManyPings)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The error for a line of a file.
+    pub(super) fn at(self, file: &str, line: usize) -> FileError {
+        let (reason, help) = match self {
+            Refusal::SecondHost => (
+                format!("has a reply of a second host in line {line}"),
+                "write the pings of each host to a file of its own, and give all files to --ping",
+            ),
+            Refusal::SharedLine => (
+                format!("has several replies in line {line}"),
+                "put each reply on a line of its own, because the others would count as lost",
+            ),
+            Refusal::OutOfOrder => (
+                format!(
+                    "has a sequence number in line {line} that does not fit the lines before it"
+                ),
+                "if ping was started again there, split the file, and give all parts to --ping",
+            ),
+            Refusal::TooManyLosses => (
+                format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {line}"),
+                "check the numbers in this line, or leave out the time in which the host was down",
+            ),
+            Refusal::TooManyPings => {
+                (format!("has more than {MAX_PINGS} pings up to line {line}"), "use a part of it")
+            }
+        };
+        file_error(file, &reason, help)
+    }
+}
+
+impl Entry {
+    pub(super) fn has_reply(&self) -> bool {
+        self.round_trip.is_some() || self.is_damaged
+    }
+
+    fn sent_at(&self) -> Option<Timestamp> {
+        match self.stamp? {
+            Stamp::Date(time) => Some(time.plus(-self.round_trip?)),
+            Stamp::TimeOfDay(_) => None,
+        }
+    }
+}
+
+impl Stamp {
+    /// The time of `ping -D`, of `ping --apple-time`, or of a program such as `ts` or `date`.
+    pub(super) fn of(line: &str) -> Option<Stamp> {
+        let line = line.trim_start_matches('[');
+        if let Some((time, _)) = Timestamp::leading(line) {
+            return Some(Stamp::Date(time));
+        }
+        // A clock with 12 hours would jump.
+        let mut words = line
+            .split_whitespace()
+            .take(4)
+            .filter(|_| !line.contains(" AM") && !line.contains(" PM"));
+        words.find_map(|word| {
+            let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
+            Some(Stamp::TimeOfDay(Timestamp::leading(&text)?.0.unix))
+        })
+    }
+}
+
+/// A log in which the series follow each other.
+pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
+    let mut log = PingLog::new(file);
+    let hosts = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
+    let hosts = hosts.collect::<BTreeSet<_>>().len();
+    let mut last_host = String::new();
+    for one in with_loops_joined(series) {
+        let is_same_host = one.host == last_host || one.host.is_empty();
+        last_host.clone_from(&one.host);
+        one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Host });
+    }
+    if hosts > 1 {
+        log.notes.push(format!("The pings to {hosts} hosts are joined."));
+    } else {
+        let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
+        log.period =
+            times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
+    }
+    log
+}
+
+/// Joins the commands of a loop around `ping -c 1` to one series for each host.
+fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
+    if commands.len() < 2 || commands.iter().any(|command| command.entries.len() > 1) {
+        return commands;
+    }
+    commands.sort_by(|one, other| one.host.cmp(&other.host));
+    commands.dedup_by(|next, kept| {
+        if next.host == kept.host {
+            kept.entries.append(&mut next.entries);
+            kept.is_loop = true;
+        }
+        next.entries.is_empty()
+    });
+    commands
+}
+
+impl PingSeries {
+    fn is_silent(&self) -> bool {
+        !self.entries.iter().any(Entry::has_reply)
+    }
+
+    /// The index of the entry with this sequence number. `None` if the number has jumped back.
+    fn index_of(&self, sequence: i64) -> Option<i64> {
+        let count = self.entries.len() as i64;
+        let expected = (self.first_sequence.unwrap_or(sequence) + count) % SEQUENCE_NUMBERS;
+        let ahead = (sequence - expected).rem_euclid(SEQUENCE_NUMBERS);
+        if ahead >= SEQUENCE_NUMBERS - MAX_LATE {
+            Some(count + ahead - SEQUENCE_NUMBERS)
+        } else {
+            (sequence >= expected || ahead < MAX_LATE).then_some(count + ahead)
+        }
+    }
+
+    fn is_answered(&self, index: i64) -> bool {
+        usize::try_from(index)
+            .ok()
+            .and_then(|index| self.entries.get(index))
+            .is_some_and(Entry::has_reply)
+    }
+
+    /// Whether a line shows that the command was started again.
+    pub(super) fn restarts_at(&self, sequence: i64, entry: &Entry) -> bool {
+        sequence <= 1
+            && self
+                .index_of(sequence)
+                .is_none_or(|index| entry.has_reply() && self.is_answered(index))
+    }
+
+    /// Adds a line about a ping. All earlier pings are lost, unless their replies follow.
+    pub(super) fn add(&mut self, sequence: i64, entry: Entry) -> Result<(), Refusal> {
+        let first =
+            self.first_sequence.filter(|first| *first <= sequence || !self.entries.is_empty());
+        self.first_sequence = first.or(Some(sequence));
+        let index = self
+            .index_of(sequence)
+            .filter(|index| !(entry.has_reply() && self.is_answered(*index)));
+        // An excerpt can begin with late replies.
+        let Ok(index) = usize::try_from(index.ok_or(Refusal::OutOfOrder)?) else { return Ok(()) };
+        self.add_losses_until(index + 1, entry.line);
+        Refusal::check_size(index + 1, entry.line)?;
+        if entry.has_reply() {
+            self.entries[index] = entry;
+        }
+        Ok(())
+    }
+
+    /// Adds the lost pings that only the statistics at the end show.
+    ///
+    /// An excerpt has fewer replies than the statistics. The pings after its last line are then
+    /// lost, unless the statistics have too few losses for that.
+    pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
+        let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
+        if replies == received {
+            return self.add_losses_until(sent, line);
+        }
+        let Some(first) = self.first_sequence else { return };
+        // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too
+        // many is left.
+        let last = first + self.entries.len() as i64 - 1;
+        let after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
+        let unseen_losses =
+            sent.saturating_sub(received).saturating_sub(self.entries.len() - replies);
+        if after_last <= unseen_losses + 1 {
+            self.add_losses_until(self.entries.len() + after_last.min(unseen_losses), line);
+        }
+    }
+
+    /// Adds lost pings until there are `count`, or more than [`Refusal::check_size`] allows.
+    pub(super) fn add_losses_until(&mut self, count: usize, line: usize) {
+        let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
+        self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
+    }
+
+    /// How long a lost ping holds up the next one, if the command waits for each reply.
+    fn seconds_per_loss(&self) -> Option<f64> {
+        match self.first_sequence {
+            _ if self.is_loop => Some(SECONDS_UNTIL_EXIT + 1.0),
+            None => Some(SECONDS_PER_WINDOWS_LOSS),
+            Some(_) => None,
+        }
+    }
+
+    /// The indices of the replies that have a time stamp, each with the time at which its ping was
+    /// sent.
+    fn known_times(&self) -> Vec<(usize, f64)> {
+        let mut known: Vec<(usize, f64)> = Vec::new();
+        for (index, entry) in self.entries.iter().enumerate() {
+            let (Some(stamp), Some(round_trip)) = (entry.stamp, entry.round_trip) else { continue };
+            let received = match (stamp, known.last()) {
+                (Stamp::Date(time), _) => time.unix,
+                (Stamp::TimeOfDay(time), Some((_, last))) => {
+                    time + libm::round((last - time) / DAY) * DAY
+                }
+                (Stamp::TimeOfDay(time), None) => time,
+            };
+            known.push((index, received - round_trip));
+        }
+        known
+    }
+
+    /// For each ping, the time until the next one. `None` if the log does not show it.
+    fn intervals(&self, known: &[(usize, f64)]) -> Option<Vec<f64>> {
+        let between =
+            |from: &(usize, f64), to: &(usize, f64)| (to.1 - from.1) / (to.0 - from.0) as f64;
+        let mean = known.first().zip(known.last()).map(|(first, last)| between(first, last));
+        let mean = mean.filter(|mean| *mean > 0.0).or(self.interval)?;
+        // The median is zero if the time stamps are coarser than the interval.
+        let usual = median(known.windows(2).map(|pair| between(&pair[0], &pair[1])));
+        let usual = usual.filter(|usual| *usual > 0.005).unwrap_or(mean);
+        let wait = self.seconds_per_loss().unwrap_or_default();
+        let assumed = |entry: &Entry| if entry.has_reply() { usual } else { usual.max(wait) };
+        let mut intervals: Vec<f64> = self.entries.iter().map(assumed).collect();
+        // The usual interval remains where the clock was set back.
+        for pair in known.windows(2).filter(|pair| pair[0].1 <= pair[1].1 + 1.0) {
+            let (reply, lost) = (pair[0].0, pair[0].0 + 1..pair[1].0);
+            let elapsed = (pair[1].1 - pair[0].1).max(0.0);
+            // The time that lost pings do not explain is a gap after the reply.
+            let explained = lost.len() as f64 * (1.1 * usual + wait);
+            intervals[reply] =
+                (elapsed - explained).max(usual.min(elapsed / (lost.len() + 1) as f64));
+            let each = (elapsed - intervals[reply]) / lost.len() as f64;
+            intervals[lost].fill(each);
+        }
+        Some(intervals)
+    }
+
+    /// The default intervals of `ping`, and a note about them.
+    fn assumed_intervals(&self) -> (Vec<f64>, String) {
+        let note = "It has no times: one ping a second is assumed";
+        let Some(wait) = self.seconds_per_loss() else {
+            return (vec![1.0; self.entries.len()], format!("{note}."));
+        };
+        let interval = |entry: &Entry| entry.round_trip.map_or(wait, |time| time.max(1.0));
+        let system = if self.is_loop { "as with ping -c 1" } else { "as on Windows" };
+        (
+            self.entries.iter().map(interval).collect(),
+            format!("{note}, and {wait} s for each lost one, {system}."),
+        )
+    }
+
+    fn append_to(self, log: &mut PingLog, mut begins: Begins) {
+        let known = self.known_times();
+        let mut intervals = self.intervals(&known).unwrap_or_else(|| {
+            let (intervals, note) = self.assumed_intervals();
+            if !self.is_silent() && !log.notes.contains(&note) {
+                log.notes.push(note);
+            }
+            intervals
+        });
+        if let Some(last) =
+            intervals.last_mut().filter(|_| self.is_silent() && self.seconds_per_loss().is_none())
+        {
+            *last += SECONDS_UNTIL_EXIT;
+        }
+        let mut next_time = known.first().and_then(|(first, _)| {
+            Some(self.entries[*first].sent_at()?.plus(-intervals[..*first].iter().sum::<f64>()))
+        });
+        for (entry, interval) in self.entries.iter().zip(intervals) {
+            let time = entry.sent_at().or(next_time);
+            let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };
+            if !entry.is_damaged {
+                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip, begins });
+                begins = Begins::Nothing;
+            }
+            next_time = sent.plus(interval).time;
+            log.duration += interval;
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! The JSON result of a Prometheus range query: probes of the blackbox exporter, pauses from
+//! Micrometer, or histograms.
+//!
+//! The series of several machines are joined, one after the other, as if one machine had been
+//! measured for longer.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::histogram::Histograms;
+use super::{
+    Begins, Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median,
+    sorted,
+};
+use crate::config::FileError;
+use crate::error::printable;
+use crate::units::numbers::{counted, short_duration, sort_by_number};
+use crate::units::range::TimeRange;
+
+/// Labels that distinguish the series of one machine.
+const DETAIL_LABELS: [&str; 7] = ["__name__", "phase", "action", "cause", "gc", "quantile", "le"];
+
+#[derive(Deserialize)]
+struct Series {
+    #[serde(default)]
+    metric: BTreeMap<String, String>,
+    values: Vec<(f64, Value)>,
+}
+
+impl Series {
+    fn label(&self, name: &str) -> &str {
+        self.metric.get(name).map_or("", String::as_str)
+    }
+
+    /// The name of the metric. Functions in a query remove it.
+    fn name(&self) -> &str {
+        self.label("__name__")
+    }
+
+    fn machine(&self) -> Vec<(&String, &String)> {
+        self.metric.iter().filter(|(label, _)| !DETAIL_LABELS.contains(&label.as_str())).collect()
+    }
+
+    /// The times and values, without `NaN`.
+    fn counts(&self) -> impl Iterator<Item = (f64, f64)> {
+        self.values.iter().filter_map(|(time, value)| {
+            let value = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
+            ((0.0..1e18).contains(&value) && (0.0..1e10).contains(time)).then_some((*time, value))
+        })
+    }
+
+    /// Those that can be seconds.
+    fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
+        self.counts().filter(|(_, value)| *value < 1e9)
+    }
+
+    /// The time between two samples.
+    fn step(&self) -> f64 {
+        let steps = self.values.windows(2).map(|pair| pair[1].0 - pair[0].0);
+        median(steps.filter(|step| *step > 0.0)).unwrap_or(1.0)
+    }
+}
+
+/// Whether a text is meant to be the result of a query.
+pub(super) fn is_result(text: &str) -> bool {
+    let keys = ["\"metric\"", "\"resultType\"", "\"errorType\""];
+    text.trim_start().starts_with(['{', '[']) && keys.iter().any(|key| text.contains(key))
+}
+
+/// Reads the response of the HTTP API, or the list of series that `promtool` prints.
+fn read_series(file: &str, text: &str) -> Result<Vec<Series>, FileError> {
+    let error = |detail: &str| {
+        let reason = format!("is not the result of a range query: {}", printable(detail));
+        file_error(file, &reason, "save the response of /api/v1/query_range")
+    };
+    let json: Value = serde_json::from_str(text).map_err(|reason| error(&reason.to_string()))?;
+    if let Some(reason) = json["error"].as_str() {
+        return Err(error(reason));
+    }
+    let result = json.pointer("/data/result").or_else(|| json.get("result")).unwrap_or(&json);
+    Vec::deserialize(result).map_err(|reason| error(&reason.to_string()))
+}
+
+/// The series of the first of these metrics that the result contains, by machine.
+fn select<'a, T>(
+    all: &'a [Series],
+    names: &[&str],
+    log: &mut Log<T>,
+) -> Result<Vec<Vec<&'a Series>>, FileError> {
+    let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
+    let Some(name) =
+        names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
+    else {
+        return Err(file_error(
+            &log.name(),
+            "holds no suitable series",
+            &format!("query {}", names.join(" or ")),
+        ));
+    };
+    if name.is_empty() {
+        log.notes.push(format!("Its series have no name: they are read as {}.", names[0]));
+    }
+    let mut machines: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+    for series in usable().filter(|series| series.name() == *name) {
+        machines.entry(series.machine()).or_default().push(series);
+    }
+    let machines: Vec<Vec<&Series>> = machines.into_values().collect();
+    match &machines[..] {
+        [machine] => log.period = period_of(machine),
+        _ => log.notes.push(format!("The series of {} machines are joined.", machines.len())),
+    }
+    Ok(machines)
+}
+
+fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
+    let times = sorted(machine.iter().flat_map(|series| series.counts()).map(|(time, _)| time));
+    let [from, until] =
+        [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
+    Some(TimeRange { from, until })
+}
+
+/// Reads each sample as a ping.
+pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
+    let (all, mut log, mut missing) = (read_series(file, text)?, PingLog::new(file), 0.0);
+    let mut has_guessed = false;
+    let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
+    let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
+    for series in
+        select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
+    {
+        let success = successes.get(&series.machine()).copied();
+        let failures =
+            success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
+        let failures = sorted(failures.map(|(time, _)| time));
+        let timeout =
+            probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
+        has_guessed |= timeout.is_some();
+        let interval = series.step();
+        let mut begins = Begins::Host;
+        for (time, value) in series.samples() {
+            let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
+            let is_lost =
+                has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
+            let sent = Position {
+                at: log.duration,
+                time: Timestamp::from_unix(time),
+                ..Position::default()
+            };
+            log.entries.push(Ping {
+                sent,
+                interval,
+                round_trip: (!is_lost).then_some(value),
+                begins,
+            });
+            begins = Begins::Nothing;
+            log.duration += interval;
+        }
+        if let Some(TimeRange { from: first, until: last }) = period_of(&[series]) {
+            missing += libm::round((last.unix - first.unix) / interval) + 1.0
+                - series.samples().count() as f64;
+        }
+    }
+    if has_guessed {
+        log.notes.push(
+            "The longest probes seem to have timed out and count as lost; add probe_success to be \
+             sure."
+                .into(),
+        );
+    }
+    if missing > 0.0 {
+        log.notes.push(format!("Skipped {}.", counted(missing, "missing sample")));
+    }
+    Ok(log)
+}
+
+/// A probe that fails takes as long as its timeout, which is usually a multiple of half a second.
+fn probe_timeout(series: &Series) -> Option<f64> {
+    const TOLERANCE_SECONDS: f64 = 0.02;
+    let longest = series.samples().map(|(_, value)| value).fold(0.0, f64::max);
+    let timeout = libm::round(2.0 * longest) / 2.0;
+    (timeout >= 1.0 && (longest - timeout).abs() < TOLERANCE_SECONDS)
+        .then_some(timeout - TOLERANCE_SECONDS)
+}
+
+/// By how much the counters of histograms have grown.
+fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
+    let (mut histograms, mut machines) =
+        (Histograms::default(), BTreeMap::<_, Vec<&Series>>::new());
+    for series in all {
+        if series.name().is_empty() {
+            let help = "query the counters without rate() or sum(), such as \
+                etcd_disk_wal_fsync_duration_seconds_bucket";
+            return Err(file_error(file, "has buckets without a name", help));
+        }
+        let values: Vec<f64> = series.counts().map(|(_, value)| value).collect();
+        // A counter starts at zero after a restart.
+        let increases = values
+            .windows(2)
+            .map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
+        histograms.add(series.name(), series.label("le"), increases.sum());
+        machines.entry(series.machine()).or_default().push(series);
+    }
+    let periods = machines.values().filter_map(|machine| period_of(machine));
+    histograms.seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
+    Ok(histograms)
+}
+
+/// Reads each new maximum as a pause, or each increase of the sum.
+pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
+    const SUM: &str = "jvm_gc_pause_seconds_sum";
+    let (all, mut log) = (read_series(file, text)?, PauseLog::new(file));
+    if all.iter().any(|series| !series.label("le").is_empty()) {
+        return histograms(file, &all)?.to_pauses(file);
+    }
+    let machines =
+        select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
+    let (is_sum, step) = (machines[0][0].name() == SUM, machines[0][0].step());
+    for machine in machines {
+        let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
+        for series in machine {
+            let cause = Some(series.label("action")).filter(|action| !action.is_empty());
+            let cause =
+                printable(cause.map_or("GC", |action| action.trim_start_matches("end of ")));
+            let mut previous = 0.0;
+            for (time, value) in series.samples() {
+                // A sum starts at zero after a restart, and a series appears with its first pause.
+                let length = if is_sum && value >= previous { value - previous } else { value };
+                if value != previous && length > 0.0 && !(is_sum && time == first.unix) {
+                    let at = log.duration + step + time - first.unix;
+                    let end =
+                        Position { at, time: Timestamp::from_unix(time), ..Position::default() };
+                    log.entries.push(LoggedPause {
+                        start: end.plus(-length),
+                        length,
+                        cause: cause.clone(),
+                    });
+                }
+                previous = value;
+            }
+        }
+        log.duration += step + last.unix - first.unix;
+    }
+    sort_by_number(&mut log.entries, |entry| entry.start.at);
+    log.notes.push(match is_sum {
+        true => format!(
+            "All pauses within {} count as one; jvm_gc_pause_seconds_max is more exact.",
+            short_duration(step)
+        ),
+        false => format!("It shows at most one pause of each kind in {}.", short_duration(step)),
+    });
+    Ok(log)
+}

@@ -1,0 +1,77 @@
+//! Tells a process that restarts from several processes that write to one log.
+//!
+//! In both, the uptime jumps back. But only with several processes does it continue where it was
+//! before a jump.
+
+use std::collections::VecDeque;
+
+use super::file_error;
+use crate::config::FileError;
+
+/// A line continues an earlier uptime if it is this many times nearer to it than to the line
+/// before.
+const NEARER_BY: f64 = 10.0;
+/// A process that has restarted can pass an earlier uptime by chance, but hardly this often.
+const MIN_CONTINUATIONS: usize = 3;
+/// More processes than this rarely share a log. The limit keeps reading fast.
+const MAX_PROCESSES: usize = 64;
+
+/// The uptimes of the lines so far.
+#[derive(Default)]
+pub(super) struct Uptimes {
+    last: Option<f64>,
+    /// The time between the last two lines, or 0 after a jump.
+    step: f64,
+    /// The last uptime before each jump.
+    interrupted: VecDeque<f64>,
+    restarts: usize,
+    /// The lines that continue an interrupted uptime.
+    continuations: Vec<usize>,
+}
+
+impl Uptimes {
+    /// The uptime of the last line.
+    pub(super) fn last(&self) -> Option<f64> {
+        self.last
+    }
+
+    /// Adds a line. `has_restarted` says whether it would be a restart of a single process.
+    pub(super) fn add(&mut self, uptime: f64, has_restarted: bool, line: usize) {
+        let Some(last) = self.last.replace(uptime) else { return };
+        let distance = (uptime - last).abs();
+        // A process that collects garbage at fixed times passes the uptimes of its former life in
+        // ordinary steps.
+        let may_be_jump = has_restarted || distance > NEARER_BY * self.step;
+        let is_continued =
+            |earlier: &f64| (0.0..distance / NEARER_BY).contains(&(uptime - earlier));
+        let continued = self.interrupted.iter().position(is_continued).filter(|_| may_be_jump);
+        if let Some(position) = continued {
+            self.interrupted.remove(position);
+            self.continuations.push(line);
+        }
+        self.restarts += usize::from(has_restarted);
+        self.step = distance;
+        if has_restarted || continued.is_some() {
+            self.step = 0.0;
+            self.interrupted.truncate(MAX_PROCESSES);
+            self.interrupted.push_front(last);
+        }
+    }
+
+    /// Refuses a log of several processes. Their pauses could be told apart, but not which of them
+    /// sends heartbeats.
+    pub(super) fn check(&self, file: &str) -> Result<(), FileError> {
+        if self.continuations.len() < MIN_CONTINUATIONS.max(self.restarts / 2) {
+            return Ok(());
+        }
+        let reason = format!(
+            "has lines of several processes: the uptime jumps back and forth from line {}",
+            self.continuations[0]
+        );
+        Err(file_error(
+            file,
+            &reason,
+            "write the lines of each process to a file of its own, and give all files to --gc",
+        ))
+    }
+}

@@ -1,0 +1,139 @@
+//! Means and ratios over runs, with Student intervals.
+
+use super::special::student_quantile;
+use super::{Estimate, Interval, TAIL};
+
+/// The mean over runs and its 95 % Student interval with `R - 1` degrees of freedom (A. M. Law,
+/// "Simulation Modeling and Analysis").
+///
+/// `None` without values. A single value has no interval; equal values have an interval of zero
+/// width.
+#[must_use]
+pub fn mean(values: &[f64]) -> Option<Estimate> {
+    let first = *values.first()?;
+    let size = values.len() as f64;
+    // Adding the differences from the first value makes the mean of equal values exact.
+    let value = first + sum(values.iter().map(|v| v - first)) / size;
+    let squares = sum(values.iter().map(|v| (v - value) * (v - value)));
+    let variance = squares / (size * (size - 1.0));
+    Some(Estimate { value, interval: student_interval(value, variance, values.len()) })
+}
+
+/// The ratio `Σx / Σn` over runs `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
+/// freedom.
+///
+/// Unlike a mean of ratios, it gives each unit of `n` the same weight. Runs with `n = 0` count as
+/// runs. `None` if `Σn` is 0.
+///
+/// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use
+/// [`rate`](super::rate()) for rare events.
+#[must_use]
+pub fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
+    let units = sum(pairs.iter().map(|&(_, n)| n));
+    if units == 0.0 || units.is_nan() {
+        return None;
+    }
+    let value = sum(pairs.iter().map(|&(x, _)| x)) / units;
+    let variance = ratio_variance(pairs, value);
+    Some(Estimate { value, interval: student_interval(value, variance, pairs.len()) })
+}
+
+/// The linearised variance of a ratio estimate, `1/(R(R-1)) Σ(x - r n)²` divided by the square of
+/// the mean `n` (W. G. Cochran, "Sampling Techniques", on ratio estimators). Not finite for fewer
+/// than two runs.
+pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
+    let size = pairs.len() as f64;
+    let mean_units = sum(pairs.iter().map(|&(_, n)| n)) / size;
+    let residuals = pairs.iter().map(|&(x, n)| (x - ratio * n) / mean_units);
+    sum(residuals.map(|residual| residual * residual)) / (size * (size - 1.0))
+}
+
+/// The interval of `value`, whose variance was estimated from `replications`. `None` if there are
+/// too few, or if the variance is not finite.
+fn student_interval(value: f64, variance: f64, replications: usize) -> Option<Interval> {
+    student_interval_of(value, variance, replications as f64 - 1.0)
+}
+
+/// The interval of `value`, whose variance has these degrees of freedom.
+pub(super) fn student_interval_of(value: f64, variance: f64, degrees: f64) -> Option<Interval> {
+    if degrees < 1.0 || degrees.is_nan() {
+        return None;
+    }
+    let quantile = student_quantile(1.0 - TAIL, degrees);
+    let half_width = quantile * variance.sqrt();
+    half_width.is_finite().then_some(Interval { low: value - half_width, high: value + half_width })
+}
+
+/// Adds from left to right.
+fn sum(terms: impl Iterator<Item = f64>) -> f64 {
+    terms.fold(0.0, |total, term| total + term)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A value and its limits.
+    type Known = (f64, Option<(f64, f64)>);
+
+    fn known(value: f64, low: f64, high: f64) -> Known {
+        (value, Some((low, high)))
+    }
+
+    fn assert_estimate(actual: Option<Estimate>, expected: Option<Known>) {
+        let Some((value, interval)) = expected else {
+            assert_eq!(actual, None);
+            return;
+        };
+        let actual = actual.expect("an estimate");
+        let near = |a: f64, b: f64| (a - b).abs() < 1e-12;
+        assert!(near(actual.value, value), "{actual:?}");
+        assert_eq!(actual.interval.is_some(), interval.is_some(), "{actual:?}");
+        if let (Some(got), Some((low, high))) = (actual.interval, interval) {
+            assert!(near(got.low, low) && near(got.high, high), "{got:?}");
+        }
+    }
+
+    #[test]
+    fn means() {
+        let half = 12.706_204_736_174_7;
+        let table: [(&[f64], _); 4] = [
+            (&[], None),
+            (&[7.0], Some((7.0, None))),
+            (&[0.1, 0.1, 0.1], Some(known(0.1, 0.1, 0.1))),
+            (&[1.0, 3.0], Some(known(2.0, 2.0 - half, 2.0 + half))),
+        ];
+        for (values, expected) in table {
+            assert_estimate(mean(values), expected);
+        }
+        let infinite = mean(&[1.0, f64::INFINITY]).expect("an estimate");
+        assert_eq!((infinite.value, infinite.interval), (f64::INFINITY, None));
+    }
+
+    #[test]
+    fn equal_values_have_no_width_at_all() {
+        let certain = mean(&[0.1; 7]).and_then(|estimate| estimate.interval);
+        assert_eq!(certain, Some(Interval { low: 0.1, high: 0.1 }));
+    }
+
+    #[test]
+    fn ratios() {
+        // Residuals of (1, 2), (4, 4), (0, 0) around 5/6: -2/3, 2/3, 0;
+        // variance (8/9) / 6 / 4 = 1/27.
+        let half = 4.302_652_729_749_46 / 27.0_f64.sqrt();
+        let centre = 5.0 / 6.0;
+        let table: [(&[(f64, f64)], _); 5] = [
+            (&[], None),
+            (&[(0.0, 0.0), (0.0, 0.0)], None),
+            (&[(1.0, 4.0)], Some((0.25, None))),
+            (&[(2.0, 4.0), (1.0, 2.0)], Some(known(0.5, 0.5, 0.5))),
+            (
+                &[(1.0, 2.0), (4.0, 4.0), (0.0, 0.0)],
+                Some(known(centre, centre - half, centre + half)),
+            ),
+        ];
+        for (pairs, expected) in table {
+            assert_estimate(ratio(pairs), expected);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+//! Special functions for confidence intervals.
+//!
+//! Two functions are the basis: the regularised incomplete gamma function (Poisson counts) and the
+//! regularised incomplete beta function (binomial shares, Student's t, ranks of order statistics).
+//! Both use a series or a continued fraction, with Loader's saddle-point form of the leading
+//! factor. This keeps about 12 digits where `exp(ln Γ ...)` would lose half of them. Inverses keep
+//! the root in a bracket, so they terminate for every input.
+//!
+//! Arguments outside the domain of a function count as the nearest limit (a probability below 0
+//! counts as 0) and never panic.
+
+// The formulas use the letters of their sources.
+#![allow(clippy::many_single_char_names)]
+
+mod beta;
+mod gamma;
+mod limits;
+mod normal;
+mod root;
+mod saddle_point;
+mod student;
+
+pub use gamma::{inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond};
+pub use limits::clopper_pearson;
+pub(crate) use limits::{order_ranks, poisson_limits};
+pub use normal::{log_normal_tail, normal_cdf, normal_quantile, normal_quantile_of_depth};
+pub use student::student_quantile;
+
+/// Above this shape, the Wilson–Hilferty cube root is as precise as a sum of terms, about 10
+/// digits, and faster.
+const HUGE_SHAPE: f64 = 1e7;
+
+/// The limit for any series or continued fraction. They need a small multiple of the square root of
+/// the shape.
+const MAX_TERMS: u32 = 200_000;
+
+/// A series stops when a term is this small relative to the sum.
+const NEGLIGIBLE: f64 = 1e-16;
+
+#[cfg(test)]
+fn assert_close(actual: f64, expected: f64, relative: f64, what: &str) {
+    let scale = expected.abs().max(f64::MIN_POSITIVE);
+    assert!(
+        actual == expected || (actual - expected).abs() <= relative * scale,
+        "{what}: {actual:e} is not {expected:e}"
+    );
+}

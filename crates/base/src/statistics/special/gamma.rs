@@ -1,0 +1,193 @@
+//! The incomplete gamma function and its inverse.
+
+use super::normal::{normal_cdf, normal_quantile};
+use super::root::rising_root;
+use super::saddle_point::poisson_mass;
+use super::{HUGE_SHAPE, MAX_TERMS, NEGLIGIBLE};
+
+/// The natural logarithm of the absolute value of the gamma function.
+#[must_use]
+pub(crate) fn ln_gamma(x: f64) -> f64 {
+    libm::lgamma(x)
+}
+
+/// The regularised lower incomplete gamma function `P(a, x)`: the probability
+/// that a gamma variable of shape `a` is at most `x`, and also that a Poisson
+/// variable of mean `x` is at least `a`.
+#[must_use]
+pub fn regularised_gamma(a: f64, x: f64) -> f64 {
+    if x <= 0.0 {
+        return 0.0;
+    }
+    if a <= 0.0 || x == f64::INFINITY {
+        return 1.0;
+    }
+    if a > HUGE_SHAPE {
+        return wilson_hilferty(a, x);
+    }
+    let sum = if x < a + 1.0 { lower_series(a, x) } else { 1.0 - upper_fraction(a, x) };
+    sum.clamp(0.0, 1.0)
+}
+
+/// `Q(a, x) = 1 - P(a, x)`, precise even where it is tiny.
+#[must_use]
+pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
+    if x < a + 1.0 || a > HUGE_SHAPE || x == f64::INFINITY {
+        return 1.0 - regularised_gamma(a, x);
+    }
+    if a <= 0.0 { 0.0 } else { upper_fraction(a, x).clamp(0.0, 1.0) }
+}
+
+/// The `x` at which `P(a, x)` reaches `probability`.
+///
+/// Solved for `ln x`, because for small shapes the answer may lie a hundred
+/// orders of magnitude below 1.
+#[must_use]
+pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
+    if a <= 0.0 || probability <= 0.0 {
+        return 0.0;
+    }
+    if probability >= 1.0 {
+        return f64::INFINITY;
+    }
+    if a > HUGE_SHAPE {
+        return wilson_hilferty_quantile(a, probability);
+    }
+    let start = libm::log(starting_quantile(a, probability));
+    let logarithm = rising_root((-700.0, 700.0), start, |ln_x| {
+        let x = libm::exp(ln_x);
+        let slope = a * poisson_mass(a, x);
+        (regularised_gamma(a, x) - probability, slope)
+    });
+    libm::exp(logarithm)
+}
+
+/// `P(a, x)` by its power series (Abramowitz & Stegun 6.5.29), for `x < a + 1`.
+fn lower_series(a: f64, x: f64) -> f64 {
+    let mut term = 1.0;
+    let mut sum = 1.0;
+    let mut divisor = a;
+    for _ in 0..MAX_TERMS {
+        divisor += 1.0;
+        term *= x / divisor;
+        sum += term;
+        if term < sum * NEGLIGIBLE {
+            break;
+        }
+    }
+    sum * poisson_mass(a, x)
+}
+
+/// `Q(a, x) = 1 - P(a, x)` by its continued fraction (Abramowitz & Stegun
+/// 6.5.31, evaluated by Lentz's method), for `x >= a + 1`.
+fn upper_fraction(a: f64, x: f64) -> f64 {
+    const TINY: f64 = 1e-300;
+    let nonzero = |v: f64| if v.abs() < TINY { TINY } else { v };
+    let mut b = x + 1.0 - a;
+    let mut c = 1.0 / TINY;
+    let mut d = 1.0 / nonzero(b);
+    let mut fraction = d;
+    for i in 1..MAX_TERMS {
+        let i = f64::from(i);
+        let numerator = -i * (i - a);
+        b += 2.0;
+        d = 1.0 / nonzero(numerator * d + b);
+        c = nonzero(b + numerator / c);
+        let factor = d * c;
+        fraction *= factor;
+        // The factor may never become exactly 1.
+        if (factor - 1.0).abs() <= 2.0 * f64::EPSILON {
+            break;
+        }
+    }
+    a * poisson_mass(a, x) * fraction
+}
+
+/// A first guess at the quantile: Wilson–Hilferty, or the leading term of the series where that is
+/// too imprecise.
+fn starting_quantile(a: f64, probability: f64) -> f64 {
+    let guess = wilson_hilferty_quantile(a, probability);
+    if a >= 1.0 && guess > 0.1 * a {
+        return guess;
+    }
+    libm::exp((libm::log(probability) + ln_gamma(a + 1.0)) / a)
+}
+
+/// `P(a, x)` for huge `a`: the cube root of a gamma variable is nearly normal
+/// (Wilson & Hilferty 1931; Abramowitz & Stegun 26.4.14).
+fn wilson_hilferty(a: f64, x: f64) -> f64 {
+    let centred = libm::cbrt(x / a) - (1.0 - 1.0 / (9.0 * a));
+    normal_cdf(centred * 3.0 * a.sqrt())
+}
+
+/// The inverse of [`wilson_hilferty`] (Abramowitz & Stegun 26.4.17).
+fn wilson_hilferty_quantile(a: f64, probability: f64) -> f64 {
+    let z = normal_quantile(probability);
+    let root = 1.0 - 1.0 / (9.0 * a) + z / (3.0 * a.sqrt());
+    (a * root * root * root).max(0.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::statistics::special::assert_close;
+
+    #[test]
+    fn agrees_with_mpmath() {
+        let table = [
+            (0.01, 0.001, 0.938_570_652_526_128_99),
+            (0.5, 0.5, 0.682_689_492_137_085_9),
+            (1.0, 2.0, 0.864_664_716_763_387_31),
+            (3.7, 10.0, 0.992_803_772_006_079_03),
+            (100.0, 80.0, 0.017_108_313_035_133_114),
+            (1e4, 10_100.0, 0.841_348_750_447_179_62),
+        ];
+        for (a, x, expected) in table {
+            assert_close(regularised_gamma(a, x), expected, 1e-12, "P");
+        }
+    }
+
+    #[test]
+    fn inverse_agrees_with_mpmath() {
+        let table = [
+            (0.1, 0.025, 5.791_710_245_521_448_8e-17),
+            (0.5, 0.975, 2.511_943_093_657_444_3),
+            (1.0, 0.95, 2.995_732_273_553_991),
+            (11.0, 0.975, 18.390_356_042_017_777),
+            (3.7, 0.025, 0.940_872_464_377_505_29),
+            (1e3, 0.025, 938.973_018_407_695_22),
+            (1e4, 0.975, 10_196.941_824_999_883),
+            (1.1e7, 0.025, 10_993_500.482_065_45),
+            (1e12, 0.975, 1.000_001_959_964_931_7e12),
+        ];
+        for (a, probability, expected) in table {
+            let actual = inverse_regularised_gamma(a, probability);
+            assert_close(actual, expected, 1e-11, "inverse of P");
+        }
+    }
+
+    #[test]
+    fn inverse_undoes_the_function() {
+        for a in [0.02, 0.3, 1.0, 4.5, 60.0, 1e3, 1e5, 9.9e6, 1.1e7, 1e10] {
+            for probability in [1e-4, 0.025, 0.5, 0.9, 0.975, 0.9999] {
+                let back = regularised_gamma(a, inverse_regularised_gamma(a, probability));
+                assert_close(back, probability, 1e-8, "P after its inverse");
+            }
+        }
+    }
+
+    #[test]
+    fn limits_of_the_domain() {
+        let table = [
+            (regularised_gamma(0.0, 1.0), 1.0),
+            (regularised_gamma(2.0, -1.0), 0.0),
+            (regularised_gamma(2.0, f64::INFINITY), 1.0),
+            (inverse_regularised_gamma(0.0, 0.5), 0.0),
+            (inverse_regularised_gamma(2.0, 0.0), 0.0),
+            (inverse_regularised_gamma(2.0, 1.0), f64::INFINITY),
+        ];
+        for (actual, expected) in table {
+            assert_eq!(actual, expected);
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! Sorts numbers, and formats them as text for people and for files.
+
+use crate::units::time::Span;
+
+/// Sorts items by a number, lowest first. Equal items keep their order.
+pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
+    // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only
+    // once.
+    items.sort_by_cached_key(|item| match number(item) {
+        negative if negative.is_sign_negative() => !negative.to_bits(),
+        positive => positive.to_bits() | 1 << 63,
+    });
+}
+
+/// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty
+/// text.
+pub fn precise_number(value: f64) -> String {
+    if value.is_finite() { round_to_digits(value, 9) } else { String::new() }
+}
+
+/// Formats a duration in seconds with all nanoseconds. Nine digits would not distinguish the times
+/// of a long run.
+pub fn exact_seconds(span: Span) -> String {
+    const NANOS: u64 = Span::SECOND.nanos();
+    let text = format!("{}.{:09}", span.nanos() / NANOS, span.nanos() % NANOS);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// Formats a number for people, with four significant digits.
+pub fn format_number(value: f64) -> String {
+    if value == f64::INFINITY {
+        return "∞".to_owned();
+    }
+    if value != 0.0 && !(1e-4..1e7).contains(&value.abs()) {
+        return format!("{value:.2e}");
+    }
+    group_thousands(&round_to_digits(value, 4))
+}
+
+/// Formats a number for a sentence, with three significant digits.
+pub fn short_number(value: f64) -> String {
+    format_number(format!("{value:.2e}").parse().unwrap_or(value))
+}
+
+/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never`
+/// for infinity.
+pub fn short_duration(seconds: f64) -> String {
+    match seconds.abs() {
+        f64::INFINITY => "never".to_owned(),
+        180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
+        10_800.0.. => format!("{} h", short_number(seconds / 3600.0)),
+        _ => format_seconds(format!("{seconds:.2e}").parse().unwrap_or(seconds)),
+    }
+}
+
+/// Formats a share of one: `3.1 %`.
+pub fn percent(share: f64) -> String {
+    format!("{} %", short_number(share * 100.0))
+}
+
+/// Formats bytes per second: `13 kB/s`.
+pub fn byte_rate(bytes_per_s: f64) -> String {
+    let units = [(1e9, "GB"), (1e6, "MB"), (1e3, "kB")];
+    let (size, unit) =
+        units.into_iter().find(|(size, _)| bytes_per_s >= *size).unwrap_or((1.0, "B"));
+    format!("{} {unit}/s", short_number(bytes_per_s / size))
+}
+
+/// A number with a noun: `1 run`, `3 runs`, `2 crashes`.
+pub fn counted(count: f64, noun: &str) -> String {
+    let plural = if noun.ends_with("sh") { "es" } else { "s" };
+    format!("{} {noun}{}", format_number(count), if count == 1.0 { "" } else { plural })
+}
+
+/// A rate in words: `3.2 times a day`, `once in 8 months`.
+pub fn how_often(per_day: f64) -> String {
+    rate_text(per_day, round_to_two_digits, round_to_two_digits)
+}
+
+/// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the
+/// limit.
+pub fn how_often_at_most(per_day: f64) -> String {
+    let times = |times: f64| round_with(times.ceil(), 2, f64::ceil);
+    let periods = |periods: f64| round_with(periods.floor(), 2, f64::floor);
+    format!("less than {}", rate_text(per_day, times, periods))
+}
+
+/// Rounds a number to significant digits, in the direction of `round`.
+pub fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
+    if !value.is_normal() {
+        return value;
+    }
+    let step = libm::exp10(libm::log10(value.abs()).floor() + 1.0 - f64::from(digits));
+    // Without the errors of floating-point arithmetic, 0.3 stays 0.3 in both directions.
+    let exact = |number: f64| format!("{number:.9e}").parse().unwrap_or(number);
+    exact(round(exact(value / step)) * step)
+}
+
+fn rate_text(
+    per_day: f64,
+    round_times: impl Fn(f64) -> f64,
+    round_periods: impl Fn(f64) -> f64,
+) -> String {
+    let times = |times: f64, period: &str| match round_times(times) {
+        1.0 => format!("once {period}"),
+        times => format!("{} times {period}", format_number(times)),
+    };
+    let once_in = |periods: f64, period: &str| match round_periods(periods) {
+        1.0 => format!("once a {period}"),
+        periods => format!("once in {}", counted(periods, period)),
+    };
+    match 1.0 / per_day {
+        _ if per_day == 0.0 => "never".to_owned(),
+        _ if per_day >= 2400.0 => times(per_day / 1440.0, "a minute"),
+        _ if per_day >= 100.0 => times(per_day / 24.0, "an hour"),
+        _ if per_day >= 1.0 => times(per_day, "a day"),
+        days @ ..90.0 => once_in(days, "day"),
+        days @ ..731.0 => once_in(days / (365.25 / 12.0), "month"),
+        days => once_in(days / 365.25, "year"),
+    }
+}
+
+/// Rounds to two significant digits, which is enough for a margin of error.
+pub(crate) fn round_to_two_digits(value: f64) -> f64 {
+    format!("{value:.1e}").parse().unwrap_or(value)
+}
+
+/// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
+pub fn format_seconds(value: f64) -> String {
+    let magnitude = value.abs();
+    if magnitude == 0.0 || magnitude == f64::INFINITY {
+        format!("{} s", format_number(value))
+    } else if magnitude < 0.99995e-3 {
+        format!("{} us", format_number(value * 1e6))
+    } else if magnitude < 0.99995 {
+        format!("{} ms", format_number(value * 1e3))
+    } else {
+        format!("{} s", format_number(value))
+    }
+}
+
+/// Formats durations in one common unit, which is returned with them. The precision is such that a
+/// difference of `step` is visible.
+pub fn format_seconds_in_one_unit<const N: usize>(
+    values: [f64; N],
+    step: f64,
+) -> ([String; N], &'static str) {
+    let largest = values.iter().fold(0.0, |largest: f64, value| largest.max(value.abs()));
+    let (factor, unit) = match format_seconds(largest) {
+        text if text.ends_with(" us") => (1e6, "us"),
+        text if text.ends_with(" ms") => (1e3, "ms"),
+        _ => (1.0, "s"),
+    };
+    let decimals = decimals_for_digits(step * factor, 2);
+    (values.map(|value| format_with_decimals(value * factor, decimals)), unit)
+}
+
+/// The number of decimals that show `digits` significant digits of `value`.
+fn decimals_for_digits(value: f64, digits: usize) -> usize {
+    const MAX_DECIMALS: i32 = 9;
+    if value == 0.0 || !value.is_finite() {
+        return 3;
+    }
+    (digits as i32 - 1 - exponent(value, digits)).clamp(0, MAX_DECIMALS) as usize
+}
+
+/// Formats `value` with this number of decimals, without trailing zeros.
+fn format_with_decimals(value: f64, decimals: usize) -> String {
+    let text = format!("{value:.decimals$}");
+    let text =
+        if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
+    group_thousands(if text == "-0" { "0" } else { text })
+}
+
+/// The power of ten of `value` rounded to `digits` significant digits. It is read from the printed
+/// form because logarithms differ between platforms.
+fn exponent(value: f64, digits: usize) -> i32 {
+    let scientific = format!("{value:.*e}", digits - 1);
+    scientific.split_once('e').and_then(|(_, exponent)| exponent.parse().ok()).unwrap_or(0)
+}
+
+/// Rounds `value` to `digits` significant digits, but never to less than whole numbers. Without
+/// trailing zeros.
+fn round_to_digits(value: f64, digits: i32) -> String {
+    if value == 0.0 {
+        return "0".to_owned();
+    }
+    let decimals = (digits - 1 - exponent(value, digits as usize)).max(0) as usize;
+    let text = format!("{value:.decimals$}");
+    if text.contains('.') {
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    } else {
+        text
+    }
+}
+
+/// Groups the whole digits by thousands: `12,345`.
+fn group_thousands(text: &str) -> String {
+    let (sign, text) = text.strip_prefix('-').map_or(("", text), |rest| ("-", rest));
+    let (whole, rest) =
+        text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
+    let mut out = String::from(sign);
+    for (position, digit) in whole.chars().enumerate() {
+        if position > 0 && (whole.len() - position).is_multiple_of(3) && whole.len() > 4 {
+            out.push(',');
+        }
+        out.push(digit);
+    }
+    if let Some(rest) = rest {
+        out.push('.');
+        out.push_str(rest);
+    }
+    out
+}
+
+/// Formats a number of bytes with a unit: `2.5 GB`.
+pub fn format_bytes(bytes: f64) -> String {
+    let (mut amount, mut units) = (bytes, ["bytes", "KB", "MB", "GB", "TB", "PB"].iter());
+    let mut unit = units.next();
+    while amount >= 1000.0 {
+        let Some(larger) = units.next() else { break };
+        unit = Some(larger);
+        amount /= 1000.0;
+    }
+    let unit = unit.copied().unwrap_or_default();
+    if amount >= 100.0 || unit == "bytes" {
+        format!("{amount:.0} {unit}")
+    } else {
+        format!("{amount:.1} {unit}")
+    }
+}
+
+/// A rounded duration, for estimates.
+pub fn rough_duration(seconds: f64) -> String {
+    if seconds < 1.0 {
+        "less than a second".to_owned()
+    } else if seconds < 120.0 {
+        format!("{seconds:.0} s")
+    } else if seconds < 7200.0 {
+        format!("{:.0} minutes", seconds / 60.0)
+    } else {
+        format!("{:.0} hours", seconds / 3600.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn items_are_sorted_by_number_and_equal_ones_keep_their_order() {
+        let mut items =
+            [(2.5, 'd'), (-1.0, 'b'), (f64::INFINITY, 'f'), (2.5, 'e'), (0.0, 'c'), (-3.0, 'a')];
+        sort_by_number(&mut items, |(number, _)| *number);
+        assert_eq!(items.map(|(_, letter)| letter), ['a', 'b', 'c', 'd', 'e', 'f']);
+    }
+
+    #[test]
+    fn file_numbers_have_nine_digits_and_no_exponent() {
+        for (value, text) in [
+            (0.0, "0"),
+            (-0.0, "0"),
+            (1.0, "1"),
+            (12.6, "12.6"),
+            (0.1 + 0.2, "0.3"),
+            (1.0 / 3.0, "0.333333333"),
+            (123_456_789_012.0, "123456789012"),
+            (1e-12, "0.000000000001"),
+            (99.999_999_999_9, "100"),
+            (-2.5, "-2.5"),
+            (f64::NAN, ""),
+            (f64::INFINITY, ""),
+        ] {
+            assert_eq!(precise_number(value), text, "{value}");
+        }
+    }
+
+    #[test]
+    fn sentences_have_three_digits_and_familiar_units() {
+        for (text, expected) in [
+            (short_number(12_345.0), "12,300"),
+            (short_duration(0.999_9), "1 s"),
+            (short_duration(12.649), "12.6 s"),
+            (short_duration(330.0), "5.5 min"),
+            (byte_rate(12_608.0), "12.6 kB/s"),
+            (counted(2.0, "crash"), "2 crashes"),
+            (how_often(578.0), "24 times an hour"),
+            (how_often(1.01), "once a day"),
+            (how_often(0.003_773), "once in 8.7 months"),
+            (how_often_at_most(0.003_773), "less than once in 8 months"),
+            (how_often_at_most(2.1), "less than 3 times a day"),
+            (how_often_at_most(1e-5), "less than once in 270 years"),
+        ] {
+            assert_eq!(text, expected);
+        }
+    }
+
+    #[test]
+    fn exact_seconds_keeps_nanoseconds() {
+        for (nanos, text) in [
+            (0, "0"),
+            (1, "0.000000001"),
+            (12_600_000_000, "12.6"),
+            (200_197_990_780_600, "200197.9907806"),
+        ] {
+            assert_eq!(exact_seconds(Span::from_nanos(nanos)), text);
+        }
+    }
+
+    #[test]
+    fn numbers_are_rounded_to_four_digits() {
+        for (value, text) in [
+            (0.0, "0"),
+            (12.6, "12.6"),
+            (12.598_76, "12.6"),
+            (1234.4, "1234"),
+            (12_345.6, "12,346"),
+            (1e9, "1.00e9"),
+            (0.000_01, "1.00e-5"),
+            (f64::INFINITY, "∞"),
+        ] {
+            assert_eq!(format_number(value), text, "{value}");
+        }
+        for (value, text) in [(0.05, "50 ms"), (12.6, "12.6 s"), (0.000_25, "250 us"), (0.0, "0 s")]
+        {
+            assert_eq!(format_seconds(value), text);
+        }
+    }
+
+    #[test]
+    fn differences_are_rounded_to_their_precision() {
+        for (values, step, texts, unit) in [
+            ([-1.9123, -2.1, -1.7], 0.2, ["-1.91", "-2.1", "-1.7"], "s"),
+            ([0.481_234, 0.4622, 0.5004], 0.0191, ["481", "462", "500"], "ms"),
+            ([0.000_013, -0.000_001, 0.000_027], 0.000_014, ["13", "-1", "27"], "us"),
+            ([12_345.6, 12_000.0, 12_700.0], 350.0, ["12,346", "12,000", "12,700"], "s"),
+            ([2.0, 2.0, 2.0], 0.0, ["2", "2", "2"], "s"),
+            ([0.0, 0.0, 0.0], 0.0, ["0", "0", "0"], "s"),
+            ([0.0, -1e-12, 1e-9], 0.1, ["0", "0", "0"], "us"),
+        ] {
+            assert_eq!(
+                format_seconds_in_one_unit(values, step),
+                (texts.map(str::to_owned), unit),
+                "{values:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! How each operating system starts a command, exchanges lines with it, and ends it.
+
+use std::io::{BufRead, BufReader, Read};
+
+#[cfg(unix)]
+pub(crate) use unix::{Input, Lines, kill_with_children, shell};
+#[cfg(windows)]
+pub(crate) use windows::{Input, Lines, kill_with_children, shell};
+
+/// An answer can send large packets to many nodes. But output without an end must not fill memory.
+const LONGEST_LINE: usize = 64 << 20;
+
+pub(crate) struct Line {
+    pub bytes: Vec<u8>,
+    /// Whether more output came with it.
+    pub is_followed: bool,
+}
+
+/// Waits for a line, however long that takes. `None` at the end of the output.
+pub(crate) fn next_line(output: &mut BufReader<impl Read>) -> Option<Line> {
+    let mut bytes = Vec::new();
+    let length = output.take(LONGEST_LINE as u64).read_until(b'\n', &mut bytes).ok()?;
+    (length > 0).then(|| Line { bytes, is_followed: !output.buffer().is_empty() })
+}
+
+#[cfg(unix)]
+mod unix {
+    use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+    use std::os::unix::process::CommandExt;
+    use std::process::{Child, ChildStdin, ChildStdout, Command};
+    use std::sync::mpsc::RecvTimeoutError;
+    use std::time::Duration;
+
+    use rustix::event::{PollFd, PollFlags, poll};
+    use rustix::process::{Pid, Signal, kill_process_group};
+
+    use super::{LONGEST_LINE, Line};
+
+    /// The process gets a group of its own, which includes its children.
+    pub(crate) fn shell(command: &str) -> Command {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", command]).process_group(0);
+        shell
+    }
+
+    pub(crate) fn kill_with_children(child: &Child) {
+        // It fails if all of them have ended already.
+        let _ = kill_process_group(Pid::from_child(child), Signal::KILL);
+    }
+
+    pub(crate) struct Input(ChildStdin);
+
+    impl Input {
+        pub(crate) fn of(pipe: ChildStdin) -> Input {
+            rustix::io::ioctl_fionbio(&pipe, true).expect("a pipe can be non-blocking");
+            Input(pipe)
+        }
+
+        /// Writes until the pipe stays full for this time. Returns how many bytes it has taken.
+        pub(crate) fn write_within(&mut self, bytes: &[u8], time: Duration) -> io::Result<usize> {
+            let mut written = 0;
+            while written < bytes.len() {
+                match self.0.write(&bytes[written..]) {
+                    Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                        let pipe = &mut [PollFd::new(&self.0, PollFlags::OUT)];
+                        if poll(pipe, time.try_into().ok().as_ref()) != Ok(1) {
+                            break;
+                        }
+                    }
+                    length => written += length?,
+                }
+            }
+            Ok(written)
+        }
+    }
+
+    /// Reads without a thread, which would make each event half again as slow.
+    pub(crate) struct Lines {
+        output: BufReader<ChildStdout>,
+        /// What has come of the next line.
+        begun: Vec<u8>,
+    }
+
+    impl Lines {
+        pub(crate) fn of(output: ChildStdout) -> Lines {
+            Lines { output: BufReader::new(output), begun: Vec::new() }
+        }
+
+        pub(crate) fn next_within(&mut self, time: Duration) -> Result<Line, RecvTimeoutError> {
+            while !self.begun.ends_with(b"\n") && self.begun.len() < LONGEST_LINE {
+                let pipe = &mut [PollFd::new(self.output.get_ref(), PollFlags::IN)];
+                if self.output.buffer().is_empty()
+                    && poll(pipe, time.try_into().ok().as_ref()) != Ok(1)
+                {
+                    return Err(RecvTimeoutError::Timeout);
+                }
+
+                let mut arrived = self.output.fill_buf().unwrap_or_default();
+                match arrived.read_until(b'\n', &mut self.begun) {
+                    Ok(length @ 1..) => self.output.consume(length),
+                    _ => return Err(RecvTimeoutError::Disconnected),
+                }
+            }
+            let is_followed = !self.output.buffer().is_empty();
+            Ok(Line { bytes: std::mem::take(&mut self.begun), is_followed })
+        }
+    }
+}
+
+#[cfg(windows)]
+mod windows {
+    use std::io::{self, BufReader, Write};
+    use std::os::windows::process::CommandExt;
+    use std::process::{Child, ChildStdin, ChildStdout, Command};
+    use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
+    use std::time::Duration;
+
+    use super::{Line, next_line};
+
+    pub(crate) fn shell(command: &str) -> Command {
+        let mut shell = Command::new("cmd");
+        shell.raw_arg(format!("/S /C \"{command}\""));
+        shell
+    }
+
+    pub(crate) fn kill_with_children(child: &Child) {
+        let id = child.id().to_string();
+        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &id]).output();
+    }
+
+    /// A write to a pipe cannot be given up here, so it has no time limit.
+    pub(crate) struct Input(ChildStdin);
+
+    impl Input {
+        pub(crate) fn of(pipe: ChildStdin) -> Input {
+            Input(pipe)
+        }
+
+        pub(crate) fn write_within(&mut self, bytes: &[u8], _: Duration) -> io::Result<usize> {
+            self.0.write_all(bytes).map(|()| bytes.len())
+        }
+    }
+
+    /// A read from a pipe cannot be given up here, so a thread does it.
+    pub(crate) struct Lines(Receiver<Line>);
+
+    impl Lines {
+        pub(crate) fn of(output: ChildStdout) -> Lines {
+            let (sender, lines) = sync_channel(1);
+            let mut output = BufReader::new(output);
+            std::thread::spawn(move || {
+                std::iter::from_fn(|| next_line(&mut output)).try_for_each(|line| sender.send(line))
+            });
+            Lines(lines)
+        }
+
+        pub(crate) fn next_within(&mut self, time: Duration) -> Result<Line, RecvTimeoutError> {
+            self.0.recv_timeout(time)
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! What clients experience: failed requests, failover time and conflicting writes.
+//!
+//! Requests are rates, not events. They are computed after a run from its [`History`], so the rate
+//! costs no time.
+//!
+//! - `config` and `actions`: the tables `[clients]` and `[actions]`.
+//! - `periods` and `timeline`: when a node cannot serve requests, and why.
+//! - `links`: the share of attempts that fail on the way to a degraded node.
+//! - `balanced`: clients that spread their requests over all nodes in service.
+//! - `backlog`: the same if requests wait at nodes that have too many.
+//! - `leaders`: clients that need one certain node, a leader or a node with a standby.
+//! - `majority`: when an elected leader cannot store writes.
+
+mod actions;
+mod backlog;
+mod balanced;
+mod config;
+mod leaders;
+mod links;
+mod majority;
+mod outcome;
+mod periods;
+mod timeline;
+
+use std::ops::Range;
+
+use hbsim_base::units::Time;
+
+use crate::latencies::LatencyDistribution;
+use crate::outcome::history::History;
+pub use actions::Actions;
+pub use backlog::Collapse;
+use config::Target;
+pub use config::{Clients, ClientsReadContext};
+use links::Links;
+pub use outcome::{ClientOutcome, FailureCause};
+use timeline::NodeTimeline;
+
+/// Where clients send their requests.
+#[derive(serde::Serialize)]
+pub struct Routing {
+    to_leader: bool,
+    /// Whether a standby gets the requests of a node that is marked down.
+    has_standbys: bool,
+    /// The seconds from a verdict until they avoid its node; `None` if they never do.
+    follow_verdicts_after: Option<f64>,
+}
+
+impl Clients {
+    /// How a request finds its node.
+    pub fn routing(&self) -> Routing {
+        Routing {
+            to_leader: self.target == Target::Leader,
+            has_standbys: self.actions.fail_over.is_some(),
+            follow_verdicts_after: self
+                .actions
+                .takeover_delay()
+                .map(|delay| (delay + self.learn_after).seconds()),
+        }
+    }
+
+    /// What these clients experience in the `measured` part of a run.
+    pub fn outcome(
+        &self,
+        history: &History,
+        latency: &LatencyDistribution,
+        measured: Range<Time>,
+    ) -> ClientOutcome {
+        let mut shares_by_node = Links::new(latency, self.timeout).shares_by_node(history);
+        let mut timelines = Vec::new();
+        for (node, periods) in history.nodes().filter(|(node, _)| node.0 < self.members) {
+            let shares = shares_by_node.remove(&node).unwrap_or_default();
+            timelines.push(NodeTimeline::of(node, periods, &shares));
+        }
+
+        let mut tally = outcome::Tally::new(self.rate.per_second(), measured);
+        match (self.target, self.actions.fail_over) {
+            (Target::Leader, _) => leaders::add_elected(self, history, &timelines, &mut tally),
+            (Target::All, Some(_)) => leaders::add_standbys(self, &timelines, &mut tally),
+            (Target::All, None) => balanced::add(self, &timelines, &mut tally),
+        }
+        // The failovers stay. The requests fail in other ways.
+        if self.backlog.is_some() {
+            tally.outcome =
+                ClientOutcome { failed: Default::default(), retried: 0.0, ..tally.outcome };
+            backlog::add(self, history, latency, &mut tally);
+        }
+        tally.outcome
+    }
+}

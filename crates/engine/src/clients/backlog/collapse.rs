@@ -1,0 +1,85 @@
+//! When a cluster has collapsed, and when it has recovered.
+//!
+//! It collapses when most requests fail although their nodes work. It has not recovered as soon as
+//! fewer fail: nodes that take turns at being overloaded and marked down serve a few requests in
+//! between. Nearly all must be at ease again.
+
+use std::ops::Range;
+
+use hbsim_base::units::{Span, Time};
+use serde::{Deserialize, Serialize};
+
+/// More than this share of the requests must fail, for at least this long. The end of one backlog
+/// is no collapse.
+const FAILED_SHARE: f64 = 0.5;
+const SHORTEST_COLLAPSE: Span = Span::SECOND;
+/// A large cluster always has a few nodes with a backlog. It has recovered if at most one of this
+/// many is strained.
+const NODES_PER_STRAINED: usize = 10;
+
+/// The collapses in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Collapse {
+    /// When the first began, if there was one.
+    pub(crate) began: Option<Time>,
+    /// How long all have lasted, in seconds.
+    pub seconds: f64,
+    /// Whether the last has lasted until the end of the run.
+    pub is_final: bool,
+}
+
+/// Finds the collapses that last into the measured time.
+pub(super) struct CollapseWatch {
+    measured: Range<Time>,
+    /// The requests that overload and false positives have cost in this step.
+    failed: f64,
+    /// Since when these have been most requests.
+    failing_since: Option<Time>,
+    collapsed_since: Option<Time>,
+    found: Collapse,
+}
+
+impl CollapseWatch {
+    pub(super) fn new(measured: Range<Time>) -> CollapseWatch {
+        CollapseWatch {
+            measured,
+            failed: 0.0,
+            failing_since: None,
+            collapsed_since: None,
+            found: Collapse::default(),
+        }
+    }
+
+    pub(super) fn add_failed(&mut self, requests: f64) {
+        self.failed += requests;
+    }
+
+    /// Clients have sent this many new requests in a step.
+    pub(super) fn end_step(&mut self, step: Range<Time>, requests: f64) {
+        let most_fail = std::mem::take(&mut self.failed) > FAILED_SHARE * requests
+            && step.end <= self.measured.end;
+        self.failing_since = most_fail.then(|| self.failing_since.unwrap_or(step.start));
+        let has_lasted = |since: &Time| step.end - *since >= SHORTEST_COLLAPSE;
+        self.collapsed_since = self.collapsed_since.or(self.failing_since.filter(has_lasted));
+    }
+
+    pub(super) fn note_strain(&mut self, strained: usize, nodes: usize, now: Time) {
+        if strained * NODES_PER_STRAINED <= nodes && now <= self.measured.end {
+            self.end_collapse(now);
+        }
+    }
+
+    fn end_collapse(&mut self, now: Time) {
+        self.failing_since = None;
+        if let Some(since) = self.collapsed_since.take().filter(|_| now > self.measured.start) {
+            self.found.began.get_or_insert(since);
+            self.found.seconds += (now - since.max(self.measured.start)).seconds();
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Collapse {
+        let is_final = self.collapsed_since.is_some();
+        self.end_collapse(self.measured.end);
+        Collapse { is_final, ..self.found }
+    }
+}

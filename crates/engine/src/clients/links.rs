@@ -1,0 +1,135 @@
+//! The links between clients and a degraded node.
+//!
+//! Clients use TCP, so a lost packet only delays a request or its reply. An attempt fails if these
+//! delays and the added latency together exceed the timeout of the client. A node at which every
+//! attempt fails is like a paused one: requests wait, and succeed if the fault ends in time.
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::Span;
+
+use super::periods::Periods;
+use super::timeline::FOREVER;
+use crate::latencies::LatencyDistribution;
+use crate::network::LinkQuality;
+use crate::network::tcp::{USUAL_RTO, retransmission_timeout};
+use crate::outcome::history::{History, Status};
+use crate::protocol::{Latency, NodeId};
+
+/// Linux gives up after this many (`tcp_retries2`).
+const MOST_RETRANSMISSIONS: u8 = 15;
+/// The latency of a request is integrated in this many steps, which gives about two digits.
+const LATENCY_STEPS: u32 = 32;
+/// A smaller share of failed attempts is an error of rounding.
+const ROUNDING: f64 = 1e-12;
+
+/// What degraded links do to the attempts of clients, as shares of all attempts.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct Shares {
+    /// No reply comes in time.
+    pub failing: f64,
+    /// Not even the request arrives. The node executes the others, even if they fail.
+    pub lost: f64,
+}
+
+/// How clients reach the nodes.
+pub(super) struct Links {
+    /// That of the network, which a degradation multiplies.
+    latency: LatencyDistribution,
+    timeout: Span,
+    /// The last result. A fault that recurs has the same quality thousands of times.
+    last_shares: Option<(LinkQuality, Shares)>,
+}
+
+impl Links {
+    pub(super) fn new(latency: &LatencyDistribution, timeout: Span) -> Links {
+        Links { latency: latency.clone(), timeout, last_shares: None }
+    }
+
+    /// For each node that was ever degraded: when which share of the attempts failed on the way.
+    pub(super) fn shares_by_node(
+        &mut self,
+        history: &History,
+    ) -> BTreeMap<NodeId, Periods<Shares>> {
+        let (mut shares, mut since) = (BTreeMap::<_, Periods<Shares>>::new(), BTreeMap::new());
+        for change in history.changes() {
+            if let Some((start, share)) = since.remove(&change.node) {
+                shares.entry(change.node).or_default().push(start..change.time, share);
+            }
+            let share = self.shares(history, &change.statuses);
+            if share.failing > 0.0 {
+                since.insert(change.node, (change.time, share));
+            }
+        }
+
+        for (node, (start, share)) in since {
+            shares.entry(node).or_default().push(start..FOREVER, share);
+        }
+        shares
+    }
+
+    /// What happens to attempts on their way to a node with these statuses, and back.
+    pub(super) fn shares(&mut self, history: &History, statuses: &[Status]) -> Shares {
+        let qualities = statuses.iter().filter_map(|status| match status {
+            Status::Degraded(fault) => Some(history.degradations[fault].degradation.link_quality()),
+            _ => None,
+        });
+        let Some(quality) = qualities.reduce(LinkQuality::combine) else {
+            return Shares::default();
+        };
+
+        let known = self.last_shares.filter(|(last, _)| *last == quality);
+        let shares = known.map_or_else(|| self.shares_with(quality), |(_, shares)| shares);
+        self.last_shares = Some((quality, shares));
+        shares
+    }
+
+    fn shares_with(&self, quality: LinkQuality) -> Shares {
+        let transmissions = self.transmissions(quality.loss(0.0));
+        let mut succeeding = 0.0;
+        for (request_delay, request_chance) in &transmissions {
+            for (reply_delay, reply_chance) in &transmissions {
+                let delay = *request_delay + *reply_delay + quality.added_latency.times(2);
+                if delay <= self.timeout {
+                    let too_slow = self.too_slow(quality.latency_factor, self.timeout - delay);
+                    succeeding += request_chance * reply_chance * (1.0 - too_slow);
+                }
+            }
+        }
+
+        let arriving = transmissions.iter().map(|(_, chance)| chance).sum();
+        let rest = |share: f64| if share < 1.0 - ROUNDING { 1.0 - share } else { 0.0 };
+        Shares { failing: rest(succeeding), lost: rest(arriving) }
+    }
+
+    /// How late each transmission of a packet is, and the chance that it is the first to arrive.
+    fn transmissions(&self, loss: f64) -> Vec<(Span, f64)> {
+        let (mut transmissions, mut delay, mut chance) = (Vec::new(), Span::ZERO, 1.0 - loss);
+        for earlier in 0..=MOST_RETRANSMISSIONS {
+            if delay > self.timeout || chance == 0.0 {
+                break;
+            }
+            transmissions.push((delay, chance));
+            delay += retransmission_timeout(USUAL_RTO, earlier);
+            chance *= loss;
+        }
+        transmissions
+    }
+
+    /// The chance that a factor on the latency adds more than `patience` to a round trip. As
+    /// everywhere, the usual latency does not count.
+    fn too_slow(&self, factor: f64, patience: Span) -> f64 {
+        if factor <= 1.0 {
+            return 0.0;
+        }
+        let limit = patience.seconds() / (factor - 1.0);
+
+        // Either both ways take more than half of the limit, or one is short and the other takes
+        // the rest. So only short latencies are integrated, and a heavy tail counts in full.
+        let long = self.latency.tail(limit / 2.0);
+        let step = (1.0 - long) / f64::from(LATENCY_STEPS);
+        let short = (0..LATENCY_STEPS).map(|n| self.latency.quantile((f64::from(n) + 0.5) * step));
+        let one_short: f64 = short.map(|short| step * self.latency.tail(limit - short)).sum();
+        long * long + 2.0 * one_short
+    }
+}

@@ -1,0 +1,135 @@
+//! The results for clients in one run.
+
+use std::ops::Range;
+
+use hbsim_base::units::Time;
+use serde::{Deserialize, Serialize};
+
+use super::Collapse;
+
+/// Why a request fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureCause {
+    /// Its node has crashed or hangs, and no other has taken over yet.
+    Crash,
+    /// Its node is paused, cut off or degraded, or no leader has been elected yet.
+    Pause,
+    /// A node that worked was restarted, deposed or taken out of service.
+    FalsePositive,
+    /// The nodes in service have too little capacity.
+    Overload,
+    /// Its node has left as planned, or is still starting.
+    Deployment,
+}
+
+impl FailureCause {
+    /// All causes, in the same order.
+    pub const ALL: [FailureCause; 5] = [
+        FailureCause::Crash,
+        FailureCause::Pause,
+        FailureCause::FalsePositive,
+        FailureCause::Overload,
+        FailureCause::Deployment,
+    ];
+    /// With these, it is right to take a node out of service.
+    pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] =
+        [FailureCause::Crash, FailureCause::Deployment];
+}
+
+/// What clients experience in one run. Requests are rates, so their numbers can have fractions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientOutcome {
+    /// All requests.
+    pub requests: f64,
+    /// Those that fail, in the order of [`FailureCause::ALL`].
+    pub failed: [f64; FailureCause::ALL.len()],
+    /// Those that succeed only with a retry.
+    pub retried: f64,
+    /// Writes that an old leader accepts.
+    pub conflicting_writes: f64,
+    /// Writes of an old leader that fencing tokens reject.
+    pub rejected_writes: f64,
+    /// The faults after which requests succeeded again.
+    pub failovers: u64,
+    /// The time that this took, summed over these faults.
+    pub failover_s: f64,
+    /// The longest of these times.
+    pub longest_failover_s: f64,
+    /// The faults after which requests still failed when the run ended.
+    pub unfinished_failovers: u64,
+    /// Set if nodes have a backlog.
+    pub collapse: Option<Collapse>,
+}
+
+impl ClientOutcome {
+    /// The failed requests of all causes.
+    pub fn failed_total(&self) -> f64 {
+        self.failed.iter().sum()
+    }
+
+    /// A request and its retry can lie on different sides of the warm-up, or of the end of a run.
+    pub(super) fn keep_within_requests(&mut self) {
+        let excess = (self.failed_total() / self.requests).max(1.0);
+        self.failed.iter_mut().for_each(|failed| *failed /= excess);
+        self.retried = self.retried.clamp(0.0, (self.requests - self.failed_total()).max(0.0));
+    }
+}
+
+/// Adds up the results in the measured part of a run.
+#[derive(Clone)]
+pub(super) struct Tally {
+    /// Requests per second.
+    rate: f64,
+    measured: Range<Time>,
+    pub outcome: ClientOutcome,
+}
+
+impl Tally {
+    pub(super) fn new(rate: f64, measured: Range<Time>) -> Tally {
+        let requests = rate * (measured.end - measured.start).seconds();
+        Tally { rate, measured, outcome: ClientOutcome { requests, ..ClientOutcome::default() } }
+    }
+
+    /// Leaves out the requests before this time.
+    pub(super) fn begin_at(&mut self, start: Time) {
+        *self = Tally::new(
+            self.rate,
+            start.clamp(self.measured.start, self.measured.end)..self.measured.end,
+        );
+    }
+
+    pub(super) fn measured(&self) -> Range<Time> {
+        self.measured.clone()
+    }
+
+    /// The measured part of a period, in seconds.
+    pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
+        let (start, end) =
+            (period.start.max(self.measured.start), period.end.min(self.measured.end));
+        if start < end { (end - start).seconds() } else { 0.0 }
+    }
+
+    /// The requests of all clients in a period.
+    pub(super) fn requests(&self, period: &Range<Time>) -> f64 {
+        self.rate * self.seconds(period)
+    }
+
+    pub(super) fn add_failed(&mut self, cause: FailureCause, requests: f64) {
+        self.outcome.failed[cause as usize] += requests;
+    }
+
+    /// Adds the time from a fault until requests succeed again.
+    pub(super) fn add_failover(&mut self, Range { start, end }: Range<Time>) {
+        if start < self.measured.start {
+            return;
+        }
+        let outcome = &mut self.outcome;
+        if end > self.measured.end {
+            outcome.unfinished_failovers += 1;
+        } else {
+            outcome.failovers += 1;
+            outcome.failover_s += (end - start).seconds();
+            outcome.longest_failover_s = outcome.longest_failover_s.max((end - start).seconds());
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Reports the progress of runs, and stops them.
+//!
+//! The engine calls back after a number of events, not after some time. It must not read a clock,
+//! and a browser has no second thread that could watch it.
+
+use std::ops::ControlFlow;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, OnceLock};
+
+use hbsim_base::error::Error;
+
+/// How far the simulations of a request are.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+pub struct Progress {
+    /// The share of the planned work that is done, from 0 to 1. In `tune`, it falls if more runs
+    /// become necessary.
+    pub share_done: f64,
+    /// How many events have been simulated.
+    pub events: u64,
+}
+
+/// Receives the progress, and says whether to continue.
+pub type ProgressCallback = Arc<dyn Fn(Progress) -> ControlFlow<()> + Send + Sync>;
+
+/// Counts the progress of runs, and can stop them. Clones share the counters, and stop together.
+#[derive(Clone, Default)]
+pub struct RunControl {
+    counters: Arc<Counters>,
+    is_stopped: Arc<AtomicBool>,
+    /// Why they were stopped, unless the user has asked for it.
+    failure: Arc<OnceLock<Error>>,
+    callback: Option<ProgressCallback>,
+    /// The work of one run, in any unit.
+    work: u64,
+    pub(crate) no_fast_path: bool,
+}
+
+#[derive(Default)]
+struct Counters {
+    events: AtomicU64,
+    planned_work: AtomicU64,
+    /// The estimate for a search that plans its runs step by step; zero without one.
+    expected_work: AtomicU64,
+    /// A run counts in proportion to its simulated time.
+    done_work: AtomicU64,
+}
+
+impl RunControl {
+    /// The runs call `callback` from time to time.
+    pub fn new(callback: Option<ProgressCallback>) -> RunControl {
+        RunControl { callback, ..RunControl::default() }
+    }
+
+    /// Without the fast path, every message goes through the event queue. This is slower, and gives
+    /// the same results.
+    pub fn with_fast_path(self, is_used: bool) -> RunControl {
+        RunControl { no_fast_path: !is_used, ..self }
+    }
+
+    /// The control of runs that each do this much work.
+    pub fn with_work(&self, work: u64) -> RunControl {
+        RunControl { work, ..self.clone() }
+    }
+
+    /// Adds work that will be done.
+    pub fn plan(&self, work: u64) {
+        self.counters.planned_work.fetch_add(work, Relaxed);
+    }
+
+    /// A search will probably do this much work in all. Its progress then never goes backwards.
+    pub fn expect(&self, work: u64) {
+        self.counters.expected_work.store(work, Relaxed);
+    }
+
+    /// What all runs have done so far.
+    pub fn progress(&self) -> Progress {
+        let Counters { events, planned_work, expected_work, done_work } = &*self.counters;
+        let done = done_work.load(Relaxed) as f64;
+        let share_done = match expected_work.load(Relaxed) {
+            0 => done / planned_work.load(Relaxed).max(1) as f64,
+            expected => share_of_search(done / expected as f64),
+        };
+        Progress { share_done: share_done.min(1.0), events: events.load(Relaxed) }
+    }
+
+    /// Stops all runs.
+    pub fn stop(&self) {
+        self.is_stopped.store(true, Relaxed);
+    }
+
+    /// Stops all runs because one has failed. Only the first error is kept.
+    pub fn fail(&self, error: Error) {
+        self.failure.get_or_init(|| error);
+        self.stop();
+    }
+
+    /// Why the runs were stopped.
+    pub fn reason_to_stop(&self) -> Error {
+        self.failure.get().cloned().unwrap_or_else(Error::interrupted)
+    }
+
+    /// Reports the progress, and returns whether the runs must stop.
+    pub fn must_stop(&self) -> bool {
+        let callback = self.callback.as_ref().filter(|_| !self.is_stopped.load(Relaxed));
+        if callback.is_some_and(|callback| callback(self.progress()).is_break()) {
+            self.stop();
+        }
+        self.is_stopped.load(Relaxed)
+    }
+}
+
+/// After this many events, a run reports its progress and checks whether it must stop.
+const EVENTS_BETWEEN_REPORTS: u64 = 1 << 16;
+
+/// What one run has added to the [`RunControl`] so far.
+#[derive(Default)]
+pub(crate) struct Reported {
+    events: u64,
+    work: u64,
+}
+
+impl Reported {
+    /// Whether a run that has handled so many events should report again.
+    #[inline(always)]
+    pub(crate) fn is_outdated(&self, events: u64) -> bool {
+        events - self.events >= EVENTS_BETWEEN_REPORTS
+    }
+
+    /// Adds what is new. `share` is the share of the simulated time that has passed.
+    pub(crate) fn update(&mut self, events: u64, share: f64, control: &RunControl) {
+        let work = (share * control.work as f64) as u64;
+        control.counters.events.fetch_add(events - self.events, Relaxed);
+        control.counters.done_work.fetch_add(work - self.work, Relaxed);
+        *self = Reported { events, work };
+    }
+}
+
+/// The progress of a search that has done this multiple of the expected work. It approaches 1, but
+/// never gets there, because a further step may always follow.
+fn share_of_search(done: f64) -> f64 {
+    /// The rest is left for steps that were not expected.
+    const AS_EXPECTED: f64 = 0.9;
+    if done <= 1.0 { AS_EXPECTED * done } else { 1.0 - (1.0 - AS_EXPECTED) / done }
+}

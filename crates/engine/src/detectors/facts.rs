@@ -1,0 +1,125 @@
+//! What predictions and reports need to know about a detector, and which of its settings to change.
+
+use hbsim_base::units::{Span, exact_seconds};
+
+use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
+
+/// From this many heartbeats, a standard deviation is known within a tenth.
+pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
+
+/// What is known about a detector without a run. Every method has a default.
+pub trait DetectorFacts: DynDetector {
+    /// The key that a search varies as the timeout.
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("verdict.confirm_after")
+    }
+
+    /// The shortest time to a suspicion that it can learn. That is usually the time on a perfect
+    /// network.
+    fn shortest_time_to_suspicion(&self, interval: Span) -> Option<SilenceBeforeSuspicion> {
+        self.time_to_suspicion(&SteadyHeartbeats {
+            interval,
+            mean_latency: 0.0,
+            latency_deviation: 0.0,
+            loss: 0.0,
+        })
+    }
+
+    /// The time from a crash to the suspicion. `None` if it depends on the heartbeats that were
+    /// received.
+    fn time_to_suspicion(&self, _steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
+        None
+    }
+
+    /// The memory in bytes that a history has allocated after this many heartbeats, besides its own
+    /// size.
+    fn history_bytes(&self, _heartbeats: f64) -> f64 {
+        0.0
+    }
+
+    /// Whether it still needs them if it knows that no more heartbeats will arrive.
+    fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
+        true
+    }
+
+    /// Whether its timeout depends on the heartbeats that it received.
+    fn learns(&self) -> bool {
+        false
+    }
+
+    /// Whether it first expects heartbeats at another interval than this one.
+    fn starts_with_other_interval(&self, _interval: Span) -> bool {
+        false
+    }
+
+    /// Whether one crash changes its timeout for about as long as it first needed to learn it.
+    fn recovers_slowly(&self) -> bool {
+        false
+    }
+
+    /// How long it takes until its timeout has settled, if it learns.
+    fn time_to_learn(&self, interval: Span) -> Span {
+        interval.times(HEARTBEATS_TO_LEARN)
+    }
+
+    /// How many probes must be unanswered before its time starts. `None` if that starts with the
+    /// last heartbeat.
+    fn probes_to_miss(&self) -> Option<u32> {
+        None
+    }
+
+    /// Whether it counts unanswered probes.
+    fn counts_probes(&self) -> bool {
+        self.probes_to_miss().is_some()
+    }
+
+    /// Whether one reply resets the count of unanswered probes.
+    fn resets_on_reply(&self) -> bool {
+        true
+    }
+}
+
+/// The key of a scenario that makes a detector wait longer.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum TimeoutKey {
+    /// The path of a duration.
+    Duration(&'static str),
+    /// A number.
+    Number {
+        /// Its path.
+        key: &'static str,
+        /// Its useful values are multiples of this.
+        step: f64,
+    },
+    /// `detector.misses` for whole intervals, and `detector.margin` for the rest.
+    MissesAndMargin,
+}
+
+/// Rounds up to whole milliseconds, or to whole microseconds below 100 ms.
+pub fn rounded_up(span: Span) -> Span {
+    let unit = if span >= Span::from_millis(100) { 1_000_000 } else { 1_000 };
+    Span::from_nanos(span.nanos().div_ceil(unit) * unit)
+}
+
+/// Formats a duration as one number of seconds, so that it needs no quotes in a shell.
+pub fn in_one_unit(span: Span) -> String {
+    format!("{}s", exact_seconds(span))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounding_never_shortens_a_duration_and_prints_one_unit() {
+        for (nanos, written) in [
+            (3_420_000_001, "3.421s"),
+            (3_420_000_000, "3.42s"),
+            (90_000_000_000, "90s"),
+            (1_000_001, "0.001001s"),
+            (1, "0.000001s"),
+        ] {
+            assert_eq!(in_one_unit(rounded_up(Span::from_nanos(nanos))), written);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! The keys that all detectors share.
+
+use hbsim_base::config::{
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+};
+use hbsim_base::units::Span;
+use serde::{Deserialize, Serialize, Serializer};
+
+use super::{DetectorKind, HeartbeatTiming, Timeout};
+use crate::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
+use crate::protocol::Detector;
+
+hbsim_base::table! {
+    /// How long a node may be silent before an observer suspects it.
+    pub struct DetectorConfig(heartbeats: HeartbeatTiming) {
+        /// The detector and its own settings.
+        #[serde(flatten)]
+        pub kind: DetectorKind,
+        /// When deadlines are checked: exactly, or periodically.
+        pub check: CheckSchedule = default(CheckSchedule::Timer),
+        /// Whether a heartbeat exactly at the deadline is in time.
+        pub at_deadline: AtDeadline = default(AtDeadline::InTime),
+        /// Silence counts from the arrival of a heartbeat, its sending, or the next periodic check.
+        pub timestamp: HeartbeatTimestamp = default(HeartbeatTimestamp::Arrival),
+        /// Heartbeats with a higher latency are ignored.
+        pub cutoff: Option<Span> = optional().above(0),
+        /// Whether the protocol detects failures itself.
+        #[serde(skip)]
+        disabled: bool => false,
+    }
+    check DetectorConfig::check;
+}
+
+impl Keyword for AtDeadline {}
+impl Keyword for HeartbeatTimestamp {}
+
+impl DetectorConfig {
+    /// For protocols that detect failures themselves.
+    pub fn disabled() -> DetectorConfig {
+        let kind = DetectorKind::Timeout(Timeout { timeout: Span::LONGEST });
+        DetectorConfig {
+            kind,
+            check: CheckSchedule::Timer,
+            at_deadline: AtDeadline::InTime,
+            timestamp: HeartbeatTimestamp::Arrival,
+            cutoff: None,
+            disabled: true,
+        }
+    }
+
+    /// Whether a reply counts even after its probe has timed out.
+    pub fn counts_late_replies(&self) -> bool {
+        self.kind.detector().counts_late_replies()
+    }
+
+    /// Whether the protocol detects failures itself.
+    pub fn is_disabled(&self) -> bool {
+        self.disabled
+    }
+
+    fn check(&mut self, table: &TableReader<'_>, _: &HeartbeatTiming) {
+        let scans = matches!(self.check, CheckSchedule::Scan { .. });
+        if self.timestamp == HeartbeatTimestamp::NextScan && !scans {
+            let help = "write check = { every = \"5s\" } too, or leave timestamp out";
+            table.report("timestamp", "timestamp = \"noticed\" needs periodic checks", help);
+        }
+        if !self.kind.implementation().counts_probes() {
+            return;
+        }
+        if self.timestamp != HeartbeatTimestamp::Arrival {
+            let help = "leave it out: a miss is a probe that timed out";
+            table.report(
+                "timestamp",
+                "`timestamp` has no meaning where unanswered probes are counted",
+                help,
+            );
+        }
+        if self.cutoff.is_some() {
+            let help = "leave it out: a reply is too late after probe_timeout";
+            table.report(
+                "cutoff",
+                "`cutoff` has no meaning where unanswered probes are counted",
+                help,
+            );
+        }
+    }
+}
+
+hbsim_base::table! {
+    /// When deadlines are checked, unless exactly.
+    struct PeriodicCheck {
+        /// The time between two scans of all nodes.
+        every: Option<Span> = optional().above(0).such_as("5s"),
+        /// The time of the first scan.
+        phase: ScanPhase = default(ScanPhase::Keyword(PhaseWord::Random)).needs("every"),
+        /// Rounds deadlines up to the next multiple of this time.
+        bucket: Option<Span> = optional().above(0).such_as("2s"),
+    }
+    one_of [every] or [bucket];
+}
+
+/// When the periodic checks of an observer start.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(untagged)]
+enum ScanPhase {
+    Keyword(PhaseWord),
+    At(Span),
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum PhaseWord {
+    /// At a random time for each observer.
+    Random,
+    /// At the start of the run.
+    Aligned,
+}
+
+impl Keyword for PhaseWord {}
+
+impl<C> FromValue<C> for ScanPhase {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![
+            <PhaseWord as FromValue>::value_type(),
+            <Span as FromValue>::value_type(),
+        ])
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ScanPhase> {
+        match &value.kind {
+            ValueKind::Text(text) if text.starts_with(|c: char| c.is_ascii_digit() || c == '.') => {
+                position.read(value, context).map(ScanPhase::At)
+            }
+            _ => position.read(value, context).map(ScanPhase::Keyword),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum CheckWord {
+    Timer,
+}
+
+impl Keyword for CheckWord {}
+
+impl<C> FromValue<C> for CheckSchedule {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![
+            <CheckWord as FromValue>::value_type(),
+            <PeriodicCheck as FromValue>::value_type(),
+        ])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<CheckSchedule> {
+        match &value.kind {
+            ValueKind::Table(_) => {
+                let PeriodicCheck { every, phase, bucket } = position.read(value, context)?;
+                let phase = match phase {
+                    ScanPhase::Keyword(PhaseWord::Random) => None,
+                    ScanPhase::Keyword(PhaseWord::Aligned) => Some(Span::ZERO),
+                    ScanPhase::At(phase) => Some(phase),
+                };
+                every
+                    .map(|interval| CheckSchedule::Scan { interval, phase })
+                    .or(bucket.map(CheckSchedule::Grid))
+            }
+            ValueKind::Text(text) if text.parse::<Span>().is_err() => {
+                position.read(value, context).map(|CheckWord::Timer| CheckSchedule::Timer)
+            }
+            other => {
+                let reason = format!("check is \"timer\" or a table, found {}", other.describe());
+                let help = "write check = \"timer\", { every = \"5s\" } or { bucket = \"2s\" }";
+                position.report_with_help(value, reason, help)
+            }
+        }
+    }
+}
+
+impl Serialize for CheckSchedule {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        /// `check` in a scenario file.
+        #[derive(Serialize)]
+        #[serde(untagged)]
+        enum Written {
+            Keyword(CheckWord),
+            Every { every: Span, phase: ScanPhase },
+            Bucket { bucket: Span },
+        }
+        let value = match *self {
+            CheckSchedule::Timer => Written::Keyword(CheckWord::Timer),
+            CheckSchedule::Scan { interval: every, phase } => {
+                let phase = phase.map_or(ScanPhase::Keyword(PhaseWord::Random), ScanPhase::At);
+                Written::Every { every, phase }
+            }
+            CheckSchedule::Grid(bucket) => Written::Bucket { bucket },
+        };
+        value.serialize(serializer)
+    }
+}

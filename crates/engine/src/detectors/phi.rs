@@ -1,0 +1,272 @@
+//! The phi accrual failure detector (Hayashibara, Défago, Yared and Katayama, "The φ accrual
+//! failure detector", 2004).
+//!
+//! It learns how long the intervals between heartbeats are, and computes how improbable the current
+//! silence is: at φ = 3, one interval in a thousand is as long. A node is suspected when φ exceeds
+//! `threshold`. φ only grows while nothing arrives, so the time when it exceeds the threshold is
+//! known in advance:
+//!
+//! - normal and logistic: last heartbeat + mean interval + `acceptable_pause` + factor × standard
+//!   deviation;
+//! - exponential: last heartbeat + `acceptable_pause` + factor × mean interval.
+//!
+//! The factor depends on `threshold` only ([`Model::factor`]). The standard deviation is that of
+//! the window, but at least `min_deviation`. Deadlines are rounded to the nearest nanosecond.
+
+#[cfg(test)]
+mod false_positives;
+mod model;
+#[cfg(test)]
+mod tests;
+
+use hbsim_base::config::{Keyword, TableReader, default, optional};
+use hbsim_base::units::{Span, Time};
+use serde::{Deserialize, Serialize};
+
+use super::arrival_estimate::nanos_of;
+use super::facts::HEARTBEATS_TO_LEARN;
+use super::window::{Window, value_of};
+use super::{DetectorFacts, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, TimeoutKey};
+use crate::protocol::{Detector, HeartbeatArrival};
+pub(crate) use model::Model;
+
+hbsim_base::table! {
+    /// The phi accrual detector: it suspects a node when a silence as long as the current one is
+    /// too unlikely.
+    pub struct Phi(heartbeats: HeartbeatTiming) {
+        /// The assumed distribution of the intervals. `exponential` gives by far the longest
+        /// timeout.
+        pub(crate) distribution: Model = default(Model::Normal),
+        /// How unlikely the silence must be: 8 means a probability of 10⁻⁸. 5 to 16 are usual.
+        pub threshold: f64 = default(8.0).above(0),
+        /// How many intervals it learns from. At least 2, except for `exponential`.
+        pub(crate) window: u32 = default(1000).between(1, Window::MAX_VALUES),
+        /// The minimum standard deviation. Not for `exponential`.
+        min_deviation: Option<Span> = default(Span::from_millis(100))
+            => distribution.has_deviation().then_some(min_deviation),
+        /// Additional time for pauses and losses that have not occurred yet.
+        acceptable_pause: Span = default(Span::ZERO),
+        /// The assumed interval before the first heartbeats.
+        first_estimate: Span = optional::<Span>().above(0).or("`interval`")
+            => first_estimate.unwrap_or(heartbeats.interval),
+        /// Longer intervals are not learned. Two intervals are usual, or no limit.
+        max_interval: Option<Span> = optional().above(0),
+        /// Whether an interval is learned after which the node was suspected.
+        outages: Outages = optional::<Outages>().or("`\"skip\"` for `logistic` (as in Akka), \
+            otherwise `\"learn\"`")
+            => outages.unwrap_or(
+                if distribution == Model::Logistic { Outages::Skip } else { Outages::Learn },
+            ),
+        /// Multiplies the standard deviation, or the mean.
+        #[serde(skip)]
+        factor: f64 => distribution.factor(threshold),
+    }
+    check Phi::check;
+}
+
+/// What to do with an interval that exceeded the deadline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Outages {
+    Learn,
+    Skip,
+}
+
+impl Keyword for Outages {}
+
+/// What is remembered of the heartbeats of one node.
+#[derive(Clone, Debug)]
+pub struct IntervalHistory {
+    /// The last heartbeat, or the start of monitoring.
+    last: Time,
+    /// Intervals in nanoseconds. Empty until the first heartbeat.
+    window: Window,
+}
+
+impl Phi {
+    fn check(&mut self, table: &TableReader<'_>, heartbeats: &HeartbeatTiming) {
+        if self.distribution.has_deviation() && self.window == 1 {
+            table.report(
+                "window",
+                "a single interval has no standard deviation",
+                "write window = 1000",
+            );
+        }
+        if !self.distribution.has_deviation() && table.has("min_deviation") {
+            let help = "leave it out, or write distribution = \"normal\"";
+            table.report(
+                "min_deviation",
+                "distribution \"exponential\" learns only the mean interval",
+                help,
+            );
+        }
+        let interval = heartbeats.interval;
+        if let Some(max) = self.max_interval.filter(|max| *max < interval) {
+            let reason = format!(
+                "heartbeats come every {interval}, but intervals above {max} are ignored, so \
+                 nothing is learned"
+            );
+            let help = format!("write max_interval = \"{}\", or leave it out", interval.times(2));
+            table.report("max_interval", reason, help);
+        }
+    }
+
+    /// The timeout after intervals with this mean and standard deviation, in seconds.
+    pub(crate) fn timeout_after(&self, mean: f64, deviation: f64) -> Span {
+        self.timeout_after_nanos(mean * 1e9, deviation * 1e9)
+    }
+
+    #[inline]
+    fn timeout_after_nanos(&self, mean: f64, deviation: f64) -> Span {
+        let silence_timeout = match self.min_deviation {
+            Some(min) => mean + self.factor * deviation.max(min.nanos() as f64),
+            None => self.factor * mean,
+        };
+        let nanos = silence_timeout + self.acceptable_pause.nanos() as f64;
+        // The cast saturates: below zero becomes 0.
+        Span::from_nanos((nanos + 0.5) as u64).min(Span::LONGEST)
+    }
+
+    /// The assumed intervals before the first real one: two that differ by half an interval, as in
+    /// Akka, or a single one, as in Cassandra.
+    fn initial_intervals(&self) -> [i64; 2] {
+        let mean = self.first_estimate;
+        let offset = if self.distribution.has_deviation() { mean.nanos() / 4 } else { 0 };
+        [value_of(mean - Span::from_nanos(offset)), value_of(mean + Span::from_nanos(offset))]
+    }
+
+    /// Whether to learn the interval that ends with this arrival.
+    #[inline]
+    fn is_learned(
+        &self,
+        history: &IntervalHistory,
+        interval: i64,
+        arrival: &HeartbeatArrival,
+    ) -> bool {
+        let too_long = self.max_interval.is_some_and(|max| interval > value_of(max));
+        let is_skipped =
+            || self.outages == Outages::Skip && arrival.arrived > self.deadline(history);
+        !too_long && !is_skipped()
+    }
+}
+
+impl Detector for Phi {
+    type History = IntervalHistory;
+
+    fn start(&self, now: Time) -> IntervalHistory {
+        IntervalHistory { last: now, window: Window::default() }
+    }
+
+    fn limit_heartbeats(&self, history: &mut IntervalHistory, count: u64) {
+        // The first heartbeat can add two intervals.
+        if history.window.len() == 0 && count < self.window.into() {
+            history.window = Window::that_never_fills();
+        }
+    }
+
+    fn heartbeat_received(&self, history: &mut IntervalHistory, arrival: HeartbeatArrival) {
+        if history.window.len() == 0 {
+            let [shorter, longer] = self.initial_intervals();
+            history.window.push(shorter, self.window);
+            if self.distribution.has_deviation() {
+                history.window.push(longer, self.window);
+            }
+        } else {
+            // Negative if a heartbeat counts from its timestamp and was overtaken. Then the
+            // interval before was too long by the same amount.
+            let interval = nanos_of(arrival.counts_from) - nanos_of(history.last);
+            if self.is_learned(history, interval, &arrival) {
+                history.window.push(interval, self.window);
+            }
+        }
+        history.last = arrival.counts_from;
+    }
+
+    fn resets_after_restart(&self) -> bool {
+        true
+    }
+
+    fn silent_since(&self, history: &IntervalHistory) -> Time {
+        history.last
+    }
+
+    fn deadline(&self, history: &IntervalHistory) -> Time {
+        let (mean, deviation) = if history.window.len() == 0 {
+            let [shorter, longer] = self.initial_intervals();
+            (self.first_estimate.nanos() as f64, (longer - shorter) as f64 / 2.0)
+        } else if self.distribution.has_deviation() {
+            (history.window.mean(), history.window.variance().sqrt())
+        } else {
+            (history.window.mean(), 0.0)
+        };
+        history.last.saturating_add(self.timeout_after_nanos(mean, deviation))
+    }
+}
+
+impl DetectorFacts for Phi {
+    fn learns(&self) -> bool {
+        true
+    }
+
+    /// A first estimate that is far off widens the standard deviation until it has left the window.
+    fn time_to_learn(&self, interval: Span) -> Span {
+        /// The usual window. A larger one would take too long to simulate.
+        const MAX_HEARTBEATS: u64 = 1000;
+        let [shorter, longer] = self.initial_intervals();
+        let is_far_off =
+            self.distribution.has_deviation() && !(shorter..=longer).contains(&value_of(interval));
+        let to_forget = if is_far_off { self.window.into() } else { 0 };
+        interval.times(to_forget.clamp(HEARTBEATS_TO_LEARN, MAX_HEARTBEATS))
+    }
+
+    fn starts_with_other_interval(&self, interval: Span) -> bool {
+        self.first_estimate != interval
+    }
+
+    /// The timeout after a long time without faults. Each interval is a random number of heartbeat
+    /// intervals (because of losses) plus the difference of two latencies.
+    fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
+        /// Above this many standard deviations per interval, overtaking heartbeats are too rare to
+        /// matter.
+        const MAX_OVERTAKING: f64 = 3.0;
+        /// Above this many standard deviations, a limit is reached too rarely to matter.
+        const MARGIN: f64 = 5.0;
+        let (interval, arriving) = (steady.interval.seconds(), 1.0 - steady.loss);
+        let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
+        let (mean, loss_deviation) =
+            (interval / arriving, interval * steady.loss.sqrt() / arriving);
+        if !mean.is_finite()
+            || !steady.mean_latency.is_finite()
+            || MAX_OVERTAKING * latency_deviation > interval
+        {
+            return None;
+        }
+        let deviation =
+            (loss_deviation * loss_deviation + latency_deviation * latency_deviation).sqrt();
+        let silence_timeout = self.timeout_after(mean, deviation);
+        let limits =
+            [self.max_interval, (self.outages == Outages::Skip).then_some(silence_timeout)];
+        let is_never_reached =
+            |limit: Span| steady.loss == 0.0 && limit.seconds() >= mean + MARGIN * deviation;
+        let is_known = limits.into_iter().flatten().all(is_never_reached);
+        is_known.then_some(SilenceBeforeSuspicion::of(silence_timeout))
+    }
+
+    fn needs_history_bytes_for(&self, heartbeats: f64) -> bool {
+        heartbeats + 3.0 >= self.window.into()
+    }
+
+    fn history_bytes(&self, heartbeats: f64) -> f64 {
+        // Every heartbeat but the first adds an interval; the first adds the one or two assumed
+        // ones.
+        let initial = if self.distribution.has_deviation() { 1.0 } else { 0.0 };
+        Window::bytes(self.window, if heartbeats > 0.0 { heartbeats + initial } else { 0.0 })
+    }
+
+    fn timeout_key(&self) -> TimeoutKey {
+        match self.distribution {
+            Model::Exponential => TimeoutKey::Number { key: "detector.threshold", step: 0.1 },
+            _ => TimeoutKey::Duration("detector.acceptable_pause"),
+        }
+    }
+}

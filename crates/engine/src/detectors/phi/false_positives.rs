@@ -1,0 +1,141 @@
+//! How often an interval exceeds the timeout, if intervals are independent and follow the assumed
+//! distribution.
+
+use rand_distr::{Distribution, StandardNormal};
+
+use super::tests::phi;
+use super::*;
+use crate::protocol::{Random, RandomPurpose, RandomStreams};
+
+/// The distribution of intervals: mean and standard deviation, or the mean, in seconds.
+#[derive(Clone, Copy, Debug)]
+enum IntervalDistribution {
+    Normal(f64, f64),
+    Exponential(f64),
+}
+use IntervalDistribution::{Exponential, Normal};
+
+impl IntervalDistribution {
+    fn draw(self, stream: &mut Random) -> f64 {
+        match self {
+            Normal(mean, deviation) => {
+                let z: f64 = StandardNormal.sample(stream);
+                mean + deviation * z
+            }
+            Exponential(mean) => -mean * libm::log1p(-stream.fraction()),
+        }
+    }
+
+    /// A detector that assumes this distribution.
+    fn detector(self, keys: &str) -> Phi {
+        let model = match self {
+            Normal(..) => "'normal'\nmin_deviation = '0s'",
+            Exponential(_) => "'exponential'",
+        };
+        phi(&format!("distribution = {model}\n{keys}"))
+    }
+}
+
+fn assert_within(errors: f64, found: f64, known: f64, error: f64, what: &str) {
+    assert!((found - known).abs() <= errors * error, "{what}: {found} ± {error}, not {known}");
+}
+
+/// distribution, threshold; share of intervals above the timeout, seconds between two of them, mean
+/// excess in seconds
+const KNOWN_DISTRIBUTIONS: [(IntervalDistribution, f64, [f64; 3]); 6] = [
+    (Normal(1.0, 0.1), 1.0, [0.1, 10.0, 0.047_343_18]),
+    (Normal(1.0, 0.1), 2.0, [0.01, 100.0, 0.033_886_63]),
+    (Normal(1.0, 0.1), 3.0, [0.001, 1000.0, 0.027_685_78]),
+    (Exponential(1.0), 1.0, [0.1, 10.0, 1.0]),
+    (Exponential(1.0), 2.0, [0.01, 100.0, 1.0]),
+    (Exponential(2.0), 3.0, [0.001, 2000.0, 2.0]),
+];
+
+#[test]
+fn the_threshold_is_the_probability_if_mean_and_deviation_are_known() {
+    const INTERVALS: u32 = 2_000_000;
+    for (row, (distribution, threshold, [share, recurrence, excess])) in
+        (0..).zip(KNOWN_DISTRIBUTIONS)
+    {
+        let (mean, deviation) = match distribution {
+            Normal(mean, deviation) => (mean, deviation),
+            Exponential(mean) => (mean, 0.0),
+        };
+        let silence_timeout = distribution
+            .detector(&format!("threshold = {threshold:?}"))
+            .timeout_after(mean, deviation)
+            .seconds();
+        let mut stream = RandomStreams::new(4, 0).of(RandomPurpose::Latency).at(row, 0);
+        let (mut time, mut count, mut sum, mut squares) = (0.0, 0.0, 0.0, 0.0);
+        for _ in 0..INTERVALS {
+            let interval = distribution.draw(&mut stream);
+            time += interval;
+            if interval > silence_timeout {
+                count += 1.0;
+                sum += interval - silence_timeout;
+                squares += (interval - silence_timeout) * (interval - silence_timeout);
+            }
+        }
+        let (all, what) = (f64::from(INTERVALS), format!("{distribution:?} at {threshold}"));
+        assert_within(4.0, count / all, share, (share / all).sqrt(), &what);
+        assert_within(4.0, time / count, recurrence, recurrence / (share * all).sqrt(), &what);
+        let (found, square): (f64, f64) = (sum / count, squares / count);
+        assert_within(4.0, found, excess, ((square - found * found) / count).sqrt(), &what);
+    }
+}
+
+/// distribution, window, threshold; share of intervals above the timeout; number of intervals
+///
+/// The share is higher than 10^−threshold, because mean and standard deviation are only estimates.
+/// With a normal distribution, the next interval follows Student's t distribution (Hahn, "Factors
+/// for calculating two-sided prediction intervals", 1969).
+const SMALL_WINDOWS: [(IntervalDistribution, u32, f64, f64, u32); 7] = [
+    (Normal(1.0, 0.1), 10, 2.0, 0.032_334_76, 300_000),
+    (Normal(1.0, 0.1), 10, 3.0, 0.010_437_51, 300_000),
+    (Normal(1.0, 0.1), 100, 3.0, 0.001_426_432, 1_000_000),
+    (Normal(1.0, 0.1), 1000, 3.0, 0.001_038_314, 1_000_000),
+    (Exponential(1.0), 10, 3.0, 0.005_237_698, 300_000),
+    (Exponential(1.0), 100, 3.0, 0.001_256_258, 1_000_000),
+    (Exponential(1.0), 1000, 3.0, 0.001_024_033, 1_000_000),
+];
+
+/// Windows overlap, so intervals above the timeout are correlated. The error is therefore estimated
+/// from batches.
+#[test]
+fn a_small_window_causes_more_false_positives() {
+    const BATCHES: u32 = 50;
+    for (row, (distribution, window, threshold, share, intervals)) in (0..).zip(SMALL_WINDOWS) {
+        let detector =
+            distribution.detector(&format!("window = {window}\nthreshold = {threshold:?}"));
+        let mut stream = RandomStreams::new(5, 0).of(RandomPurpose::Latency).at(row, 0);
+        let (mut history, mut now) = (detector.start(Time::ZERO), Time::ZERO);
+        let mut heartbeat = || {
+            now += Span::from_seconds(distribution.draw(&mut stream));
+            let too_late = now > detector.deadline(&history);
+            detector.heartbeat_received(
+                &mut history,
+                HeartbeatArrival {
+                    sent: now,
+                    arrived: now,
+                    counts_from: now,
+                    exchange_started: now,
+                },
+            );
+            too_late
+        };
+        // The initial estimates leave the window.
+        for _ in 0..window + 2 {
+            heartbeat();
+        }
+        let per_batch = intervals / BATCHES;
+        let shares: Vec<f64> = (0..BATCHES)
+            .map(|_| (0..per_batch).filter(|_| heartbeat()).count() as f64 / f64::from(per_batch))
+            .collect();
+        let batches = f64::from(BATCHES);
+        let mean = shares.iter().sum::<f64>() / batches;
+        let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>()
+            / (batches - 1.0);
+        let what = format!("{distribution:?} {window} {threshold}");
+        assert_within(4.0, mean, share, (variance / batches).sqrt(), &what);
+    }
+}

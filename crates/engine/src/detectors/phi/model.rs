@@ -1,0 +1,77 @@
+//! φ of a silence, and the silence that has a given φ.
+
+use core::f64::consts::LN_10;
+
+use hbsim_base::config::Keyword;
+use hbsim_base::statistics::special::normal_quantile_of_depth;
+use serde::{Deserialize, Serialize};
+
+/// How the intervals between heartbeats are assumed to be distributed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Model {
+    /// Normal, with the learned mean and standard deviation.
+    Normal,
+    /// Akka's approximation of the normal distribution by a logistic function. It differs from 3
+    /// standard deviations on: where the normal distribution gives φ = 8, Akka gives 9.3, and for
+    /// 10 it gives 12.3.
+    ///
+    /// Akka computes exp(−y(1.5976 + 0.070566 y²)), which underflows at y = 21.6, where its φ jumps
+    /// from 323.6 to infinity. Here φ is exact everywhere. So results differ for thresholds above
+    /// 323.6 only.
+    Logistic,
+    /// Exponential, with the learned mean, as in Cassandra.
+    Exponential,
+}
+
+impl Keyword for Model {}
+
+impl Model {
+    /// Whether it uses the standard deviation of the intervals.
+    pub(crate) fn has_deviation(self) -> bool {
+        self != Model::Exponential
+    }
+
+    /// How many standard deviations after the mean φ reaches `threshold`; for `exponential`, how
+    /// many means after the last heartbeat. Always finite.
+    pub(crate) fn factor(self, threshold: f64) -> f64 {
+        /// The cube of the result must fit into a double.
+        const DEEPEST: f64 = 1e300;
+        let depth = (threshold * LN_10).min(DEEPEST);
+        match self {
+            Model::Normal => normal_quantile_of_depth(depth),
+            // ln(10^threshold − 1) without overflow.
+            Model::Logistic if depth < 1.0 => logistic_root(libm::log(libm::expm1(depth))),
+            Model::Logistic => logistic_root(depth + libm::log1p(-libm::exp(-depth))),
+            Model::Exponential => depth,
+        }
+    }
+}
+
+/// Akka's y(1.5976 + 0.070566 y²), and its derivative.
+fn logistic_exponent(y: f64) -> (f64, f64) {
+    const LINEAR: f64 = 1.5976;
+    const CUBIC: f64 = 0.070_566;
+    (y * (LINEAR + CUBIC * y * y), LINEAR + 3.0 * CUBIC * y * y)
+}
+
+/// The inverse of [`logistic_exponent`], by Newton's method. The curve is odd and gets steeper away
+/// from zero, so the steps approach the root from one side.
+fn logistic_root(exponent: f64) -> f64 {
+    /// A safe limit; a few steps are enough.
+    const MAX_STEPS: u32 = 100;
+    let target = exponent.abs();
+    let mut y = libm::cbrt(target / 0.070_566).min(target / 1.5976);
+    for _ in 0..MAX_STEPS {
+        let (found, slope) = logistic_exponent(y);
+        let next = y - (found - target) / slope;
+        if next >= y || next <= 0.0 {
+            break;
+        }
+        y = next;
+    }
+    y.copysign(exponent)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,358 @@
+//! Records the events of a run, for `why`, traces and timelines.
+//!
+//! Most runs record nothing. Recording does not change the results of a run.
+//!
+//! Keeping the events of every run would cost more than simulating it. Runs are deterministic, so a
+//! command that needs events simulates the run again, and records only the nodes and the time that
+//! it asks about.
+
+mod lasting_events;
+
+use std::sync::Arc;
+
+use hbsim_base::units::Time;
+use serde::Serialize;
+
+use super::protocol::{ElectionRole, FaultEffect, FaultId, NodeId, Opinion, Pair};
+use lasting_events::LastingEvents;
+pub use lasting_events::Period;
+
+/// Something that can happen in a run.
+///
+/// A trace writes these events as JSON, and adds the names of the nodes.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "event", rename_all = "kebab-case")]
+pub enum Event {
+    /// A message is sent, arrives, is lost and so on.
+    Message {
+        /// The message.
+        #[serde(flatten)]
+        message: MessageInfo,
+        /// What happens to it.
+        step: MessageStep,
+    },
+    /// A paused node delays or skips something that it should do now.
+    ActionDelayed(#[serde(skip)] NodeId),
+    /// A fault starts.
+    FaultStarted(ActiveFault),
+    /// A fault ends.
+    FaultEnded(ActiveFault),
+    /// An observer starts to watch a subject, without an opinion about it.
+    WatchingStarted(#[serde(skip)] Pair),
+    /// An observer stops watching a subject, which ends its opinion.
+    WatchingEnded(#[serde(skip)] Pair),
+    /// An observer learns that its connection to a subject is closed.
+    ConnectionClosed(#[serde(skip)] Pair),
+    /// An observer changes its opinion of a subject.
+    OpinionChanged(OpinionChange),
+    /// An observer would declare a subject dead, but its rate limit delays that.
+    VerdictDelayed(#[serde(skip)] Pair),
+    /// An observer receives a heartbeat from a subject that it does not trust.
+    HeartbeatReceived {
+        /// The observer and the subject.
+        #[serde(skip)]
+        pair: Pair,
+        /// When the heartbeat was sent.
+        #[serde(rename = "sent_s")]
+        sent: Time,
+    },
+    /// The detector of an observer has counted a heartbeat, and has a new deadline. Gossip tables
+    /// have no such events.
+    DeadlineSet {
+        /// The observer and the subject.
+        #[serde(skip)]
+        pair: Pair,
+        /// The silence that begins.
+        #[serde(flatten)]
+        silence: Silence,
+    },
+    /// A node declares a subject dead for the cluster.
+    DeclaredDead(#[serde(skip)] Pair),
+    /// A node withdraws this verdict.
+    DeclaredAlive(#[serde(skip)] Pair),
+    /// A node changes its role in the election of a leader.
+    ElectionRoleChanged {
+        /// The node.
+        #[serde(skip)]
+        node: NodeId,
+        /// Its new role.
+        role: ElectionRole,
+    },
+}
+
+/// A message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct MessageInfo {
+    /// The sender.
+    #[serde(skip)]
+    pub from: NodeId,
+    /// The receiver.
+    #[serde(skip)]
+    pub to: NodeId,
+    /// The kind of message, from
+    /// `Traffic::message_kinds`.
+    pub kind: &'static str,
+    /// When it was sent.
+    #[serde(rename = "sent_s")]
+    pub sent: Time,
+    /// The channel on which it was sent.
+    #[serde(skip)]
+    pub channel: u8,
+}
+
+/// The kind of message that says which monitor is active.
+pub const ROLE_MESSAGE: &str = "role";
+
+/// What happens to a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MessageStep {
+    /// The sender passes it to the network.
+    Sent,
+    /// The network loses it.
+    Lost,
+    /// A partition blocks it.
+    Blocked,
+    /// The network loses it, and TCP will send it again.
+    AttemptLost,
+    /// A partition blocks it, and TCP will send it again.
+    AttemptBlocked,
+    /// TCP sends it again.
+    SentAgain,
+    /// It waits at the sender, because earlier packets of its connection were lost or blocked.
+    ConnectionStalled,
+    /// It is lost because its connection is closed.
+    ConnectionClosed,
+    /// It waits because the receiver is paused.
+    ReceiverPaused,
+    /// It waits in the receive queue.
+    Queued,
+    /// It is dropped because the receive queue is full.
+    QueueFull,
+    /// It is lost because the receiver is down.
+    ReceiverDown,
+    /// It had arrived, but is lost before the receiver reads it.
+    DiscardedUnread,
+    /// The sender learns that the connection was refused.
+    ConnectionRefused,
+    /// The receiver reads it.
+    Received,
+}
+
+impl MessageStep {
+    /// Whether the message is delayed or lost.
+    pub fn is_failure(self) -> bool {
+        !matches!(self, MessageStep::Sent | MessageStep::SentAgain | MessageStep::Received)
+    }
+}
+
+/// A fault that starts or ends.
+///
+/// Several crash faults of a node are recorded as one that lasts from the start of the first to the
+/// end of the last. The same applies to pauses. A crash ends the pauses and the opinions of the
+/// node.
+#[derive(Clone, Debug, Serialize)]
+pub struct ActiveFault {
+    /// Identifies the fault.
+    #[serde(skip)]
+    pub id: FaultId,
+    /// The affected node; `None` if the effect says what is affected.
+    #[serde(skip)]
+    pub node: Option<NodeId>,
+    /// What it does.
+    #[serde(flatten)]
+    pub effect: FaultEffect,
+    /// Whether it is the crash by which an action restarts or fences the node.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub by_action: bool,
+    /// Whether it is the crash by which a node leaves, or the hang while its application starts.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub as_planned: bool,
+}
+
+/// A new opinion and its reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct OpinionChange {
+    /// The observer and the subject.
+    #[serde(skip)]
+    pub pair: Pair,
+    /// The new opinion.
+    pub opinion: Opinion,
+    /// Whether the subject is up but not trusted, or down but trusted.
+    #[serde(rename = "wrong")]
+    pub is_wrong: bool,
+    /// The silence, if it led a detector to this opinion.
+    #[serde(flatten)]
+    pub silence: Option<Silence>,
+    /// The node that reported the opinion, if the observer did not form it itself.
+    #[serde(skip)]
+    pub reported_by: Option<NodeId>,
+}
+
+impl OpinionChange {
+    /// A new opinion without a reason. `is_down` says whether the subject is in fact down.
+    pub(crate) fn new(pair: Pair, opinion: Opinion, is_down: bool) -> OpinionChange {
+        let is_wrong = is_down == (opinion == Opinion::Trusted);
+        OpinionChange { pair, opinion, is_wrong, silence: None, reported_by: None }
+    }
+}
+
+/// How long a subject was silent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Silence {
+    /// When it began.
+    #[serde(rename = "silent_since_s")]
+    pub since: Time,
+    /// The last moment at which the subject was trusted.
+    #[serde(rename = "deadline_s")]
+    pub deadline: Time,
+}
+
+impl Event {
+    /// The nodes that take part, each with its role.
+    pub fn nodes(&self) -> impl Iterator<Item = (&'static str, NodeId)> {
+        let of_pair =
+            |pair: Pair| [Some(("observer", pair.observer)), Some(("subject", pair.subject))];
+        let nodes = match self {
+            Event::Message { message, .. } => {
+                [Some(("from", message.from)), Some(("to", message.to))]
+            }
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+                [fault.node.map(|node| ("node", node)), None]
+            }
+            Event::ActionDelayed(node) | Event::ElectionRoleChanged { node, .. } => {
+                [Some(("node", *node)), None]
+            }
+            Event::WatchingStarted(pair)
+            | Event::WatchingEnded(pair)
+            | Event::ConnectionClosed(pair)
+            | Event::VerdictDelayed(pair)
+            | Event::HeartbeatReceived { pair, .. }
+            | Event::DeadlineSet { pair, .. }
+            | Event::DeclaredDead(pair)
+            | Event::DeclaredAlive(pair) => of_pair(*pair),
+            Event::OpinionChanged(change) => of_pair(change.pair),
+        };
+        nodes.into_iter().flatten()
+    }
+
+    /// The node that the event is about, if it is about an observer and its subject.
+    pub fn subject(&self) -> Option<NodeId> {
+        self.nodes().find(|(role, _)| *role == "subject").map(|(_, node)| node)
+    }
+
+    /// Whether a node crashes.
+    pub fn is_crash(&self) -> bool {
+        matches!(self, Event::FaultStarted(ActiveFault { effect: FaultEffect::Crash { .. }, .. }))
+    }
+}
+
+/// Decides whether an event is recorded, for example because of its nodes or its kind.
+pub type EventSelector = Arc<dyn Fn(&Event) -> bool + Send + Sync>;
+
+/// Selects the events to record.
+#[derive(Clone)]
+pub struct EventFilter {
+    /// When the recording begins.
+    pub from: Time,
+    /// When it ends.
+    pub until: Time,
+    /// The maximum number of events; the first ones are kept. At most half of them are earlier
+    /// events that last.
+    pub max_events: usize,
+    /// Selects events of this time.
+    pub selects: EventSelector,
+}
+
+/// An event and its time.
+#[derive(Clone, Debug)]
+pub struct TimedEvent {
+    /// When it happened.
+    pub at: Time,
+    /// What happened.
+    pub event: Event,
+}
+
+/// The events that a run has recorded.
+#[derive(Clone, Debug, Default)]
+pub struct RecordedEvents {
+    /// Earlier events whose effects lasted when the recording began, such as faults, in order.
+    pub active_before: Vec<TimedEvent>,
+    /// The recorded events, in order.
+    pub events: Vec<TimedEvent>,
+    /// How many later events were omitted because of the limit.
+    pub omitted: u64,
+    /// How many events were omitted from `active_before`.
+    pub omitted_before: u64,
+}
+
+impl RecordedEvents {
+    /// All recorded events, including the earlier ones.
+    pub fn all(&self) -> impl Iterator<Item = &TimedEvent> {
+        self.active_before.iter().chain(&self.events)
+    }
+}
+
+/// Receives all events of a run and keeps those that match the filter.
+pub(crate) struct EventLog {
+    filter: EventFilter,
+    /// What lasts at present. It needs no more memory than the run itself.
+    lasting: LastingEvents,
+    has_begun: bool,
+    recorded: RecordedEvents,
+}
+
+impl EventLog {
+    pub(crate) fn new(filter: EventFilter) -> EventLog {
+        let (lasting, recorded) = (LastingEvents::default(), RecordedEvents::default());
+        EventLog { filter, lasting, has_begun: false, recorded }
+    }
+
+    /// An event happens now. Opinions that do not differ from the present one are ignored.
+    pub(crate) fn log(&mut self, now: Time, event: Event) {
+        if (self.filter.selects)(&event) {
+            if !matches!(event, Event::OpinionChanged(change) if self.lasting.has_opinion(change)) {
+                self.record(now, event);
+            }
+        } else if event.is_crash() {
+            // The crash is not recorded, but the end of the node's opinions is.
+            for (_, node) in event.nodes() {
+                let pairs = self.lasting.opinions_of(node);
+                pairs.into_iter().for_each(|pair| self.record(now, Event::WatchingEnded(pair)));
+            }
+        }
+    }
+
+    fn record(&mut self, at: Time, event: Event) {
+        self.begin_if_due(at);
+        let logged_event = TimedEvent { at, event };
+        self.lasting.update(&logged_event);
+        let RecordedEvents { active_before, events, omitted, .. } = &mut self.recorded;
+        if !(self.filter.from..=self.filter.until).contains(&at) {
+            return;
+        }
+        if active_before.len() + events.len() < self.filter.max_events {
+            events.push(logged_event);
+        } else {
+            *omitted += 1;
+        }
+    }
+
+    /// Writes down what lasts when the recording begins.
+    fn begin_if_due(&mut self, now: Time) {
+        if !self.has_begun && now >= self.filter.from {
+            self.has_begun = true;
+            (self.recorded.active_before, self.recorded.omitted_before) =
+                self.lasting.first(self.filter.max_events / 2);
+        }
+    }
+
+    /// The run ends.
+    pub(crate) fn finish(mut self) -> RecordedEvents {
+        self.begin_if_due(Time::NEVER);
+        self.recorded
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,248 @@
+//! Faults: crashes, pauses, partitions and other things that go wrong.
+//!
+//! To add a fault:
+//!
+//! 1. Create a file beside this one. `faults/crash.rs` is a short example.
+//! 2. Add a line to the list `hbsim_base::family! { … }` below.
+//!
+//! `CONTRIBUTING.md` contains a complete example.
+
+mod channel;
+mod duration;
+mod experiments;
+mod monitor_lease;
+mod recurrence;
+mod schedule;
+mod selector;
+mod timing;
+
+use std::ops::Range;
+
+use hbsim_base::config::{FileLoader, TableReader};
+use hbsim_base::logs::ReplayKind;
+use hbsim_base::units::{Span, Time};
+
+use crate::protocol::cluster::Region;
+use crate::protocol::{Cluster, Fault, FaultContext, FaultEvent, RandomStreams};
+use channel::Channel;
+pub(crate) use crash::CrashProfile;
+pub use duration::FaultDuration;
+pub use monitor_lease::apply_monitor_lease;
+pub(crate) use schedule::FaultSchedule;
+pub use selector::{NodeSet, Target};
+pub use timing::FaultTiming;
+pub(crate) use timing::StartTimes;
+
+hbsim_base::family! {
+    /// The fault that `kind` in a `[[faults]]` table names.
+    pub enum FaultConfig, a "fault" read with FaultReadContext<'_>, seen as dyn Fault;
+    "crash" => crash::Crash,
+    "hang" => hang::Hang,
+    "leave" => leave::Leave,
+    "join" => join::Join,
+    "pause" => pause::Pause,
+    "slow" => slow::Slow,
+    "partition" => partition::Partition,
+    "degrade" => degrade::Degrade,
+    "clock" => clock_drift::ClockDrift,
+    "replay" => replay::Replay,
+}
+
+impl FaultConfig {
+    /// Whether it is a crash, so that all nodes that are up behave as without faults.
+    pub fn is_crash(&self) -> bool {
+        matches!(self, FaultConfig::Crash(_))
+    }
+
+    /// Whether nodes do no work during it, and observers should know that.
+    pub fn stops_nodes(&self) -> bool {
+        self.failure_timing().is_some()
+    }
+
+    /// Whether nodes leave or join as planned.
+    pub fn changes_members(&self) -> bool {
+        matches!(self, FaultConfig::Leave(_) | FaultConfig::Join(_))
+    }
+
+    /// Whether a new process of a node starts because of it.
+    pub fn starts_nodes(&self) -> bool {
+        match self {
+            FaultConfig::Crash(_) | FaultConfig::Leave(_) => {
+                self.failure_timing().and_then(FaultTiming::duration).is_some()
+            }
+            _ => matches!(self, FaultConfig::Join(_)),
+        }
+    }
+
+    /// How often it starts in the whole cluster, per second, if it can start at any time of a long
+    /// run. Failures at fixed times are only examples.
+    pub fn starts_per_s(&self, cluster: &Cluster) -> Option<f64> {
+        let timing = self
+            .failure_timing()
+            .filter(|timing| timing.is_random())
+            .or(self.disturbance_timing())?;
+        let period = timing.period()?;
+        let targets = self.implementation().expected_events(cluster, period)
+            / 2.0
+            / timing.expected_occurrences(period);
+        Some(if self.hits_all_at_once() { 1.0 } else { targets } / period.seconds())
+    }
+
+    /// The same, if that stands for the long term. A fault without an end occurs only once.
+    pub fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
+        self.recurring_timing()?.duration().and(self.starts_per_s(cluster))
+    }
+
+    /// Whether all nodes have it at the same times.
+    fn hits_all_at_once(&self) -> bool {
+        // A fault of the network between fixed nodes is one event.
+        let is_shared = |nodes: &Option<Target>, timing: &FaultTiming| {
+            nodes.as_ref().is_none_or(|nodes| nodes.set().is_some() && !timing.is_staggered())
+        };
+        let target = match self {
+            FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
+            FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
+            FaultConfig::Leave(leave) => Some(&leave.schedule.nodes),
+            FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
+            FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
+            FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
+            FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => return true,
+            FaultConfig::Degrade(one) if is_shared(&one.nodes, &one.timing) => return true,
+            FaultConfig::Partition(partition) => partition.isolate.as_ref(),
+            FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
+            // A new kind of fault must compile without a line here.
+            _ => None,
+        };
+        target.is_some_and(Target::is_all_at_once)
+    }
+
+    /// Whether it is a fault of the network between machines.
+    pub fn is_between_hosts(&self) -> bool {
+        matches!(self, FaultConfig::Partition(_) | FaultConfig::Degrade(_))
+    }
+
+    /// The senders and the receivers of the messages that it can affect; `None` if it does more
+    /// than that.
+    pub fn affected_links(&self, cluster: Cluster) -> Option<Vec<[Vec<Range<u32>>; 2]>> {
+        let everybody = std::iter::once(0..cluster.nodes()).collect();
+        match self {
+            FaultConfig::Partition(partition) => Some(partition.blocked_links(cluster)),
+            FaultConfig::Degrade(Degrade { links: Some(links), .. }) => {
+                Some(vec![[links.from.ranges(), links.to.ranges()]])
+            }
+            FaultConfig::Slow(slow) => {
+                Some(vec![[everybody, slow.schedule.nodes.candidates(cluster)]])
+            }
+            _ => None,
+        }
+    }
+
+    /// The length of the longest event of this kind, if it replays any.
+    pub fn longest_replayed(&self, kind: ReplayKind) -> Option<Span> {
+        let FaultConfig::Replay(replay) = self else { return None };
+        replay.events.iter().filter(|event| event.kind == kind).map(|event| event.r#for).max()
+    }
+
+    /// When a crash, a hang, a leave or a join occurs.
+    pub fn failure_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Crash(crash) => Some(crash.schedule.timing()),
+            FaultConfig::Hang(hang) => Some(hang.schedule.timing()),
+            FaultConfig::Leave(leave) => Some(leave.schedule.timing()),
+            FaultConfig::Join(join) => Some(&join.timing),
+            _ => None,
+        }
+    }
+
+    /// When the fault disturbs living nodes or their messages; `None` for a crash.
+    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
+            FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
+            FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
+            FaultConfig::Partition(partition) => Some(&partition.timing),
+            FaultConfig::Degrade(degrade) => Some(&degrade.timing),
+            _ => None,
+        }
+    }
+
+    /// What predictions need to know about crashes; the default for other faults.
+    pub fn crash_profile(&self) -> CrashProfile {
+        match self {
+            FaultConfig::Crash(crash) => crash.profile(),
+            _ => CrashProfile::default(),
+        }
+    }
+}
+
+/// What a fault needs to know about the scenario.
+#[derive(Clone, Copy, Debug)]
+pub struct FaultReadContext<'a> {
+    /// The nodes of all roles.
+    pub cluster: Cluster,
+    /// The regions; `None` if the scenario defines them wrongly.
+    pub regions: Option<&'a [Region]>,
+    /// The members that share their coordinators in a hierarchy.
+    pub groups: &'a [(String, Range<u32>)],
+    /// The names of the channels; `None` unless the network has been read without errors.
+    pub channels: Option<&'a [String]>,
+    /// Whether the topology elects a leader.
+    pub has_leader: bool,
+    /// Whether members can leave and join as planned.
+    pub allows_leaves: bool,
+    /// Whether all nodes run on the same machine.
+    pub has_one_host: bool,
+    /// The duration of the run.
+    pub duration: Span,
+    /// Loads the files that the scenario names.
+    pub loader: &'a FileLoader,
+}
+
+/// Lets other tables, such as `[network]`, name nodes and latencies in the same way as faults do.
+pub trait HasFaultContext {
+    /// The nodes and the files of the scenario.
+    fn fault_context(&self) -> &FaultReadContext<'_>;
+}
+
+impl HasFaultContext for FaultReadContext<'_> {
+    fn fault_context(&self) -> &FaultReadContext<'_> {
+        self
+    }
+}
+
+impl FaultReadContext<'_> {
+    /// Reports an error unless these nodes can leave and join.
+    fn check_membership(&self, nodes: &mut Target, table: &TableReader<'_>) {
+        nodes.leave_out_observers_of_regions(self.cluster);
+        if !self.allows_leaves {
+            let reason = "leaves and joins need the topology centralized, pull, gossip, swim or \
+                hierarchical, and cannot be part of conditions";
+            table.report(
+                "kind",
+                reason,
+                "write kind = \"crash\" with connections = \"refused\" for a node that just stops",
+            );
+        } else if nodes.includes_observer(&self.cluster) {
+            let help =
+                "write nodes = \"all\" for all members; for a monitor, write kind = \"crash\"";
+            table.report("nodes", "only members can leave and join", help);
+        }
+    }
+}
+
+/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in
+/// the scenario.
+pub fn plan_all(
+    faults: &[FaultConfig],
+    cluster: &Cluster,
+    end: Time,
+    random_streams: RandomStreams,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events: Vec<(Time, FaultEvent)> = Vec::new();
+    for (fault_index, fault) in (0..).zip(faults) {
+        let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
+        events.extend(fault.implementation().plan(&context));
+    }
+    events.sort_by_key(|(time, _)| *time);
+    events
+}

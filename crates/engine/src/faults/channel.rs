@@ -1,0 +1,43 @@
+//! The one of several redundant networks that a fault hits.
+
+use hbsim_base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType};
+use hbsim_base::error::{MisfitCause, printable};
+use serde::Serialize;
+
+use super::FaultReadContext;
+
+/// One of the `[[network.channels]]`.
+#[derive(Clone, Debug, Serialize)]
+#[serde(transparent)]
+pub(super) struct Channel {
+    name: String,
+    #[serde(skip)]
+    pub(super) number: u8,
+}
+
+impl FromValue<FaultReadContext<'_>> for Channel {
+    fn value_type() -> ValueType {
+        ValueType::Text { noun: "name", pattern: None }
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Channel> {
+        let channels = context.channels?;
+        let is_named = |name: &String| matches!(&value.kind, ValueKind::Text(text) if text == name);
+        if let Some(number) = channels.iter().position(is_named) {
+            return Some(Channel { name: channels[number].clone(), number: number as u8 });
+        }
+
+        let written = value.kind.to_string();
+        let reason = format!("there is no channel {}", printable(&written));
+        if channels.is_empty() {
+            let help = "add [[network.channels]] with this name, or delete channel";
+            return position.report_misfit(value, MisfitCause::Absent(written), reason, help);
+        }
+        let help = format!("write channel = \"{}\"", channels.join("\" or \""));
+        position.report_with_help(value, reason, help)
+    }
+}

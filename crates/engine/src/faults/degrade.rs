@@ -1,0 +1,97 @@
+//! Some links lose more messages, or are slower: a damaged cable, a detour through another
+//! continent.
+
+use std::sync::Arc;
+
+use hbsim_base::config::{TableReader, default, optional, required};
+use hbsim_base::units::{Span, Time};
+
+use super::timing::fault_events;
+use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
+use crate::protocol::{
+    Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent,
+};
+
+hbsim_base::table! {
+    /// Links have more latency or loss, but messages still pass.
+    pub struct Degrade(context: FaultReadContext<'_>) {
+        /// The nodes whose links are affected, in both directions.
+        pub(super) nodes: Option<Target> = optional().such_as("n3"),
+        /// The affected links in one direction.
+        pub(super) links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
+        /// The only one of the network's channels that is affected. Without `nodes` and `links`,
+        /// all of its links are.
+        channel: Option<Channel> = optional().such_as("backup").or("all channels"),
+        /// The probability that a message is lost, in addition to the loss in `[network]`.
+        loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
+        /// The factor by which the latency grows.
+        latency_factor: f64 = default(1.0).above(0).at_most(1e6).such_as("10"),
+        #[serde(flatten)]
+        pub(super) timing: FaultTiming,
+    }
+    one_of [nodes] or [links] or [channel] or [nodes channel] or [links channel];
+    one_of [loss] or [latency_factor] or [loss latency_factor];
+    check Degrade::check;
+}
+
+hbsim_base::table! {
+    /// The links from some nodes to others, in one direction.
+    pub(crate) struct Links(context: FaultReadContext<'_>) {
+        /// The senders.
+        pub from: NodeSet = required("n0"),
+        /// The receivers.
+        pub to: NodeSet = required("m0"),
+    }
+}
+
+impl Degrade {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        self.timing.check_nodes(self.nodes.as_ref(), table, context);
+    }
+
+    fn targets(&self) -> Vec<&Target> {
+        let mut targets = Vec::from_iter(&self.nodes);
+        if let Some(links) = &self.links {
+            targets.extend([links.from.as_target(), links.to.as_target()]);
+        }
+        targets
+    }
+}
+
+impl Fault for Degrade {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let (links, occurrences) = match (&self.nodes, &self.links) {
+            (Some(nodes), _) => {
+                let (set, occurrences) = self.timing.occurrences_around(nodes, context);
+                (DegradedLinks::ToAndFrom(set), occurrences)
+            }
+            (None, Some(Links { from, to })) => {
+                let links = DegradedLinks::Between(from.ranges(), to.ranges());
+                (links, self.timing.network_occurrences(context))
+            }
+            (None, None) => {
+                let everybody = std::iter::once(0..context.cluster.nodes()).collect();
+                (DegradedLinks::ToAndFrom(everybody), self.timing.network_occurrences(context))
+            }
+        };
+        let degradation = Degradation {
+            links,
+            loss: self.loss,
+            latency_factor: self.latency_factor,
+            added_latency: Span::ZERO,
+            channel: self.channel.as_ref().map(|channel| channel.number),
+        };
+        fault_events(occurrences, &FaultEffect::Degradation(Arc::new(degradation)))
+    }
+
+    /// An upper limit, which assumes that each node is affected separately.
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let nodes: f64 =
+            self.targets().into_iter().map(|target| f64::from(target.size(cluster))).sum();
+        2.0 * nodes.max(1.0) * self.timing.expected_occurrences(duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.targets().into_iter().any(|target| target.includes_observer(cluster))
+    }
+}

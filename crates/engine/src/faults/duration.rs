@@ -1,0 +1,66 @@
+//! The duration of a fault, or a latency: fixed, or random.
+
+use hbsim_base::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
+use hbsim_base::units::Span;
+use serde::Serialize;
+
+use super::{FaultReadContext, HasFaultContext};
+use crate::latencies::LatencyDistribution;
+use crate::protocol::{Latency, Random};
+
+/// A duration as the scenario gives it.
+#[derive(Clone, Debug, Serialize)]
+#[serde(untagged)]
+pub enum FaultDuration {
+    /// Always the same.
+    Fixed(Span),
+    /// Drawn anew each time.
+    Random(LatencyDistribution),
+}
+
+impl FromValue<FaultReadContext<'_>> for FaultDuration {
+    fn value_type() -> ValueType {
+        let distribution = <LatencyDistribution as FromValue<FileLoader>>::value_type();
+        ValueType::AnyOf(vec![<Span as FromValue>::value_type(), distribution])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<FaultDuration> {
+        match value.kind {
+            ValueKind::Table(_) => position.read(value, context.loader).map(FaultDuration::Random),
+            _ => position.read(value, context).map(FaultDuration::Fixed),
+        }
+    }
+}
+
+impl FaultDuration {
+    /// Draws a duration. The random stream is created only if it is needed.
+    pub(super) fn sample(&self, stream: impl FnOnce() -> Random) -> Span {
+        match self {
+            FaultDuration::Fixed(duration) => *duration,
+            FaultDuration::Random(distribution) => distribution.sample(&mut stream()),
+        }
+    }
+
+    /// The distribution of the duration.
+    pub(crate) fn distribution(&self) -> LatencyDistribution {
+        match self {
+            FaultDuration::Fixed(duration) => LatencyDistribution::constant(*duration),
+            FaultDuration::Random(distribution) => distribution.clone(),
+        }
+    }
+}
+
+impl<C: HasFaultContext> FromValue<C> for LatencyDistribution {
+    fn value_type() -> ValueType {
+        FaultDuration::value_type()
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Self> {
+        let duration: FaultDuration = position.read(value, context.fault_context())?;
+        Some(duration.distribution())
+    }
+}

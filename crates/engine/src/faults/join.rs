@@ -1,0 +1,58 @@
+//! A node becomes a member during the run, as when a cluster grows.
+//!
+//! The number of nodes is fixed, so it is one of them. It is away until it joins, and all others
+//! know that.
+
+use hbsim_base::config::{TableReader, optional, required};
+use hbsim_base::units::{Span, Time};
+
+use super::timing::{FaultOccurrence, StartTime, fault_events};
+use super::{FaultReadContext, FaultTiming, Target};
+use crate::protocol::{Cluster, Fault, FaultContext, FaultEffect, FaultEvent};
+
+hbsim_base::table! {
+    /// The node is no member until it joins. It is one of those in `[cluster]`.
+    pub struct Join(context: FaultReadContext<'_>) {
+        /// The new nodes.
+        nodes: Target = required("n3"),
+        /// When they join; or a random time between two.
+        at: StartTime = required("2m"),
+        /// They join one by one, this far apart.
+        stagger: Option<Span> = optional().above(0).or("all at once"),
+        #[serde(skip)]
+        pub(super) timing: FaultTiming => FaultTiming::once(at, stagger),
+    }
+    check Join::check;
+}
+
+impl Join {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        context.check_membership(&mut self.nodes, table);
+        self.timing.check(table, context);
+        self.timing.check_nodes(Some(&self.nodes), table, context);
+    }
+}
+
+impl Fault for Join {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        // A node whose turn comes after the run is away all the time. None joins at the very start,
+        // because it would not say so.
+        let joins = self
+            .timing
+            .occurrences(&self.nodes, &FaultContext { end: Time::AFTER_ANY_RUN, ..*context });
+        let until_join = |join: FaultOccurrence| FaultOccurrence {
+            start: Time::ZERO,
+            end: Some(join.start.max(Time::ZERO.just_after())),
+            ..join
+        };
+        fault_events(joins.into_iter().map(until_join).collect(), &FaultEffect::NotJoined)
+    }
+
+    fn expected_events(&self, cluster: &Cluster, _: Span) -> f64 {
+        2.0 * f64::from(self.nodes.size(cluster))
+    }
+
+    fn affects_observers(&self, _: &Cluster) -> bool {
+        false
+    }
+}

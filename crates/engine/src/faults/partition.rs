@@ -1,0 +1,245 @@
+//! A network partition: some nodes cannot reach others, because of a failed switch or a wrong
+//! firewall rule.
+//!
+//! An isolated set of nodes is one side of the partition: its members still reach each other.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use hbsim_base::config::{
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+};
+use hbsim_base::units::{Span, Time};
+use serde::Serialize;
+
+use super::selector::example_of_groups;
+use super::timing::fault_events;
+use super::{Channel, FaultReadContext, FaultTiming, NodeSet, Target};
+use crate::protocol::cluster::Region;
+use crate::protocol::{
+    BlockedDirection, Cluster, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
+    NodeId,
+};
+
+hbsim_base::table! {
+    /// Some nodes cannot reach others.
+    pub struct Partition(context: FaultReadContext<'_>) {
+        /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all
+        /// others. One group can be `"leader"`.
+        groups: Option<Groups> = optional().such_as("[\"n0..n4\", [\"n5..n9\", \"m0\"]]"),
+        /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one
+        /// group.
+        pub(super) isolate: Option<Target> = optional().such_as("n0").misnamed("nodes"),
+        /// Which direction is blocked, as seen from the isolated nodes or from the first of two
+        /// groups.
+        direction: BlockedDirection = default(BlockedDirection::Both),
+        /// The only one of the network's channels that is blocked. Without `groups` and `isolate`,
+        /// the whole channel is down.
+        channel: Option<Channel> = optional().such_as("backup").or("all channels"),
+        #[serde(flatten)]
+        pub(super) timing: FaultTiming,
+    }
+    one_of [groups] or [isolate] or [channel] or [groups channel] or [isolate channel];
+    check Partition::check;
+}
+
+/// Groups of nodes that have no node in common. Each is a fixed set, or the leader.
+#[derive(Clone, Debug, Serialize)]
+#[serde(transparent)]
+struct Groups(Vec<Target>);
+
+impl Keyword for BlockedDirection {}
+
+impl Partition {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        let groups = self.groups().len();
+        if groups == 0 {
+            self.isolate.get_or_insert_with(Target::all_at_once);
+        }
+        if self.direction != BlockedDirection::Both && groups > 2 {
+            let reason = format!(
+                "directions \"in\" and \"out\" need exactly two groups, but there are {groups}"
+            );
+            table.report("direction", reason, "name two groups, or write direction = \"both\"");
+        }
+        self.timing.check_nodes(self.isolate.as_ref(), table, context);
+        let Some(isolated) = &self.isolate else { return };
+        if isolated.set().is_some()
+            && !self.timing.is_staggered()
+            && isolated.size(&context.cluster) == context.cluster.nodes()
+        {
+            let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
+            table.report(
+                "isolate",
+                "these are all nodes, so there is nothing to isolate them from",
+                help,
+            );
+        }
+    }
+
+    fn groups(&self) -> &[Target] {
+        self.groups.as_ref().map_or(&[], |Groups(groups)| groups)
+    }
+
+    fn targets(&self) -> impl Iterator<Item = &Target> {
+        self.groups().iter().chain(&self.isolate)
+    }
+
+    /// The senders and the receivers between which it can block messages.
+    pub(super) fn blocked_links(&self, cluster: Cluster) -> Vec<[Vec<Range<u32>>; 2]> {
+        let mut sides = Vec::from_iter(self.targets().map(|side| side.candidates(cluster)));
+        if self.isolate.is_some() {
+            sides.push(std::iter::once(0..cluster.nodes()).collect());
+        }
+        let mut links = Vec::new();
+        for (number, side) in sides.iter().enumerate() {
+            let later = sides[number + 1..].concat();
+            if self.direction != BlockedDirection::In {
+                links.push([side.clone(), later.clone()]);
+            }
+            if self.direction != BlockedDirection::Out {
+                links.push([later, side.clone()]);
+            }
+        }
+        links
+    }
+
+    /// Whether no side has more than half of the members.
+    pub fn leaves_no_majority(&self, members: u32) -> bool {
+        let members_in = |side: &[Range<u32>]| -> u32 {
+            side.iter().map(|range| range.end.min(members).saturating_sub(range.start)).sum()
+        };
+        let sides = Vec::from_iter(self.targets().filter_map(Target::set).map(members_in));
+        let (largest, others) =
+            (sides.iter().copied().max().unwrap_or(0), members - sides.iter().sum::<u32>());
+        // Nodes in no group reach every group. Those that are not isolated are a side of their own.
+        let largest = if self.isolate.is_some() { largest.max(others) } else { largest + others };
+        2 * largest <= members
+            && self.direction == BlockedDirection::Both
+            && !self.timing.is_staggered()
+            && self.channel.is_none()
+    }
+
+    /// The monitors and other non-members that are in no group, and therefore reach all groups.
+    pub fn observers_in_no_group(
+        &self,
+        cluster: &Cluster,
+        regions: &[Region],
+    ) -> impl Iterator<Item = NodeId> {
+        let groups = self.groups();
+        let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
+        let named = |node: u32| {
+            groups.iter().filter_map(Target::set).flatten().any(|range| range.contains(&node))
+        };
+        // If the groups are regions, the others are left out on purpose.
+        let is_undivided = |region: &Region| {
+            let mut machines = region.machines.iter().cloned().flatten();
+            machines.clone().all(named) || !machines.any(named)
+        };
+        let are_regions = !regions.is_empty() && regions.iter().all(is_undivided);
+        (first..cluster.nodes()).filter(move |node| !are_regions && !named(*node)).map(NodeId)
+    }
+
+    /// The value for `groups` with `others` added to the first group of named nodes.
+    pub fn groups_with(&self, others: &[String]) -> String {
+        let quoted = |names: &[String]| {
+            let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
+            if names.len() == 1 { names.concat() } else { format!("[{}]", names.join(", ")) }
+        };
+        // The leader must be alone in its group.
+        let first = self.targets().position(|group| !group.is_leader());
+        let groups =
+            self.targets().enumerate().map(|(number, group)| match Some(number) == first {
+                true => quoted(&[group.names(), others].concat()),
+                false => quoted(group.names()),
+            });
+        format!("[{}]", groups.collect::<Vec<_>>().join(", "))
+    }
+}
+
+impl FromValue<FaultReadContext<'_>> for Groups {
+    fn value_type() -> ValueType {
+        let group = <NodeSet as FromValue<FaultReadContext<'_>>>::value_type();
+        ValueType::AnyOf(vec![
+            group,
+            ValueType::Text { noun: "selector", pattern: Some("^leader$") },
+        ])
+        .list(2)
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Groups> {
+        let ValueKind::List(items) = &value.kind else {
+            let reason = format!("expected a list of groups, found {}", value.kind.describe());
+            return position.report_with_help(value, reason, help(context));
+        };
+        if items.len() < 2 {
+            let reason = format!("expected at least two groups, found {}", items.len());
+            return position.report_with_help(value, reason, help(context));
+        }
+        // Reads all of them first, so that every error is reported.
+        let read_group = |item: &Value| match &item.kind {
+            ValueKind::Text(name) if name == "leader" => position.read(item, context),
+            _ => position.read(item, context).map(|set: NodeSet| set.as_target().clone()),
+        };
+        let read: Vec<_> = items.iter().map(read_group).collect();
+        let groups: Vec<Target> = read.into_iter().collect::<Option<_>>()?;
+        for (number, group) in groups.iter().enumerate() {
+            let mut earlier = groups[..number].iter();
+            if let Some(other) = earlier.find(|other| other.overlaps(group) || *other == group) {
+                let (other, group) = (other.joined_names(), group.joined_names());
+                let reason = format!("`{other}` and `{group}` have a node in common");
+                let help = "put each node into one group, or use two [[faults]] tables; a region \
+                    includes its monitors, and cluster.monitors_in places them";
+                return position.report_with_help(&items[number], reason, help);
+            }
+        }
+        Some(Groups(groups))
+    }
+}
+
+fn help(context: &FaultReadContext<'_>) -> String {
+    format!("write groups = {}, or isolate = \"n0\"", example_of_groups(context))
+}
+
+impl Fault for Partition {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let (sides, occurrences) = match &self.isolate {
+            None => {
+                let sides =
+                    self.groups().iter().map(|group| group.set().unwrap_or_default().to_vec());
+                let occurrences = match self.groups().iter().find(|group| group.is_leader()) {
+                    Some(leader) => self.timing.occurrences(leader, context),
+                    None => self.timing.network_occurrences(context),
+                };
+                (sides.collect(), occurrences)
+            }
+            Some(isolated) => {
+                let (set, occurrences) = self.timing.occurrences_around(isolated, context);
+                let side = (!set.is_empty()).then_some(set);
+                (side.into_iter().collect(), occurrences)
+            }
+        };
+        fault_events(
+            occurrences,
+            &FaultEffect::Partition(Arc::new(NetworkPartition {
+                sides,
+                direction: self.direction,
+                channel: self.channel.as_ref().map(|channel| channel.number),
+            })),
+        )
+    }
+
+    /// An upper limit, which assumes that each node is isolated separately.
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
+        2.0 * nodes * self.timing.expected_occurrences(duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.targets().any(|target| target.includes_observer(cluster))
+    }
+}

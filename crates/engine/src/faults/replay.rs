@@ -1,0 +1,167 @@
+//! Outages, pauses and delays from a log, in the order and at the intervals at which they were
+//! measured.
+
+use std::sync::Arc;
+
+use hbsim_base::config::{TableReader, default, optional, required};
+use hbsim_base::logs::ReplayKind;
+use hbsim_base::units::{Span, Time};
+
+use super::{FaultReadContext, Target};
+use crate::protocol::{
+    Cluster, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
+    NodeId, PauseScope,
+};
+
+hbsim_base::table! {
+    /// Each affected node experiences the events of a log, again and again. `hbsim show` writes
+    /// such faults.
+    pub struct Replay(context: FaultReadContext<'_>) {
+        /// The affected nodes.
+        nodes: Target = required("each"),
+        /// The length of the log. After this time it starts again.
+        pub(crate) period: Span = required("12h").at_least(1),
+        /// The time in the log at which the run starts.
+        pub(super) offset: Option<Span> = optional().or("random for each node"),
+        /// What the log contains.
+        pub(crate) events: Vec<ReplayEvent> = required("[{ kind = \"pause\", at = \"1m\", for = \"3s\" \
+            }]"),
+    }
+    check Replay::check;
+}
+
+hbsim_base::table! {
+    /// An event in a log.
+    pub struct ReplayEvent {
+        /// The node is cut off from all others, its process is paused, the messages that it sends
+        /// are late, or its links lose messages.
+        pub(crate) kind: ReplayKind = required("pause"),
+        /// When it starts in the log.
+        pub(crate) at: Span = required("1m"),
+        /// How long it lasts.
+        pub(crate) r#for: Span = required("3s").above(0),
+        /// The additional latency. Only with `"latency"`, which requires it.
+        pub(crate) latency: Option<Span> = optional(),
+        /// The additional packet loss. Only with `"loss"`, which requires it.
+        pub(crate) loss: Option<f64> = optional().between(0, 1),
+        /// Where to find it in the original log.
+        #[serde(skip_serializing_if = "String::is_empty")]
+        pub(crate) source: String = default(String::new()) => source.replace(char::is_control, " "),
+    }
+    check ReplayEvent::check;
+}
+
+impl ReplayEvent {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        for kind in [ReplayKind::Latency, ReplayKind::Loss] {
+            let key = kind.word();
+            if table.has(key) != (self.kind == kind) {
+                table.report(
+                    key,
+                    format!("`{key}` and kind \"{key}\" belong together"),
+                    "write both, or neither",
+                );
+            }
+        }
+    }
+
+    /// What it does if this node experiences it.
+    pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
+        match self.kind {
+            ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
+            ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
+            ReplayKind::Loss => {
+                let (links, loss) =
+                    (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
+                let degradation = Degradation {
+                    links,
+                    loss,
+                    latency_factor: 1.0,
+                    added_latency: Span::ZERO,
+                    channel: None,
+                };
+                (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
+            }
+            ReplayKind::Latency => {
+                let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
+                let links = DegradedLinks::Between(vec![sender], vec![receivers]);
+                let added_latency = self.latency.unwrap_or_default();
+                let degradation = Degradation {
+                    links,
+                    loss: 0.0,
+                    latency_factor: 1.0,
+                    added_latency,
+                    channel: None,
+                };
+                (FaultTarget::Network, FaultEffect::Degradation(Arc::new(degradation)))
+            }
+        }
+    }
+}
+
+impl Replay {
+    /// How often per second one event of the log occurs in the whole cluster, if there is any.
+    pub fn rate_of_each_event(&self, cluster: &Cluster) -> Option<f64> {
+        let nodes = f64::from(self.nodes.size(cluster));
+        (!self.events.is_empty()).then(|| nodes / self.period.seconds())
+    }
+
+    fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
+        if self.nodes.is_leader() {
+            table.report(
+                "nodes",
+                "a log belongs to a node, but the leader changes",
+                "write nodes = \"each\"",
+            );
+        }
+        if self.nodes.is_all_at_once() {
+            table.report(
+                "nodes",
+                "each node replays a log on its own",
+                "write nodes = \"everybody\"",
+            );
+        }
+        let latest = self.events.iter().map(|event| event.at).chain(self.offset).max();
+        if let Some(latest) = latest.filter(|latest| *latest > self.period) {
+            table.report(
+                "period",
+                format!("{latest} lies after the end of the log"),
+                "choose a longer period",
+            );
+        }
+    }
+}
+
+impl Fault for Replay {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let mut planned = Vec::new();
+        for affected in self.nodes.affected_by(0, context) {
+            let FaultTarget::Node(node) = affected else { continue };
+            let offset = self
+                .offset
+                .unwrap_or_else(|| self.period.fraction(context.time(context.entity(affected), 0)));
+            for event in &self.events {
+                let mut start = Time::from_nanos(
+                    (event.at + self.period - offset).nanos() % self.period.nanos(),
+                );
+                while start <= context.end {
+                    let fault_id = context.fault_id(planned.len() / 2);
+                    let (target, effect) = event.effect_on(node, context.cluster);
+                    planned.push((start, FaultEvent::Begin { fault_id, target, effect }));
+                    planned.push((start + event.r#for, FaultEvent::End { fault_id }));
+                    start += self.period;
+                }
+            }
+        }
+        planned
+    }
+
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let repetitions = duration.seconds() / self.period.seconds();
+        2.0 * f64::from(self.nodes.size(cluster)) * self.events.len() as f64 * repetitions
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.nodes.includes_observer(cluster)
+    }
+}

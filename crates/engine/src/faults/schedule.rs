@@ -1,0 +1,54 @@
+//! Which nodes a fault affects, when and for how long: the keys that most faults share.
+
+use hbsim_base::config::{TableReader, required};
+use hbsim_base::units::{Span, Time};
+
+use super::timing::fault_events;
+use super::{FaultReadContext, FaultTiming, Target};
+use crate::protocol::{Cluster, FaultContext, FaultEffect, FaultEvent};
+
+hbsim_base::table! {
+    /// Which nodes a fault affects, when and for how long.
+    pub struct FaultSchedule(context: FaultReadContext<'_>) {
+        /// The affected nodes.
+        pub(super) nodes: Target = required("n3"),
+        #[serde(flatten)]
+        pub(super) timing: FaultTiming,
+    }
+    check FaultSchedule::check;
+}
+
+impl FaultSchedule {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        self.timing.check_nodes(Some(&self.nodes), table, context);
+    }
+
+    /// All events of a fault that has this effect on each affected node.
+    pub(crate) fn plan(
+        &self,
+        effect: &FaultEffect,
+        context: &FaultContext,
+    ) -> Vec<(Time, FaultEvent)> {
+        fault_events(self.timing.occurrences(&self.nodes, context), effect)
+    }
+
+    /// About how many events there are.
+    pub(crate) fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        2.0 * f64::from(self.nodes.size(cluster)) * self.timing.expected_occurrences(duration)
+    }
+
+    /// When, and for how long.
+    pub fn timing(&self) -> &FaultTiming {
+        &self.timing
+    }
+
+    /// Whether it affects the leader, whichever node that is.
+    pub(crate) fn affects_leader(&self) -> bool {
+        self.nodes.is_leader()
+    }
+
+    /// Whether it affects a monitor or another non-member.
+    pub(crate) fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.nodes.includes_observer(cluster)
+    }
+}

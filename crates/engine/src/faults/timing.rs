@@ -1,0 +1,465 @@
+//! When a fault starts and how long it lasts: the keys that all faults share.
+
+use std::ops::Range;
+
+use hbsim_base::config::{
+    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, optional, required,
+};
+use hbsim_base::units::{MinMax, Span, Time};
+use serde::Serialize;
+
+use super::duration::FaultDuration;
+use super::selector::Selection;
+use super::{FaultReadContext, Target};
+use crate::latencies::LatencyDistribution;
+use crate::protocol::{
+    FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, Random, RandomPurpose,
+};
+
+hbsim_base::table! {
+    /// When a fault starts, and how long it lasts.
+    pub struct FaultTiming(context: FaultReadContext<'_>) {
+        /// When the fault starts; or a random time between two.
+        at: Option<StartTime> = optional().such_as("2m"),
+        /// The fault starts again after this time.
+        every: Option<Span> = optional().above(0).such_as("10m"),
+        /// The fault occurs at random, with this mean time between failures.
+        mtbf: Option<Span> = optional().above(0).such_as("2h"),
+        /// How long the fault lasts.
+        r#for: Option<FaultDuration> = optional().above(0).or("end of the run")
+            .misnamed("duration"),
+        /// The fault goes through its nodes one by one, and starts this much later at each.
+        stagger: Option<Span> = optional().above(0).or("all at once"),
+        /// How much later it starts at the last node than at the first.
+        #[serde(skip)]
+        spread: Span => Span::ZERO,
+    }
+    one_of [at] or [every] or [at every] or [mtbf];
+    check FaultTiming::check;
+}
+
+/// When a fault first starts.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[serde(untagged)]
+pub(super) enum StartTime {
+    At(Span),
+    /// At a random time between these two.
+    Between {
+        between: MinMax<Span>,
+    },
+}
+
+/// When a fault affects a node, for calculations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StartTimes {
+    /// After exponentially distributed times without the fault, with this mean.
+    Random(Span),
+    /// At a time in the range `first`, and again every `every`.
+    Scheduled {
+        /// The earliest and latest time of the first occurrence.
+        first: MinMax<Span>,
+        /// `None` if it occurs once.
+        every: Option<Span>,
+    },
+}
+
+/// One occurrence of a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FaultOccurrence {
+    /// Unique in the scenario.
+    pub fault_id: u64,
+    /// What it affects.
+    pub target: FaultTarget,
+    /// When it starts.
+    pub start: Time,
+    /// When it ends; `None` if it lasts until the end of the run.
+    pub end: Option<Time>,
+}
+
+impl FaultTiming {
+    /// From the start of a run to its end.
+    pub(super) const ALWAYS: FaultTiming = FaultTiming {
+        at: Some(StartTime::At(Span::ZERO)),
+        every: None,
+        mtbf: None,
+        r#for: None,
+        stagger: None,
+        spread: Span::ZERO,
+    };
+
+    /// Starts at a random time within `first`, and again within each such range after `every`.
+    pub(super) fn within(first: MinMax<Span>, every: Option<Span>, length: Span) -> FaultTiming {
+        let (at, r#for) = (StartTime::Between { between: first }, FaultDuration::Fixed(length));
+        FaultTiming { at: Some(at), every, r#for: Some(r#for), ..FaultTiming::ALWAYS }
+    }
+
+    /// Starts once at each node, and has no end.
+    pub(super) fn once(at: StartTime, stagger: Option<Span>) -> FaultTiming {
+        FaultTiming { at: Some(at), stagger, ..FaultTiming::ALWAYS }
+    }
+
+    pub(super) fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        let (key, latest) = match (self.at, self.every) {
+            (Some(at), _) => ("at", at.latest()),
+            (None, Some(every)) => ("every", every),
+            (None, None) => return,
+        };
+        if latest > context.duration {
+            let reason =
+                format!("{latest} lies after the end of the run, which lasts {}", context.duration);
+            table.report(key, reason, "choose an earlier time, or a longer duration");
+        }
+    }
+
+    /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups
+    /// or links.
+    pub(super) fn check_nodes(
+        &mut self,
+        nodes: Option<&Target>,
+        table: &TableReader<'_>,
+        context: &FaultReadContext<'_>,
+    ) {
+        nodes.inspect(|nodes| self.check_random_choice(nodes, table, context));
+        let Some(stagger) = self.stagger else { return };
+        match nodes.filter(|nodes| !nodes.is_all_at_once() && !nodes.is_leader()) {
+            _ if self.mtbf.is_some() => {
+                let reason = "with `mtbf`, each node has random times of its own";
+                table.report(
+                    "stagger",
+                    reason,
+                    "replace mtbf by `at` or `every`, or delete stagger",
+                );
+            }
+            Some(nodes) => self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1)),
+            None => {
+                let reason = "`stagger` needs nodes that the fault can affect one by one";
+                table.report(
+                    "stagger",
+                    reason,
+                    "name nodes such as \"all\" or \"n0..n4\", or delete stagger",
+                );
+            }
+        }
+    }
+
+    /// Reports an error if random nodes are chosen so often that it would take too long.
+    fn check_random_choice(
+        &self,
+        target: &Target,
+        table: &TableReader<'_>,
+        context: &FaultReadContext<'_>,
+    ) {
+        /// Drawing more random numbers would take longer than most runs.
+        const MAX_RANDOM_NUMBERS: f64 = 1e10;
+        let (Selection::Random(_), Some(every)) = (target.selection(), self.every) else { return };
+        let count =
+            context.duration.seconds() / every.seconds() * f64::from(context.cluster.members);
+        if count > MAX_RANDOM_NUMBERS {
+            let reason =
+                format!("choosing nodes this often takes about {count:.0e} random numbers");
+            let help = "choose a longer interval, or use mtbf, which needs fewer random numbers";
+            table.report("every", reason, help);
+        }
+    }
+
+    /// All occurrences, for each affected node.
+    pub(crate) fn occurrences(
+        &self,
+        target: &Target,
+        context: &FaultContext,
+    ) -> Vec<FaultOccurrence> {
+        if target.is_all_at_once() {
+            let (shared, nodes) =
+                (self.network_occurrences(context), target.affected_by(0, context));
+            let of_nodes =
+                shared.iter().flat_map(|shared| nodes.iter().map(move |node| (*node, shared)));
+            let numbered =
+                |(number, (target, shared)): (usize, (FaultTarget, &FaultOccurrence))| {
+                    FaultOccurrence { fault_id: context.fault_id(number), target, ..*shared }
+                };
+            return of_nodes.enumerate().map(numbered).collect();
+        }
+        let together = target.set().is_some() || self.is_staggered();
+        self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
+    }
+
+    /// All occurrences of a network fault around these nodes. A fixed set has common occurrences,
+    /// and is returned. Otherwise each occurrence names its node, and the returned set is empty.
+    pub(crate) fn occurrences_around(
+        &self,
+        target: &Target,
+        context: &FaultContext,
+    ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
+        match target.set().filter(|_| !self.is_staggered()) {
+            Some(set) => (set.to_vec(), self.network_occurrences(context)),
+            None => (Vec::new(), self.occurrences(target, context)),
+        }
+    }
+
+    /// All occurrences of a fault that affects no single node.
+    pub(crate) fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
+        self.occurrences_at(true, |_| vec![FaultTarget::Network], context)
+    }
+
+    /// All occurrences, where `affected` gives the targets of each. They start `together`, or each
+    /// target has its own time.
+    fn occurrences_at(
+        &self,
+        together: bool,
+        affected: impl Fn(u64) -> Vec<FaultTarget>,
+        context: &FaultContext,
+    ) -> Vec<FaultOccurrence> {
+        let mut occurrences = Vec::new();
+        if let Some(mtbf) = self.mtbf {
+            for target in affected(0) {
+                self.add_random_occurrences(mtbf, target, context, &mut occurrences);
+            }
+            return occurrences;
+        }
+        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+        for occurrence in 0.. {
+            // Stops when the offset no longer grows.
+            let offset = self.every.map_or(Span::ZERO, |every| every.times(occurrence));
+            if Time::ZERO + first.earliest() + offset > context.end || offset == Span::LONGEST {
+                break;
+            }
+            for (position, target) in (0..).zip(affected(occurrence)) {
+                let offset = offset + self.stagger.unwrap_or_default().times(position);
+                let entity =
+                    if together { context.shared_entity() } else { context.entity(target) };
+                let start = Time::ZERO + context.start_time(first, entity, occurrence) + offset;
+                if start <= context.end {
+                    let end = self.end_time(start, target, occurrence, context);
+                    occurrences.push(FaultOccurrence {
+                        fault_id: context.fault_id(occurrences.len()),
+                        target,
+                        start,
+                        end,
+                    });
+                }
+            }
+            if self.every.is_none() {
+                break;
+            }
+        }
+        occurrences
+    }
+
+    /// Adds occurrences after exponentially distributed times without the fault, with mean `mtbf`.
+    fn add_random_occurrences(
+        &self,
+        mtbf: Span,
+        target: FaultTarget,
+        context: &FaultContext,
+        occurrences: &mut Vec<FaultOccurrence>,
+    ) {
+        let mut last_end = Time::ZERO;
+        for occurrence in 0.. {
+            let uptime =
+                -libm::log1p(-context.time(context.entity(target), occurrence)) * mtbf.seconds();
+            let start = last_end + Span::from_seconds(uptime);
+            if start > context.end {
+                return;
+            }
+            let end = self.end_time(start, target, occurrence, context);
+            occurrences.push(FaultOccurrence {
+                fault_id: context.fault_id(occurrences.len()),
+                target,
+                start,
+                end,
+            });
+            match end {
+                Some(end) if end <= context.end => last_end = end.just_after(),
+                _ => return,
+            }
+        }
+    }
+
+    fn end_time(
+        &self,
+        start: Time,
+        target: FaultTarget,
+        occurrence: u64,
+        context: &FaultContext,
+    ) -> Option<Time> {
+        let random =
+            || context.random(RandomPurpose::FaultDuration, context.entity(target), occurrence);
+        Some(start + self.r#for.as_ref()?.sample(random))
+    }
+
+    /// The shortest duration; `None` if it lasts until the end of the run.
+    pub(super) fn min_duration(&self) -> Option<Span> {
+        Some(Span::from_seconds(self.r#for.as_ref()?.distribution().quantile(0.0)))
+    }
+
+    /// When it starts.
+    pub(crate) fn start_times(&self) -> StartTimes {
+        if let Some(mtbf) = self.mtbf {
+            return StartTimes::Random(mtbf);
+        }
+        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+        StartTimes::Scheduled {
+            first: MinMax { min: first.earliest(), max: first.latest() + self.spread },
+            every: self.every,
+        }
+    }
+
+    /// The mean time between two starts; `None` if it starts only once.
+    pub(crate) fn period(&self) -> Option<Span> {
+        self.mtbf.or(self.every)
+    }
+
+    /// The time after which it recurs regularly.
+    pub fn latest_start(&self) -> Span {
+        self.at.map_or(Span::ZERO, StartTime::latest) + self.spread
+    }
+
+    /// The same phase, without the whole periods before the first start.
+    pub(super) fn in_first_period(&self) -> FaultTiming {
+        let (Some(at), Some(every)) = (self.at, self.every) else { return self.clone() };
+        let skipped = every.times(at.earliest().nanos() / every.nanos());
+        let between = MinMax { min: at.earliest() - skipped, max: at.latest() - skipped };
+        FaultTiming { at: Some(StartTime::Between { between }), ..self.clone() }
+    }
+
+    /// The distribution of the duration; `None` if it lasts until the end of the run.
+    pub fn duration(&self) -> Option<LatencyDistribution> {
+        self.r#for.as_ref().map(FaultDuration::distribution)
+    }
+
+    /// Whether it occurs once, and does not last for the whole measured time.
+    pub fn is_one_off(&self, measured: Range<Span>) -> bool {
+        let StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, every: None } =
+            self.start_times()
+        else {
+            return false;
+        };
+        latest > measured.start
+            || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
+    }
+
+    /// Whether it goes through its nodes one by one.
+    pub fn is_staggered(&self) -> bool {
+        self.stagger.is_some()
+    }
+
+    /// Whether it starts at random times only.
+    pub(crate) fn is_random(&self) -> bool {
+        self.mtbf.is_some()
+    }
+
+    /// About how often each node is affected, for cost estimates.
+    pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
+        match (self.mtbf, self.every, &self.r#for) {
+            (Some(_), _, None) => 1.0,
+            (Some(mtbf), _, Some(_)) => duration.seconds() / mtbf.seconds() + 1.0,
+            (None, Some(every), _) => duration.seconds() / every.seconds() + 1.0,
+            (None, None, _) => 1.0,
+        }
+    }
+}
+
+/// The events at which the occurrences start and end.
+pub(super) fn fault_events(
+    occurrences: Vec<FaultOccurrence>,
+    effect: &FaultEffect,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events = Vec::with_capacity(2 * occurrences.len());
+    for FaultOccurrence { fault_id, target, start, end } in occurrences {
+        events.push((start, FaultEvent::Begin { fault_id, target, effect: effect.clone() }));
+        events.extend(end.map(|end| (end, FaultEvent::End { fault_id })));
+    }
+    events
+}
+
+/// The random numbers of a fault.
+impl FaultContext {
+    pub(super) fn entity(&self, target: FaultTarget) -> u64 {
+        match target {
+            FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
+            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
+                self.shared_entity()
+            }
+        }
+    }
+
+    /// The id of the occurrence after `others` earlier ones.
+    pub(super) fn fault_id(&self, others: usize) -> u64 {
+        self.fault_index << 32 | others as u64
+    }
+
+    /// The random stream id for nodes that are affected together, for the leader, and for the
+    /// network.
+    fn shared_entity(&self) -> u64 {
+        self.fault_index << 32 | u64::from(u32::MAX)
+    }
+
+    fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {
+        self.random_streams.of(purpose).at(entity, occurrence)
+    }
+
+    /// A random number in [0, 1) that decides when an occurrence starts.
+    pub(super) fn time(&self, entity: u64, occurrence: u64) -> f64 {
+        self.random(RandomPurpose::FaultTime, entity, occurrence).fraction()
+    }
+
+    fn start_time(&self, start_time: StartTime, entity: u64, occurrence: u64) -> Span {
+        match start_time {
+            StartTime::At(at) => at,
+            StartTime::Between { between: MinMax { min: from, max: to } } => {
+                from + (to - from).fraction(self.time(entity, occurrence))
+            }
+        }
+    }
+}
+
+impl StartTime {
+    fn earliest(self) -> Span {
+        match self {
+            StartTime::At(at) | StartTime::Between { between: MinMax { min: at, .. } } => at,
+        }
+    }
+
+    fn latest(self) -> Span {
+        match self {
+            StartTime::At(at) | StartTime::Between { between: MinMax { max: at, .. } } => at,
+        }
+    }
+}
+
+hbsim_base::table! {
+    /// A random time.
+    struct RandomTime {
+        /// The earliest and the latest time.
+        between: MinMax<Span> = required("[\"1m\", \"9m\"]"),
+    }
+    check RandomTime::check;
+}
+
+impl RandomTime {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        let MinMax { min: from, max: to } = self.between;
+        if to < from {
+            let help = "write the earlier time first";
+            table.report("between", "the second time is before the first", help);
+        }
+    }
+}
+
+impl<C> FromValue<C> for StartTime {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<StartTime> {
+        match value.kind {
+            ValueKind::Table(_) => position
+                .read(value, context)
+                .map(|RandomTime { between }| StartTime::Between { between }),
+            _ => position.read(value, context).map(StartTime::At),
+        }
+    }
+
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![
+            <Span as FromValue>::value_type(),
+            <RandomTime as FromValue>::value_type(),
+        ])
+    }
+}

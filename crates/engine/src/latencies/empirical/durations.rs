@@ -1,0 +1,102 @@
+//! What all file formats share: values and errors.
+
+use hbsim_base::config::FileError;
+use hbsim_base::units::{ParseSpanError, Span};
+
+use super::Unit;
+
+/// What is wrong with a file, and how to fix it.
+#[derive(Debug)]
+pub(super) struct DurationFileError {
+    /// The key that the error refers to.
+    pub(super) key: &'static str,
+    pub(super) reason: String,
+    pub(super) help: String,
+}
+
+impl From<FileError> for DurationFileError {
+    fn from(error: FileError) -> DurationFileError {
+        DurationFileError::file(error.reason, error.help)
+    }
+}
+
+impl DurationFileError {
+    /// An error of the file as a whole.
+    pub(super) fn file(reason: String, help: impl Into<String>) -> DurationFileError {
+        DurationFileError { key: "file", reason, help: help.into() }
+    }
+
+    /// An error in a line, counted from 1.
+    pub(super) fn line(
+        file: &str,
+        line: usize,
+        reason: &str,
+        help: impl Into<String>,
+    ) -> DurationFileError {
+        DurationFileError::file(format!("line {line} of {}: {reason}", file.escape_debug()), help)
+    }
+}
+
+/// The first 40 characters, escaped and in backticks.
+pub(super) fn quoted(text: &str) -> String {
+    let quoted_text: String = text.chars().take(40).flat_map(char::escape_debug).collect();
+    format!("`{quoted_text}`")
+}
+
+impl Unit {
+    fn seconds(self) -> f64 {
+        match self {
+            Unit::Ns => 1e-9,
+            Unit::Us => 1e-6,
+            Unit::Ms => 1e-3,
+            Unit::S => 1.0,
+        }
+    }
+}
+
+/// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion.
+/// `item` is `line` or `cell`, for error messages.
+pub(super) fn parse_duration(
+    text: &str,
+    unit: Option<Unit>,
+    item: &str,
+) -> Result<Span, (String, String)> {
+    let quoted_text = quoted(text);
+    let error = |reason: String, help: String| Err((reason, help));
+    match (text.parse::<f64>(), unit) {
+        (Ok(number), Some(unit)) => {
+            let seconds = number * unit.seconds();
+            if (0.0..=Span::LONGEST.seconds()).contains(&seconds) {
+                return Ok(Span::from_seconds(seconds));
+            }
+            error(
+                format!("{quoted_text} is not a valid duration"),
+                "a duration is between 0 and ten years".to_owned(),
+            )
+        }
+        (Ok(_), None) => {
+            let help = "add the unit of all values: unit = \"ms\" (or ns, us, s)";
+            error(format!("{quoted_text} is a number without a unit"), help.to_owned())
+        }
+        (Err(_), None) => text.parse().or_else(|why| {
+            let reason = match why {
+                ParseSpanError::TooPrecise(_) | ParseSpanError::TooLong => why.to_string(),
+                _ => format!("{quoted_text} is not a duration"),
+            };
+            let help = format!(
+                "write one duration per {item}, such as 12.3ms; put # before headings and comments"
+            );
+            error(reason, help)
+        }),
+        (Err(_), Some(_)) => {
+            let help = if text.parse::<Span>().is_ok() {
+                format!("the {item}s contain units: leave out unit")
+            } else {
+                format!(
+                    "write one number per {item}, such as 12.3; put # before headings and comments"
+                )
+            };
+            error(format!("{quoted_text} is not a number"), help)
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Log-normal latencies: the usual distribution of one-way latencies in data centres and on the
+//! internet.
+//!
+//! Two keys set it: `median` and `p99`, `median` and `sigma`, or `mean` and `deviation`. `sigma` is
+//! the standard deviation of the logarithm: 0.1 in a quiet rack, 0.4 in a busy data centre, 1 on a
+//! bad radio link.
+//!
+//! A heavier tail needs a longer timeout for the same rate of false suspicions, but hardly changes
+//! the median.
+
+use std::f64::consts::LOG2_E;
+use std::fmt;
+
+use hbsim_base::config::{TableReader, optional};
+use hbsim_base::statistics::special::{normal_cdf, normal_quantile};
+use hbsim_base::units::{Span, Time};
+use rand_distr::{Distribution, StandardNormal};
+
+use super::{DurationDistribution, capped_share};
+use crate::protocol::rng::RandomByTime;
+use crate::protocol::{Random, Sampler};
+
+hbsim_base::table! {
+    /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean`
+    /// and `deviation`.
+    pub struct LogNormal {
+        /// The median.
+        median: Option<Span> = optional().above(0).such_as("2ms"),
+        /// The 99th percentile. Must exceed `median`.
+        p99: Option<Span> = optional().above(0).such_as("40ms"),
+        /// The standard deviation of the logarithm: 0.1 in a quiet network, 1 in a bad one.
+        sigma: Option<f64> = optional().between(MIN_SPREAD, MAX_SPREAD).such_as("0.4"),
+        /// The mean.
+        mean: Option<Span> = optional().above(0).such_as("5ms"),
+        /// The standard deviation. `stddev` means the same.
+        deviation: Option<Span> = optional().above(0).such_as("2ms").also_named("stddev"),
+        /// Mean and standard deviation of the logarithm of the latency in seconds.
+        #[serde(skip)]
+        logarithm: (f64, f64) => match (median, mean, deviation) {
+            (Some(median), ..) => with_median(median, p99, sigma),
+            (None, Some(mean), Some(deviation)) => with_moments(mean, deviation),
+            _ => return None,
+        },
+        /// The same for the logarithm to base 2: `exp2` is a third faster than `exp`.
+        #[serde(skip)]
+        binary: (f64, f64) => (logarithm.0 * LOG2_E, logarithm.1 * LOG2_E),
+    }
+    one_of [median p99] or [median sigma] or [mean deviation];
+    check LogNormal::check;
+}
+
+/// Below this standard deviation of the logarithm, latencies are practically constant.
+const MIN_SPREAD: f64 = 1e-6;
+/// Above it, they are practically infinite.
+const MAX_SPREAD: f64 = 20.0;
+
+fn with_median(median: Span, p99: Option<Span>, sigma: Option<f64>) -> (f64, f64) {
+    let mu = libm::log(median.seconds());
+    let from_p99 = |p99: Span| (libm::log(p99.seconds()) - mu) / normal_quantile(0.99);
+    (mu, sigma.or(p99.map(from_p99)).unwrap_or_default())
+}
+
+fn with_moments(mean: Span, deviation: Span) -> (f64, f64) {
+    let relative = deviation.seconds() / mean.seconds();
+    let variance = libm::log1p(relative * relative);
+    (libm::log(mean.seconds()) - 0.5 * variance, variance.sqrt())
+}
+
+impl LogNormal {
+    /// The latency that is `z` standard deviations above the median.
+    #[inline]
+    fn latency_at(&self, z: f64) -> Span {
+        let (mu, sigma) = self.binary;
+        Span::from_seconds(libm::exp2(mu + sigma * z))
+    }
+
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        let (_, spread) = self.logarithm;
+        let help = "for a constant latency write kind = \"constant\"";
+        if let (Some(median), Some(p99)) = (self.median, self.p99)
+            && p99 <= median
+        {
+            table.report(
+                "p99",
+                format!("p99 {p99} must exceed median {median}"),
+                format!("raise p99; {help}"),
+            );
+        } else if !(MIN_SPREAD..=MAX_SPREAD).contains(&spread) {
+            let key = if self.p99.is_some() { "p99" } else { "deviation" };
+            let reason = format!(
+                "this {key} implies a sigma of {spread:e}; it must lie between {MIN_SPREAD} and \
+                 {MAX_SPREAD}"
+            );
+            table.report(key, reason, help);
+        }
+    }
+}
+
+impl DurationDistribution for LogNormal {
+    #[inline(always)]
+    fn draw(&self, stream: &mut Random) -> Span {
+        self.latency_at(StandardNormal.sample(stream))
+    }
+
+    fn cdf(&self, seconds: f64) -> f64 {
+        let (mu, sigma) = self.logarithm;
+        normal_cdf((libm::log(seconds) - mu) / sigma)
+    }
+
+    fn tail(&self, seconds: f64) -> f64 {
+        let (mu, sigma) = self.logarithm;
+        normal_cdf((mu - libm::log(seconds)) / sigma)
+    }
+
+    fn quantile(&self, level: f64) -> f64 {
+        let (mu, sigma) = self.logarithm;
+        libm::exp(mu + sigma * normal_quantile(level))
+    }
+
+    fn capped_mean(&self, limit: f64) -> f64 {
+        // Weighting each latency by itself shifts the normal distribution by sigma.
+        let (mu, sigma) = self.logarithm;
+        let z = (libm::log(limit) - mu) / sigma;
+        let mean = libm::exp(mu + 0.5 * sigma * sigma);
+        mean * normal_cdf(z - sigma) + capped_share(limit, normal_cdf(-z))
+    }
+}
+
+impl Sampler for LogNormal {
+    #[inline(always)]
+    fn latency(&self, mut random: Random) -> Span {
+        self.draw(&mut random)
+    }
+
+    /// Adds the same upper bound for 98 % of the latencies, which saves the exponential function.
+    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
+        const USUAL_Z: f64 = 2.05;
+        const ROUNDING_MARGIN: f64 = 0.001;
+        let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
+        let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
+        for time in times {
+            let z: f64 = StandardNormal.sample(&mut random.at(*time));
+            let is_usual = z < USUAL_Z && time.nanos() % Span::SECOND.nanos() < latest_in_second;
+            *time += if is_usual { bound } else { self.latency_at(z) };
+        }
+    }
+}
+
+impl fmt::Display for LogNormal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("log-normal")?;
+        let durations = [
+            ("median", self.median),
+            ("p99", self.p99),
+            ("mean", self.mean),
+            ("deviation", self.deviation),
+        ];
+        for (key, duration) in durations {
+            duration.map_or(Ok(()), |duration| write!(f, ", {key} {duration}"))?;
+        }
+        self.sigma.map_or(Ok(()), |sigma| write!(f, ", sigma {sigma}"))
+    }
+}

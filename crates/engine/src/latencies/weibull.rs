@@ -1,0 +1,69 @@
+//! Weibull latencies: retries, bursts, congestion.
+//!
+//! 63 % of the messages do not exceed `scale`. With `shape` 1 it is the exponential distribution.
+//! Above 1, slow messages are rarer; 3.6 is almost symmetric. Below 1 the tail is longer, as
+//! measured on congested wide-area paths.
+
+use std::fmt;
+
+use hbsim_base::config::required;
+use hbsim_base::statistics::special::regularised_gamma;
+use hbsim_base::units::Span;
+use rand_distr::{Distribution, Exp1};
+
+use super::{DurationDistribution, capped_share};
+use crate::protocol::Random;
+
+hbsim_base::table! {
+    /// The Weibull distribution.
+    pub struct Weibull {
+        /// 63 % of all durations are at most this long.
+        scale: Span = required("20ms").above(0),
+        /// Below 1, very long durations are more common.
+        shape: f64 = required("2.0").between(0.01, 1000),
+        #[serde(skip)]
+        scale_seconds: f64 => scale.seconds(),
+        /// 1 / `shape`.
+        #[serde(skip)]
+        power: f64 => 1.0 / shape,
+    }
+}
+
+impl Weibull {
+    /// The exponential random variable that gives a latency of `seconds`.
+    fn exponential_wait(&self, seconds: f64) -> f64 {
+        libm::pow(seconds / self.scale_seconds, self.shape)
+    }
+}
+
+impl DurationDistribution for Weibull {
+    fn draw(&self, stream: &mut Random) -> Span {
+        let wait: f64 = Exp1.sample(stream);
+        Span::from_seconds(self.scale_seconds * libm::pow(wait, self.power))
+    }
+
+    fn cdf(&self, seconds: f64) -> f64 {
+        -libm::expm1(-self.exponential_wait(seconds))
+    }
+
+    fn tail(&self, seconds: f64) -> f64 {
+        libm::exp(-self.exponential_wait(seconds))
+    }
+
+    fn quantile(&self, level: f64) -> f64 {
+        self.scale_seconds * libm::pow(-libm::log1p(-level), self.power)
+    }
+
+    fn capped_mean(&self, limit: f64) -> f64 {
+        let power = 1.0 + self.power;
+        let wait = self.exponential_wait(limit);
+        let below = self.scale_seconds * libm::tgamma(power) * regularised_gamma(power, wait);
+        below + capped_share(limit, libm::exp(-wait))
+    }
+}
+
+impl fmt::Display for Weibull {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "weibull, scale {}, shape {}", self.scale, self.shape)
+    }
+}

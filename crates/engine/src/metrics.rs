@@ -1,0 +1,61 @@
+//! Metrics: the numbers that a simulation reports.
+//!
+//! To add a metric, add a line to the list in `metrics/metric.rs`. Its column, interval, JSON field
+//! and `[[expect]]` key follow from this line.
+//!
+//! A metric is a formula over the records of runs. Over one record it gives a cell of `runs.csv`;
+//! over all records of a scenario it gives an estimate with its interval in `summary.csv`.
+
+mod followed;
+mod formula;
+mod metric;
+mod run_record;
+
+use hbsim_base::statistics::Estimate;
+
+use followed::with_unfollowed_members;
+pub(crate) use formula::CrashDurations;
+pub use formula::{CrashDuration, DetectedBy, MetricFormula, Statistic};
+use metric::DETECTION;
+pub use metric::Metric;
+pub use run_record::{PossibleEvents, RunRecord, RunSink};
+
+/// The estimates of all metrics for some runs.
+#[derive(Clone, Debug)]
+pub struct Estimates(Vec<Option<Estimate>>);
+
+impl Estimates {
+    /// Estimates all metrics.
+    pub fn of(records: &[RunRecord]) -> Estimates {
+        let samples = CrashDurations::of(records);
+        let estimate = |metric: &Metric| {
+            if !metric.applies_to(records) {
+                return None;
+            }
+            let counted = metric.formula().estimate(records, &samples)?;
+            Some(with_unfollowed_members(counted, *metric, records))
+        };
+        Estimates(Metric::ALL.iter().map(estimate).collect())
+    }
+
+    /// The estimate of a metric; `None` if there is nothing to measure.
+    pub fn get(&self, metric: Metric) -> Option<Estimate> {
+        self.0[metric as usize]
+    }
+
+    /// The same without its interval.
+    pub fn value(&self, metric: Metric) -> Option<f64> {
+        self.get(metric).map(|estimate| estimate.value)
+    }
+
+    /// A count or a sum. It is zero for events that cannot happen, such as elections without a
+    /// leader. No other kind of metric may be read in this way, because a missing mean or rate is
+    /// not zero.
+    pub fn total(&self, metric: Metric) -> f64 {
+        assert!(metric.formula().is_total(), "{metric:?} is no total");
+        self.value(metric).unwrap_or(0.0)
+    }
+}
+
+#[cfg(test)]
+mod tests;

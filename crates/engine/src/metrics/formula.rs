@@ -1,0 +1,280 @@
+//! How a metric is computed from the records of runs, and its interval.
+
+use hbsim_base::statistics;
+use hbsim_base::statistics::{Estimate, Interval, PooledSamples};
+use hbsim_base::units::{Span, Time};
+
+use super::{DETECTION, RunRecord};
+use crate::outcome::run_outcome::CrashRecord;
+
+/// How a metric is computed.
+#[derive(Clone, Copy)]
+pub enum MetricFormula {
+    /// A sum of counts that the scenario or the protocol determines. It needs no interval.
+    Total(fn(&RunRecord) -> u64),
+    /// A sum of rare events, with an exact Poisson interval.
+    RareCount(fn(&RunRecord) -> u64),
+    /// Rare events per exposure, with an exact Poisson interval.
+    Rate(fn(&RunRecord) -> (u64, f64)),
+    /// Exposure per rare event: the inverse of a rate.
+    Recurrence(fn(&RunRecord) -> (u64, f64)),
+    /// A ratio of sums, with a Student interval.
+    Ratio(fn(&RunRecord) -> (f64, f64)),
+    /// The same for something that may not occur. If it is zero, it has no interval.
+    Share(fn(&RunRecord) -> (f64, f64)),
+    /// One minus a share.
+    Accuracy(fn(&RunRecord) -> (f64, f64)),
+    /// A mean over runs, with a Student interval.
+    Mean(fn(&RunRecord) -> Option<f64>),
+    /// A sum over runs, with a Student interval unless it is zero.
+    Sum(fn(&RunRecord) -> f64),
+    /// The highest value of all runs. Its upper limit is infinite.
+    Maximum(fn(&RunRecord) -> f64),
+    /// A statistic of durations, one per crash. The duration of an undetected crash is infinite.
+    CrashDuration(CrashDuration, Statistic),
+    /// The number of crashes with an infinite detection time.
+    Undetected,
+}
+
+/// A duration that belongs to a crash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CrashDuration {
+    /// From the crash until these observers declare the node dead.
+    Detection(DetectedBy),
+    /// From the first observer that declares it dead until the last.
+    Dissemination,
+}
+
+/// Which observers must declare a node dead for the crash to count as detected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DetectedBy {
+    /// The observer that decides for the cluster.
+    Authority,
+    /// The first observer.
+    First,
+    /// The majority of the observers that are up.
+    Majority,
+    /// All observers that are up.
+    All,
+}
+
+/// A statistic of several values.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Statistic {
+    /// The mean.
+    Mean,
+    /// The value that this share does not exceed.
+    Quantile(f64),
+}
+
+impl DetectedBy {
+    /// All variants.
+    pub const ALL: [DetectedBy; 4] =
+        [DetectedBy::Authority, DetectedBy::First, DetectedBy::Majority, DetectedBy::All];
+
+    /// When these observers declared the node dead.
+    pub fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
+        match self {
+            DetectedBy::Authority => crash.declared,
+            DetectedBy::First => crash.first_detected,
+            DetectedBy::Majority => crash.majority_detected,
+            DetectedBy::All => crash.all_detected,
+        }
+    }
+}
+
+impl CrashDuration {
+    const ALL: [CrashDuration; DetectedBy::ALL.len() + 1] = [
+        CrashDuration::Detection(DetectedBy::Authority),
+        CrashDuration::Detection(DetectedBy::First),
+        CrashDuration::Detection(DetectedBy::Majority),
+        CrashDuration::Detection(DetectedBy::All),
+        CrashDuration::Dissemination,
+    ];
+
+    /// The duration in seconds for each crash of a run that was detected.
+    pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
+        run.crashes_to_detect().filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
+    }
+
+    /// The durations in seconds of each run, with infinity for crashes that were not detected.
+    ///
+    /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration
+    /// of all runs.
+    pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
+        let longest = runs
+            .iter()
+            .flat_map(RunRecord::crashes_to_detect)
+            .filter_map(|crash| self.of(crash))
+            .max();
+        let sample = |crash: &CrashRecord, end: Time| {
+            if let Some(duration) = self.of(crash) {
+                return Some(duration.seconds());
+            }
+            let start = self.start(crash)?;
+            let is_cut_off =
+                crash.restarted.is_none() && longest.is_some_and(|longest| end <= start + longest);
+            (!is_cut_off).then_some(f64::INFINITY)
+        };
+        runs.iter()
+            .map(|run| {
+                run.crashes_to_detect().filter_map(|crash| sample(crash, run.outcome.end)).collect()
+            })
+            .collect()
+    }
+
+    fn start(self, crash: &CrashRecord) -> Option<Time> {
+        match self {
+            CrashDuration::Detection(_) => Some(crash.at),
+            CrashDuration::Dissemination => crash.first_detected,
+        }
+    }
+
+    fn of(self, crash: &CrashRecord) -> Option<Span> {
+        match self {
+            CrashDuration::Detection(class) => crash.detection(class.detection_time(crash)),
+            CrashDuration::Dissemination => Some(crash.all_detected? - crash.first_detected?),
+        }
+    }
+
+    /// The index in [`CrashDuration::ALL`].
+    fn index(self) -> usize {
+        match self {
+            CrashDuration::Detection(class) => class as usize,
+            CrashDuration::Dissemination => DetectedBy::ALL.len(),
+        }
+    }
+}
+
+/// The durations of all crashes, sorted once for all quantiles.
+pub(crate) struct CrashDurations {
+    pooled: [PooledSamples; CrashDuration::ALL.len()],
+}
+
+impl CrashDurations {
+    /// The durations in these runs.
+    pub(crate) fn of(records: &[RunRecord]) -> CrashDurations {
+        let pooled = |duration: CrashDuration| PooledSamples::new(duration.samples(records));
+        CrashDurations { pooled: CrashDuration::ALL.map(pooled) }
+    }
+}
+
+impl MetricFormula {
+    /// Whether the value is an estimate, which has an interval.
+    pub fn is_estimate(self) -> bool {
+        !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
+    }
+
+    /// Whether the value is a sum over all runs.
+    pub fn is_total(self) -> bool {
+        use MetricFormula::{RareCount, Sum, Total, Undetected};
+        matches!(self, Total(_) | RareCount(_) | Sum(_) | Undetected)
+    }
+
+    /// Whether it counts events, and several runs all have the same number of them, above zero.
+    pub fn counts_the_same_in(self, runs: &[RunRecord]) -> bool {
+        let count = |run| match self {
+            MetricFormula::RareCount(count) => count(run),
+            MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => events(run).0,
+            _ => 0,
+        };
+        let [first, _, ..] = runs else { return false };
+        count(first) > 0 && runs.iter().all(|run| count(run) == count(first))
+    }
+
+    /// The value over these runs; `None` if there is none.
+    pub(crate) fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
+        match self {
+            MetricFormula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
+            MetricFormula::RareCount(count) => {
+                let counts: Vec<u64> = runs.iter().map(count).collect();
+                Some(statistics::count(&counts))
+            }
+            MetricFormula::Rate(events) => {
+                let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
+                Some(Estimate { value: rate.value, interval: Some(rate.interval) })
+            }
+            MetricFormula::Recurrence(events) => {
+                let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
+                let interval =
+                    Interval { low: 1.0 / rate.interval.high, high: 1.0 / rate.interval.low };
+                Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
+            }
+            MetricFormula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Share(parts) => share(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Accuracy(parts) => accuracy(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Mean(value) => {
+                statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>())
+                    .map(not_negative)
+            }
+            MetricFormula::Sum(value) => {
+                let mean = statistics::mean(&runs.iter().map(value).collect::<Vec<_>>())?;
+                let sum = not_negative(mean.scaled(runs.len() as f64));
+                Some(without_interval_at_zero(sum))
+            }
+            MetricFormula::Maximum(value) => {
+                let longest = runs.iter().map(value).reduce(f64::max)?;
+                let interval = Some(Interval { low: longest, high: f64::INFINITY });
+                Some(without_interval_at_zero(Estimate { value: longest, interval }))
+            }
+            MetricFormula::Undetected => {
+                exact(samples.pooled[DETECTION.index()].count_infinite() as f64)
+            }
+            MetricFormula::CrashDuration(duration, Statistic::Mean)
+                if samples.pooled[duration.index()].count_infinite() > 0 =>
+            {
+                exact(f64::INFINITY)
+            }
+            MetricFormula::CrashDuration(duration, Statistic::Mean) => {
+                let sums: Vec<(f64, f64)> = runs
+                    .iter()
+                    .map(|run| duration.seconds(run))
+                    .map(|times| (times.iter().sum(), times.len() as f64))
+                    .collect();
+                ratio(&sums)
+            }
+            MetricFormula::CrashDuration(duration, Statistic::Quantile(level)) => {
+                samples.pooled[duration.index()].quantile(level)
+            }
+        }
+    }
+}
+
+/// A ratio of sums. It has no interval if only one run contributes.
+fn ratio(parts: &[(f64, f64)]) -> Option<Estimate> {
+    let estimate = statistics::ratio(parts).map(not_negative)?;
+    let contributing = parts.iter().filter(|(_, count)| *count > 0.0).count();
+    Some(Estimate { interval: estimate.interval.filter(|_| contributing > 1), ..estimate })
+}
+
+/// Limits the interval to positive values.
+fn not_negative(estimate: Estimate) -> Estimate {
+    let interval =
+        estimate.interval.map(|interval| Interval { low: interval.low.max(0.0), ..interval });
+    Estimate { interval, ..estimate }
+}
+
+fn exact(value: f64) -> Option<Estimate> {
+    Some(Estimate { value, interval: None })
+}
+
+/// A ratio of sums for something that may not occur.
+fn share(parts: &[(f64, f64)]) -> Option<Estimate> {
+    statistics::ratio(parts).map(not_negative).map(without_interval_at_zero)
+}
+
+/// Removes an interval of zero width at zero. It would claim certainty, although nothing is known
+/// about the size of the events.
+fn without_interval_at_zero(estimate: Estimate) -> Estimate {
+    Estimate { interval: estimate.interval.filter(|_| estimate.value > 0.0), ..estimate }
+}
+
+/// One minus a share.
+fn accuracy(parts: &[(f64, f64)]) -> Option<Estimate> {
+    let Estimate { value, interval } = share(parts)?;
+    let interval = interval.map(|interval| Interval {
+        low: (1.0 - interval.high).max(0.0),
+        high: (1.0 - interval.low).min(1.0),
+    });
+    Some(Estimate { value: 1.0 - value, interval })
+}

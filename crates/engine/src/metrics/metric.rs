@@ -1,0 +1,459 @@
+//! The list of all metrics.
+
+use hbsim_base::config::{FromValue, Value, ValuePosition, ValueType, closest_match};
+use hbsim_base::error::{Error, printable};
+
+use super::DetectedBy::{All, Authority, First, Majority};
+use super::MetricFormula::{
+    Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
+};
+use super::Statistic::Quantile;
+use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
+use crate::clients::FailureCause;
+use crate::outcome::run_outcome::Cause;
+
+/// Declares [`Metric`]. Each line has an identifier, the name of its column, and its
+/// [`Definition`].
+macro_rules! metrics {
+    ($($identifier:ident $name:literal => $definition:expr,)+) => {
+        /// A number that a simulation reports. `docs/reference/metrics.md` explains each by the
+        /// name of its column.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+        #[non_exhaustive]
+        pub enum Metric {
+            $(#[doc = concat!("The column `", $name, "`.")] #[serde(rename = $name)] $identifier,)+
+        }
+
+        impl Metric {
+            /// All metrics, in the order of their columns.
+            pub const ALL: &[Metric] = &[$(Metric::$identifier,)+];
+
+            /// The name of its column in every table.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Metric::$identifier => $name,)+
+                }
+            }
+
+            fn definition(self) -> Definition {
+                match self {
+                    $(Metric::$identifier => $definition,)+
+                }
+            }
+        }
+    };
+}
+
+metrics! {
+    Crashes "crashes" => always(Total(|run| run.outcome.crashes.len() as u64)),
+    Detected "detected" => always(Total(|run| run.detected())),
+    Undetected "undetected" => always(Undetected),
+    Missed "missed" => always(Total(|run| run.missed())),
+    Pending "pending" => always(Total(|run| run.pending())),
+    AlreadyDead "already_dead" => always(Total(|run| run.already_declared())),
+    DetectionMean "detection_s_mean" => detection(Authority, Statistic::Mean),
+    DetectionP50 "detection_s_p50" => detection(Authority, Quantile(0.5)),
+    DetectionP90 "detection_s_p90" => detection(Authority, Quantile(0.9)),
+    DetectionP99 "detection_s_p99" => detection(Authority, Quantile(0.99)),
+    DetectionP999 "detection_s_p999" => detection(Authority, Quantile(0.999)),
+    DetectionMax "detection_s_max" => detection(Authority, Quantile(1.0)),
+    DetectedMean "detected_s_mean" =>
+        always(Ratio(|run| (DETECTION.seconds(run).iter().sum(), run.detected() as f64))),
+    DetectedMax "detected_s_max" =>
+        always(Maximum(|run| DETECTION.seconds(run).into_iter().fold(0.0, f64::max)))
+            .only_if(|run| run.detected() > 0),
+    DetectionFirstMean "detection_first_s_mean" => detection(First, Statistic::Mean),
+    DetectionFirstP50 "detection_first_s_p50" => detection(First, Quantile(0.5)),
+    DetectionFirstP90 "detection_first_s_p90" => detection(First, Quantile(0.9)),
+    DetectionFirstP99 "detection_first_s_p99" => detection(First, Quantile(0.99)),
+    DetectionFirstMax "detection_first_s_max" => detection(First, Quantile(1.0)),
+    DetectionMajorityMean "detection_majority_s_mean" => detection(Majority, Statistic::Mean),
+    DetectionMajorityP50 "detection_majority_s_p50" => detection(Majority, Quantile(0.5)),
+    DetectionMajorityP90 "detection_majority_s_p90" => detection(Majority, Quantile(0.9)),
+    DetectionMajorityP99 "detection_majority_s_p99" => detection(Majority, Quantile(0.99)),
+    DetectionMajorityMax "detection_majority_s_max" => detection(Majority, Quantile(1.0)),
+    DetectionAllMean "detection_all_s_mean" => detection(All, Statistic::Mean),
+    DetectionAllP50 "detection_all_s_p50" => detection(All, Quantile(0.5)),
+    DetectionAllP90 "detection_all_s_p90" => detection(All, Quantile(0.9)),
+    DetectionAllP99 "detection_all_s_p99" => detection(All, Quantile(0.99)),
+    DetectionAllMax "detection_all_s_max" => detection(All, Quantile(1.0)),
+    DisseminationMean "dissemination_s_mean" => dissemination(Statistic::Mean),
+    DisseminationP50 "dissemination_s_p50" => dissemination(Quantile(0.5)),
+    DisseminationP99 "dissemination_s_p99" => dissemination(Quantile(0.99)),
+    DisseminationMax "dissemination_s_max" => dissemination(Quantile(1.0)),
+    FalsePositives "false_positives" => always(RareCount(|run| run.outcome.false_positives)),
+    FalsePositivesPerNodeDay "false_positives_per_node_day" =>
+        if_recurring(Rate(|run| {
+            (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
+        })),
+    FalsePositivesPerRun "false_positives_per_run" =>
+        always(Rate(|run| (run.outcome.false_positives, 1.0))),
+    FalsePositivesAtStart "false_positives_at_start" =>
+        always(RareCount(|run| run.outcome.false_positives_at_start)),
+    FalsePositivesRelay "false_positives_relay" =>
+        false_positives::<{ Cause::ReportedByOther as usize }>(),
+    FalsePositivesPartition "false_positives_partition" =>
+        false_positives::<{ Cause::Partition as usize }>(),
+    FalsePositivesPause "false_positives_pause" =>
+        false_positives::<{ Cause::Pause as usize }>(),
+    FalsePositivesObserverPause "false_positives_observer_pause" =>
+        false_positives::<{ Cause::ObserverPause as usize }>(),
+    FalsePositivesOverload "false_positives_overload" =>
+        false_positives::<{ Cause::Overload as usize }>(),
+    FalsePositivesLoss "false_positives_loss" =>
+        false_positives::<{ Cause::Loss as usize }>(),
+    FalsePositivesStartUp "false_positives_start_up" =>
+        false_positives::<{ Cause::StartUp as usize }>(),
+    FalsePositivesLatency "false_positives_latency" =>
+        false_positives::<{ Cause::Latency as usize }>(),
+    StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
+    WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
+    WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
+        if_recurring(Rate(|run| {
+            (run.recurring_wrong_opinions(), run.pair_s() / SECONDS_PER_DAY)
+        })),
+    WrongOpinionsRelay "wrong_opinions_relay" =>
+        wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
+    WrongOpinionsPartition "wrong_opinions_partition" =>
+        wrong_opinions::<{ Cause::Partition as usize }>(),
+    WrongOpinionsPause "wrong_opinions_pause" => wrong_opinions::<{ Cause::Pause as usize }>(),
+    WrongOpinionsObserverPause "wrong_opinions_observer_pause" =>
+        wrong_opinions::<{ Cause::ObserverPause as usize }>(),
+    WrongOpinionsOverload "wrong_opinions_overload" =>
+        wrong_opinions::<{ Cause::Overload as usize }>(),
+    WrongOpinionsLoss "wrong_opinions_loss" => wrong_opinions::<{ Cause::Loss as usize }>(),
+    WrongOpinionsStartUp "wrong_opinions_start_up" =>
+        wrong_opinions::<{ Cause::StartUp as usize }>(),
+    WrongOpinionsLatency "wrong_opinions_latency" =>
+        wrong_opinions::<{ Cause::Latency as usize }>(),
+    WrongOpinionsCensored "wrong_opinions_censored" =>
+        always(Total(|run| run.wrong_opinions_censored())),
+    // Total time divided by number of events. The mean of the complete periods would be too short,
+    // because the run ends during the long ones.
+    WrongOpinionMean "wrong_opinion_s_mean" =>
+        always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
+    WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s()))),
+    GoodPeriodMean "good_period_s_mean" =>
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s()))),
+    QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
+    FalseSuspicions "false_suspicions" =>
+        always(RareCount(|run| run.outcome.false_suspicions_total())),
+    FalseSuspicionsRelay "false_suspicions_relay" =>
+        false_suspicions::<{ Cause::ReportedByOther as usize }>(),
+    FalseSuspicionsPartition "false_suspicions_partition" =>
+        false_suspicions::<{ Cause::Partition as usize }>(),
+    FalseSuspicionsPause "false_suspicions_pause" =>
+        false_suspicions::<{ Cause::Pause as usize }>(),
+    FalseSuspicionsObserverPause "false_suspicions_observer_pause" =>
+        false_suspicions::<{ Cause::ObserverPause as usize }>(),
+    FalseSuspicionsOverload "false_suspicions_overload" =>
+        false_suspicions::<{ Cause::Overload as usize }>(),
+    FalseSuspicionsLoss "false_suspicions_loss" => false_suspicions::<{ Cause::Loss as usize }>(),
+    FalseSuspicionsStartUp "false_suspicions_start_up" =>
+        false_suspicions::<{ Cause::StartUp as usize }>(),
+    FalseSuspicionsLatency "false_suspicions_latency" =>
+        false_suspicions::<{ Cause::Latency as usize }>(),
+    UndetectedDowntime "undetected_downtime_s" =>
+        always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
+    FalseDowntime "false_downtime_s" =>
+        always(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S)),
+    Flaps "flaps" => always(RareCount(|run| run.outcome.flaps)),
+    // Without a leader, no member is monitored. `leaderless_s` already counts this time.
+    Unmonitored "unmonitored_s" => always(Sum(|run| run.unmonitored_s()))
+        .only_if(|run| run.outcome.unmonitored_nanos.is_some() && run.outcome.leadership.is_none()),
+    SilentRegions "silent_regions" => always(RareCount(|run| run.silent_regions().count))
+        .only_if(|run| run.outcome.silent_regions.is_some()),
+    SilenceNoticedMean "silence_noticed_s_mean" =>
+        always(Ratio(|run| run.silent_regions().seconds_and_count())),
+    Leaderless "leaderless_s" =>
+        with_leader(Sum(|run| run.leadership().leaderless_nanos as f64 / NANOS_PER_S)),
+    TwoLeaders "two_leaders_s" =>
+        with_leader(Sum(|run| run.leadership().two_leaders_nanos as f64 / NANOS_PER_S)),
+    SplitBrain "split_brain_s" => always(Sum(|run| run.split_brain_s()))
+        .only_if(|run| run.outcome.split_brain_nanos.is_some()),
+    Elections "elections" => with_leader(RareCount(|run| run.leadership().elections)),
+    UnnecessaryElections "unnecessary_elections" =>
+        with_leader(RareCount(|run| run.leadership().unnecessary_elections)),
+    Restarts "restarts" => with_restarts(RareCount(|run| run.restarts().count)),
+    UnnecessaryRestarts "unnecessary_restarts" =>
+        with_restarts(RareCount(|run| run.restarts().unnecessary)),
+    RepeatedRestarts "repeated_restarts" => with_restarts(RareCount(|run| run.restarts().repeated)),
+    RestartDowntime "restart_downtime_s" =>
+        with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
+    Leaves "leaves" => with_leaves(Total(|run| run.leaves_and_joins().leaves)),
+    UnnoticedLeaves "unnoticed_leaves" =>
+        with_leaves(Total(|run| {
+            run.leaves_and_joins().leaves - run.leaves_and_joins().known.count
+        })),
+    LeaveMean "leave_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
+    LeaveAllMean "leave_all_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().known_to_all.seconds_and_count())),
+    Joins "joins" => with_leaves(Total(|run| run.leaves_and_joins().joins.count)),
+    JoinMean "join_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
+    Failovers "failovers" => with_clients(Total(|run| run.clients().failovers)),
+    UnfinishedFailovers "unfinished_failovers" =>
+        with_clients(Total(|run| run.clients().unfinished_failovers)),
+    FailoverMean "failover_s_mean" =>
+        with_clients(Ratio(|run| (run.clients().failover_s, run.clients().failovers as f64))),
+    FailoverMax "failover_s_max" =>
+        always(Maximum(|run| run.clients().longest_failover_s))
+            .only_if(|run| run.clients().failovers > 0),
+    Availability "availability" =>
+        with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests))),
+    FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total())),
+    FailedRequestsCrash "failed_requests_crash" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Crash as usize])),
+    FailedRequestsPause "failed_requests_pause" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Pause as usize])),
+    FailedRequestsFalsePositive "failed_requests_false_positive" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::FalsePositive as usize])),
+    FailedRequestsOverload "failed_requests_overload" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Overload as usize])),
+    FailedRequestsDeployment "failed_requests_deployment" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Deployment as usize])),
+    FailedRequestsPerMonth "failed_requests_per_month" =>
+        in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
+    FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Crash as usize], run.months())
+        })),
+    FailedRequestsPerMonthPause "failed_requests_per_month_pause" =>
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Pause as usize], run.months())
+        })),
+    FailedRequestsPerMonthFalsePositive "failed_requests_per_month_false_positive" =>
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::FalsePositive as usize], run.months())
+        })),
+    FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Overload as usize], run.months())
+        })),
+    FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
+        in_long_term(Share(|run| {
+            (run.clients().failed[FailureCause::Deployment as usize], run.months())
+        })),
+    CollapsedRuns "collapsed_runs" =>
+        with_backlog(Total(|run| run.collapse().began.is_some().into())),
+    UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
+    CollapseStartMean "collapse_start_s_mean" =>
+        with_backlog(Ratio(|run| {
+            run.collapse().began.map_or((0.0, 0.0), |time| (time.seconds(), 1.0))
+        })),
+    Collapsed "collapsed_s" => with_backlog(Sum(|run| run.collapse().seconds)),
+    RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
+    ConflictingWrites "conflicting_writes" =>
+        with_clients(Sum(|run| run.clients().conflicting_writes)),
+    RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
+    MessagesSent "messages_sent" => always(Total(|run| run.sent())),
+    MessagesDelivered "messages_delivered" =>
+        always(Total(|run| run.traffic.delivered.iter().sum())),
+    MessagesLost "messages_lost" => always(Total(|run| run.traffic.lost.iter().sum())),
+    MessagesBlocked "messages_blocked" => always(Total(|run| run.traffic.blocked.iter().sum()))
+        .only_if(|run| run.can_block_messages()),
+    MessagesDropped "messages_dropped" => always(Total(|run| run.traffic.dropped.iter().sum()))
+        .only_if(|run| run.can_drop_messages()),
+    MessagesPerSecond "messages_per_s" => always(Ratio(|run| (run.sent() as f64, run.counted_s))),
+    MessagesPerNodePerSecond "messages_per_node_per_s" =>
+        always(Ratio(|run| (run.sent() as f64, run.counted_s * run.nodes))),
+    MessagesPeakPerSecond "messages_peak_per_s" =>
+        always(Mean(|run| Some(run.traffic.busiest_second_messages as f64))),
+    BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
+    MessagesBetweenRegionsPerSecond "messages_between_regions_per_s" =>
+        with_regions(Ratio(|run| (run.traffic.between_regions as f64, run.counted_s))),
+    BytesBetweenRegionsPerSecond "bytes_between_regions_per_s" =>
+        with_regions(Ratio(|run| (run.traffic.bytes_between_regions as f64, run.counted_s))),
+    BusiestNodeMessagesPerSecond "busiest_node_messages_per_s" =>
+        always(Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s))),
+    BusiestNodeBytesPerSecond "busiest_node_bytes_per_s" =>
+        always(Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s))),
+    LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
+    FollowedNodes "followed_nodes" =>
+        always(Mean(|run| Some(run.outcome.sample?.followed.into())))
+            .only_if(|run| run.outcome.sample.is_some()),
+    QueueWaitMean "queue_wait_s_mean" =>
+        with_queues(Share(|run| {
+            (run.waiting().total_nanos as f64 / NANOS_PER_S, run.waiting().handled as f64)
+        })),
+    QueueWaitMax "queue_wait_s_max" => with_queues(Maximum(|run| run.waiting().longest.seconds())),
+    QueuedShare "queued_share" =>
+        with_queues(Share(|run| (run.waiting().waited as f64, run.waiting().handled as f64))),
+}
+
+impl Metric {
+    /// The metric whose column has this name.
+    pub fn from_name(name: &str) -> Option<Metric> {
+        Metric::ALL.iter().copied().find(|metric| metric.name() == name)
+    }
+
+    /// The metric that a user means. The unit and `mean` can be left out, as in `bytes` or
+    /// `detection_all`.
+    pub fn from_short_name(name: &str) -> Result<Metric, Error> {
+        let short = without_unit(name);
+        let has_name = |metric: &Metric| without_unit(metric.name()) == short;
+        let found = Metric::from_name(name).or_else(|| Metric::ALL.iter().copied().find(has_name));
+        found.ok_or_else(|| {
+            let mut similar =
+                Vec::from_iter(Metric::names().filter(|known| known.contains(&short)));
+            similar.extend(closest_match(name, Metric::names()).filter(|_| similar.is_empty()));
+            if similar.is_empty() {
+                let first_word = short.split('_').next().unwrap_or_default();
+                similar.extend(Metric::names().filter(|known| known.starts_with(first_word)));
+            }
+            similar.truncate(MAX_SUGGESTIONS);
+            let help = match similar.is_empty() {
+                true => "--all shows the metrics with their names, such as flaps or bytes_per_s"
+                    .to_owned(),
+                false => format!("did you mean {}?", similar.join(" or ")),
+            };
+            Error::invalid(format!("there is no metric `{}`", printable(name))).with_help(help)
+        })
+    }
+
+    /// The names of all metrics.
+    pub(crate) fn names() -> impl Iterator<Item = &'static str> + Clone {
+        Metric::ALL.iter().map(|metric| metric.name())
+    }
+
+    /// How it is computed.
+    pub fn formula(self) -> MetricFormula {
+        self.definition().formula
+    }
+
+    /// Whether it has a meaning in these runs.
+    pub(super) fn applies_to(self, records: &[RunRecord]) -> bool {
+        records.iter().any(self.definition().applies)
+    }
+
+    /// Whether it is a duration. The name of a column contains its unit.
+    pub fn is_duration(self) -> bool {
+        let name = self.name();
+        !name.ends_with("_per_s") && (name.ends_with("_s") || name.contains("_s_"))
+    }
+}
+
+/// `detection_all` for `detection_all_s_mean`.
+fn without_unit(name: &str) -> String {
+    let name = name.replace(['-', ' '], "_");
+    let words = name.trim_end_matches("_per_s").split('_');
+    Vec::from_iter(words.filter(|word| !["s", "mean", "time"].contains(word))).join("_")
+}
+
+/// How a metric is computed, and whether it has a meaning in a run.
+struct Definition {
+    formula: MetricFormula,
+    applies: fn(&RunRecord) -> bool,
+}
+
+impl Definition {
+    /// Leaves the metric empty unless it has a meaning in a run.
+    fn only_if(self, applies: fn(&RunRecord) -> bool) -> Definition {
+        Definition { applies, ..self }
+    }
+}
+
+/// A metric for all scenarios.
+fn always(formula: MetricFormula) -> Definition {
+    Definition { formula, applies: |_| true }
+}
+
+/// A metric for clusters where messages wait in a queue.
+fn with_queues(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.traffic.wait_times.is_some())
+}
+
+/// A metric for clusters in several regions.
+fn with_regions(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.possible.several_regions)
+}
+
+/// A metric for events that recur, so that a longer run has more of them.
+fn if_recurring(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| !run.possible.one_off_fault)
+}
+
+/// A metric for topologies with a leader.
+fn with_leader(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.outcome.leadership.is_some())
+}
+
+/// A metric for scenarios whose actions restart nodes.
+fn with_restarts(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.outcome.restarts.is_some())
+}
+
+/// A metric for scenarios in which nodes leave or join as planned.
+fn with_leaves(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.outcome.leaves_and_joins.is_some())
+}
+
+/// A metric for scenarios with clients.
+fn with_clients(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.clients.is_some())
+}
+
+/// A metric for clients whose requests can wait.
+fn with_backlog(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.clients().collapse.is_some())
+}
+
+/// A metric for clients whose faults are typical of a month.
+fn in_long_term(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.possible.stands_for_long_term)
+}
+
+/// The time from a crash until these observers declare the node dead.
+fn detection(class: DetectedBy, statistic: Statistic) -> Definition {
+    always(MetricFormula::CrashDuration(CrashDuration::Detection(class), statistic))
+}
+
+/// The time from the first observer that declares a node dead to the last.
+fn dissemination(statistic: Statistic) -> Definition {
+    let formula = MetricFormula::CrashDuration(CrashDuration::Dissemination, statistic);
+    always(formula).only_if(|run| run.possible.dissemination)
+}
+
+/// The number of false positives with this cause.
+fn false_positives<const CAUSE: usize>() -> Definition {
+    let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
+    always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
+}
+
+/// The number of wrong opinions with this cause.
+fn wrong_opinions<const CAUSE: usize>() -> Definition {
+    let formula = RareCount(|run| run.outcome.wrong_opinions_by_cause[CAUSE]);
+    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
+}
+
+/// The number of false suspicions with this cause.
+fn false_suspicions<const CAUSE: usize>() -> Definition {
+    let formula = RareCount(|run| run.outcome.false_suspicions_by_cause[CAUSE]);
+    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
+}
+
+pub(super) const DETECTION: CrashDuration = CrashDuration::Detection(DetectedBy::Authority);
+/// A longer list would not be read.
+const MAX_SUGGESTIONS: usize = 5;
+const NANOS_PER_S: f64 = 1e9;
+const SECONDS_PER_DAY: f64 = 86_400.0;
+
+impl<C> FromValue<C> for Metric {
+    fn value_type() -> ValueType {
+        ValueType::OneOf(Metric::names().collect())
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Metric> {
+        let name: String = position.read(value, context)?;
+        if let Some(metric) = Metric::from_name(&name) {
+            return Some(metric);
+        }
+        let help = match closest_match(&name, Metric::names()) {
+            Some(meant) => format!("did you mean \"{meant}\"?"),
+            None => "use a column of summary.csv, such as \"detection_s_p99\"".to_owned(),
+        };
+        position.report_with_help(value, format!("there is no metric `{}`", printable(&name)), help)
+    }
+}

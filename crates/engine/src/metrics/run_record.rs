@@ -1,0 +1,257 @@
+//! The results of one run that metrics need.
+
+use std::io;
+
+use hbsim_base::units::Span;
+
+use crate::clients::{ClientOutcome, Collapse};
+use crate::network::receive_queue::WaitTimes;
+use crate::outcome::digest::Digest;
+use crate::outcome::message_counts::MessageCounts;
+use crate::outcome::run_outcome::{
+    Cause, CrashOutcome, CrashRecord, Durations, Leadership, LeavesAndJoins, Outcome, Restarts,
+};
+use crate::simulation::EngineOutput;
+
+/// The results of one run.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+pub struct RunRecord {
+    /// The number of the run, starting at 0.
+    pub number: u32,
+    /// What observers believed, compared with the truth.
+    pub outcome: Outcome,
+    /// Messages sent, delivered and lost.
+    pub traffic: MessageCounts,
+    /// The measured time in seconds: the duration without the warm-up.
+    pub counted_s: f64,
+    /// The number of nodes of all roles.
+    pub nodes: f64,
+    /// Which events are possible in this scenario.
+    pub possible: PossibleEvents,
+    /// What clients experienced, if there are any.
+    pub clients: Option<Box<ClientOutcome>>,
+    /// A hash of all results of the simulation.
+    pub digest: Digest,
+}
+
+/// Which events are possible with this topology and these faults.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct PossibleEvents {
+    /// Nodes can be considered dead because another node reported it.
+    pub relayed_opinions: bool,
+    /// Wrong opinions are too many to find their causes. Only false positives have one.
+    pub opinions_without_causes: bool,
+    /// Several observers learn of a crash one after the other.
+    pub dissemination: bool,
+    /// Nodes can be separated by a partition.
+    pub partitions: bool,
+    /// Nodes can be paused.
+    pub pauses: bool,
+    /// Messages can go from one region to another.
+    pub several_regions: bool,
+    /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of
+    /// the run.
+    pub one_off_fault: bool,
+    /// The faults that clients experience in the runs are typical of a month.
+    pub stands_for_long_term: bool,
+}
+
+/// Uses the details of each run, which are not kept in memory.
+pub trait RunSink: Send {
+    /// Adds a run. Runs arrive in order, while later ones are still being simulated.
+    fn add(&mut self, record: &RunRecord) -> io::Result<()>;
+}
+
+impl<S: RunSink> RunSink for Option<S> {
+    fn add(&mut self, record: &RunRecord) -> io::Result<()> {
+        self.as_mut().map_or(Ok(()), |sink| sink.add(record))
+    }
+}
+
+impl RunRecord {
+    /// The record of a run with this measured time and number of nodes.
+    pub fn new(
+        number: u32,
+        outcome: EngineOutput,
+        measured: Span,
+        nodes: u32,
+        possible: PossibleEvents,
+    ) -> RunRecord {
+        let EngineOutput { outcome, traffic, digest, .. } = outcome;
+        let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
+        RunRecord { number, outcome, traffic, counted_s, nodes, possible, clients: None, digest }
+    }
+
+    /// The crashes that had to be detected. The others would pull every detection time towards
+    /// zero, so that a detector with more false positives would seem faster.
+    pub(crate) fn crashes_to_detect(&self) -> impl Iterator<Item = &CrashRecord> {
+        self.outcome.crashes.iter().filter(|crash| !crash.already_declared)
+    }
+
+    /// Crashes that were declared for the cluster.
+    pub fn detected(&self) -> u64 {
+        self.count_crashes(CrashOutcome::Detected)
+    }
+
+    /// Crashed nodes that restarted before they were declared dead.
+    pub(crate) fn missed(&self) -> u64 {
+        self.count_crashes(CrashOutcome::Missed)
+    }
+
+    /// Crashes that were not declared when the run ended.
+    pub fn pending(&self) -> u64 {
+        self.count_crashes(CrashOutcome::Pending)
+    }
+
+    /// Crashes of nodes that were already marked down.
+    pub(crate) fn already_declared(&self) -> u64 {
+        self.count_crashes(CrashOutcome::AlreadyDead)
+    }
+
+    fn count_crashes(&self, outcome: CrashOutcome) -> u64 {
+        self.outcome.crashes.iter().filter(|crash| crash.outcome(crash.declared) == outcome).count()
+            as u64
+    }
+
+    /// The false positives of which a longer run has more. Only they have a rate.
+    pub(crate) fn recurring_false_positives(&self) -> u64 {
+        self.outcome.false_positives - self.outcome.false_positives_at_start
+    }
+
+    /// The same for wrong opinions.
+    pub(crate) fn recurring_wrong_opinions(&self) -> u64 {
+        self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_at_start
+    }
+
+    /// Wrong opinions that had not ended when the run ended.
+    pub(crate) fn wrong_opinions_censored(&self) -> u64 {
+        self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_ended
+    }
+
+    /// Messages sent.
+    pub fn sent(&self) -> u64 {
+        self.traffic.sent.iter().sum()
+    }
+
+    /// Whether mistakes of observers or of the cluster with this cause are possible, or occurred.
+    pub(crate) fn has_cause(&self, cause: Cause) -> bool {
+        let counts = [
+            &self.outcome.false_positives_by_cause,
+            &self.outcome.wrong_opinions_by_cause,
+            &self.outcome.false_suspicions_by_cause,
+        ];
+        counts.iter().any(|by_cause| by_cause[cause as usize] > 0)
+            || match cause {
+                Cause::ReportedByOther => self.possible.relayed_opinions,
+                Cause::Partition => self.possible.partitions,
+                Cause::Pause | Cause::ObserverPause => self.possible.pauses,
+                Cause::Overload => {
+                    self.traffic.wait_times.is_some() || self.clients().collapse.is_some()
+                }
+                Cause::Loss | Cause::StartUp | Cause::Latency => true,
+            }
+    }
+
+    /// The same for single observers, if their causes are known.
+    pub(crate) fn has_opinions_with_cause(&self, cause: Cause) -> bool {
+        !self.possible.opinions_without_causes && self.has_cause(cause)
+    }
+
+    /// Whether a partition can block messages, or did.
+    pub fn can_block_messages(&self) -> bool {
+        self.possible.partitions || self.traffic.blocked.iter().any(|blocked| *blocked > 0)
+    }
+
+    /// Whether full queues can drop messages, or did.
+    pub fn can_drop_messages(&self) -> bool {
+        let occurred = self.traffic.dropped.iter().any(|dropped| *dropped > 0);
+        occurred || self.traffic.wait_times.is_some() || self.possible.pauses
+    }
+
+    /// Seconds in which two nodes that were up had marked each other down.
+    pub fn split_brain_s(&self) -> f64 {
+        self.outcome.split_brain_nanos.unwrap_or(0) as f64 / 1e9
+    }
+
+    /// Node-seconds in which no observer that was up monitored a member.
+    pub fn unmonitored_s(&self) -> f64 {
+        self.outcome.unmonitored_nanos.unwrap_or(0) as f64 / 1e9
+    }
+
+    /// Results about leaders.
+    pub fn leadership(&self) -> Leadership {
+        self.outcome.leadership.unwrap_or_default()
+    }
+
+    /// Results about restarts.
+    pub fn restarts(&self) -> Restarts {
+        self.outcome.restarts.unwrap_or_default()
+    }
+
+    /// Results about planned leaves and joins.
+    pub fn leaves_and_joins(&self) -> LeavesAndJoins {
+        self.outcome.leaves_and_joins.unwrap_or_default()
+    }
+
+    /// The silences of regions that global monitors have noticed.
+    pub(crate) fn silent_regions(&self) -> Durations {
+        self.outcome.silent_regions.unwrap_or_default()
+    }
+
+    /// What clients experienced.
+    pub fn clients(&self) -> ClientOutcome {
+        self.clients.as_deref().copied().unwrap_or_default()
+    }
+
+    /// Whether most requests failed for a while, and when.
+    pub fn collapse(&self) -> Collapse {
+        self.clients().collapse.unwrap_or_default()
+    }
+
+    /// The measured time in months of 30 days.
+    pub(crate) fn months(&self) -> f64 {
+        self.counted_s / (30.0 * 86_400.0)
+    }
+
+    /// How long messages waited in queues.
+    pub fn waiting(&self) -> WaitTimes {
+        self.traffic.wait_times.unwrap_or_default()
+    }
+
+    /// Seconds in which members were up, summed over members.
+    pub fn node_s(&self) -> f64 {
+        self.outcome.node_nanos as f64 / 1e9
+    }
+
+    /// The part of [`RunRecord::node_s`] in which an observer watched the member.
+    pub fn watched_node_s(&self) -> f64 {
+        self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
+    }
+
+    /// Seconds in which observer and subject were up, summed over pairs.
+    pub fn pair_s(&self) -> f64 {
+        self.outcome.pair_nanos as f64 / 1e9
+    }
+
+    /// The part of [`RunRecord::pair_s`] with a wrong opinion.
+    pub fn wrong_s(&self) -> f64 {
+        self.outcome.wrong_opinion_nanos as f64 / 1e9
+    }
+
+    /// The part of [`RunRecord::pair_s`] without a wrong opinion.
+    pub fn right_s(&self) -> f64 {
+        self.outcome.pair_nanos.saturating_sub(self.outcome.wrong_opinion_nanos) as f64 / 1e9
+    }
+
+    /// Frees the details that only files contain. Metrics need only the sums.
+    pub fn drop_details(&mut self) {
+        self.outcome.wrong_opinions = Vec::new();
+        self.traffic.by_second = Vec::new();
+    }
+
+    /// The load of the busiest node, relative to the average node.
+    pub(crate) fn load_imbalance(&self) -> Option<f64> {
+        let mean = self.traffic.handled_messages as f64 / self.nodes;
+        (mean > 0.0).then(|| self.traffic.busiest_node_messages as f64 / mean)
+    }
+}

@@ -1,0 +1,265 @@
+//! Metrics of records with known results.
+
+use hbsim_base::statistics::Interval;
+use hbsim_base::units::{Span, Time};
+
+use super::*;
+use crate::network::receive_queue::WaitTimes;
+use crate::outcome::digest::Digest;
+use crate::outcome::message_counts::MessageCounts;
+use crate::outcome::run_outcome::{Cause, CrashRecord, Leadership, Outcome};
+use crate::protocol::NodeId;
+
+const SECOND: u128 = Span::SECOND.nanos() as u128;
+
+/// A run without events, in a scenario without faults.
+fn quiet_run() -> RunRecord {
+    RunRecord {
+        clients: None,
+        number: 0,
+        outcome: Outcome::default(),
+        traffic: MessageCounts::new(&["heartbeat"], 0),
+        counted_s: 100.0,
+        nodes: 4.0,
+        possible: PossibleEvents::default(),
+        digest: Digest::default(),
+    }
+}
+
+fn of(records: &[RunRecord], name: &str) -> Option<Estimate> {
+    Estimates::of(records).get(Metric::from_name(name).expect("a metric"))
+}
+
+fn at(seconds: u64) -> Time {
+    Time::ZERO + Span::from_secs(seconds)
+}
+
+#[test]
+fn metric_names_are_unique() {
+    let mut all: Vec<&str> = Metric::names().collect();
+    all.sort_unstable();
+    all.dedup();
+    assert_eq!(all.len(), Metric::ALL.len());
+}
+
+#[test]
+fn metrics_without_a_meaning_in_a_scenario_are_empty() {
+    let names = [
+        "dissemination_s_mean",
+        "wrong_opinions_relay",
+        "wrong_opinions_partition",
+        "wrong_opinions_pause",
+        "wrong_opinions_observer_pause",
+        "wrong_opinions_overload",
+        "false_suspicions_relay",
+        "false_suspicions_partition",
+        "false_suspicions_pause",
+        "false_suspicions_observer_pause",
+        "false_suspicions_overload",
+        "unmonitored_s",
+        "leaderless_s",
+        "two_leaders_s",
+        "split_brain_s",
+        "messages_blocked",
+        "elections",
+        "unnecessary_elections",
+        "messages_dropped",
+        "queue_wait_s_mean",
+        "queue_wait_s_max",
+        "queued_share",
+    ];
+    for name in names {
+        assert_eq!(of(&[quiet_run()], name), None, "{name}");
+    }
+}
+
+#[test]
+fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
+    let mut run = quiet_run();
+    run.possible = PossibleEvents {
+        relayed_opinions: true,
+        opinions_without_causes: false,
+        dissemination: true,
+        partitions: true,
+        pauses: true,
+        several_regions: true,
+        one_off_fault: false,
+        stands_for_long_term: false,
+    };
+    (run.outcome.unmonitored_nanos, run.outcome.split_brain_nanos) = (Some(0), Some(0));
+    run.traffic.wait_times = Some(WaitTimes { handled: 7, ..WaitTimes::default() });
+    let runs = [run.clone(), run];
+    for cause in Cause::ALL {
+        let none_of = |what: &str| of(&runs, &format!("{what}_{}", cause.name().replace('-', "_")));
+        for none in ["wrong_opinions", "false_suspicions"].map(none_of) {
+            let bound = none.and_then(|none| none.interval).map(|interval| interval.high);
+            assert!(bound.is_some_and(|high| high > 2.9), "{cause:?}: {none:?}");
+        }
+    }
+    for name in ["wrong_opinions", "false_suspicions"] {
+        let none = of(&runs, name).expect("it is possible");
+        assert!(none.interval.is_some_and(|interval| interval.high > 2.9), "{name}: {none:?}");
+    }
+    for name in
+        ["unmonitored_s", "split_brain_s", "queue_wait_s_mean", "queue_wait_s_max", "queued_share"]
+    {
+        assert_eq!(of(&runs, name), Some(Estimate { value: 0.0, interval: None }), "{name}");
+    }
+    for name in ["messages_blocked", "messages_dropped"] {
+        assert_eq!(of(&runs, name).map(|none| none.value), Some(0.0), "{name}");
+    }
+    assert_eq!(of(&runs, "dissemination_s_mean"), None, "there was no crash");
+}
+
+#[test]
+fn events_that_occurred_are_reported_even_if_they_seemed_impossible() {
+    for cause in Cause::ALL {
+        let mut run = quiet_run();
+        run.outcome.wrong_opinions_by_cause[cause as usize] = 3;
+        run.outcome.false_suspicions_by_cause[cause as usize] = 4;
+        let counts = ["wrong_opinions", "false_suspicions"].map(|what| {
+            let name = format!("{what}_{}", cause.name().replace('-', "_"));
+            of(std::slice::from_ref(&run), &name).map(|estimate| estimate.value)
+        });
+        assert_eq!(counts, [Some(3.0), Some(4.0)], "{cause:?}");
+    }
+    let mut run = quiet_run();
+    (run.traffic.blocked, run.traffic.dropped) = (vec![5], vec![6]);
+    let counts = ["messages_blocked", "messages_dropped"]
+        .map(|name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value));
+    assert_eq!(counts, [Some(5.0), Some(6.0)]);
+}
+
+#[test]
+fn counts_by_cause_add_up_to_the_total() {
+    let mut run = quiet_run();
+    run.possible = PossibleEvents {
+        relayed_opinions: true,
+        opinions_without_causes: false,
+        dissemination: true,
+        partitions: true,
+        pauses: true,
+        several_regions: true,
+        one_off_fault: false,
+        stands_for_long_term: false,
+    };
+    run.traffic.wait_times = Some(WaitTimes::default());
+    run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
+    run.outcome.false_suspicions_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];
+    for (what, of_relay) in [("wrong_opinions", 1.0), ("false_suspicions", 128.0)] {
+        let value =
+            |name: &str| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
+        let parts = Cause::ALL.map(|cause| format!("{what}_{}", cause.name().replace('-', "_")));
+        assert_eq!(value(&parts[0]), Some(of_relay));
+        assert_eq!(parts.iter().filter_map(|part| value(part)).sum::<f64>(), 255.0, "{what}");
+        assert_eq!(value(what), Some(255.0));
+    }
+}
+
+/// Two runs of one pair. In the first, three wrong opinions began, which lasted 12 s together, and
+/// two of them ended. In the second, a wrong opinion from the warm-up lasted another 8 s and ended.
+#[test]
+fn wrong_opinions_that_are_cut_off_count_with_their_time() {
+    let run = |wrong_opinions, ended, wrong_ended, wrong| {
+        let mut run = quiet_run();
+        run.outcome.wrong_opinions_by_cause[0] = wrong_opinions;
+        (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) = (ended, wrong_ended);
+        run.outcome.wrong_opinion_nanos = wrong * SECOND;
+        run.outcome.pair_nanos = 100 * SECOND;
+        run
+    };
+    let runs = [run(3, 2, 2, 12), run(0, 0, 1, 8)];
+    let value = |name| of(&runs, name).map(|estimate| estimate.value);
+    assert_eq!(value("wrong_opinion_s_mean"), Some(20.0 / 3.0));
+    assert_eq!(value("wrong_opinion_recurrence_s_mean"), Some(200.0 / 3.0));
+    assert_eq!(value("good_period_s_mean"), Some(180.0 / 3.0));
+    assert_eq!(value("query_accuracy"), Some(1.0 - 20.0 / 200.0));
+    assert_eq!(value("wrong_opinions_per_pair_day"), Some(3.0 / 200.0 * 86_400.0));
+    assert_eq!(value("wrong_opinions_censored"), Some(1.0));
+    let without_end = [run(3, 0, 0, 30), run(1, 0, 0, 10)];
+    assert_eq!(of(&without_end, "wrong_opinion_s_mean"), None, "none of them ended");
+    let never = of(&[run(0, 0, 0, 0)], "good_period_s_mean").expect("the pair was watched");
+    let bound = never.interval.map(|interval| interval.low);
+    assert!(
+        never.value.is_infinite() && bound.is_some_and(|low| (low - 33.38).abs() < 0.01),
+        "{never:?}"
+    );
+}
+
+#[test]
+fn a_split_brain_is_measured_in_seconds() {
+    let mut run = quiet_run();
+    run.outcome.split_brain_nanos = Some(3 * SECOND / 2);
+    assert_eq!(of(&[run], "split_brain_s").map(|estimate| estimate.value), Some(1.5));
+}
+
+#[test]
+fn dissemination_lasts_from_the_first_to_the_last_detection() {
+    let crash = |first: Option<u64>, all: Option<u64>| {
+        let (first, all) = (first.map(at), all.map(at));
+        let (restarted, majority, acting) = (None, None, first);
+        CrashRecord {
+            node: NodeId(0),
+            at: at(10),
+            restarted,
+            already_declared: false,
+            first_detected: first,
+            majority_detected: majority,
+            all_detected: all,
+            declared: acting,
+        }
+    };
+    let mut run = quiet_run();
+    run.possible.dissemination = true;
+    run.outcome.crashes = vec![
+        crash(Some(14), Some(16)),
+        crash(Some(20), None),
+        crash(None, None),
+        crash(Some(15), Some(19)),
+    ];
+    let mean = |name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
+    assert_eq!((mean("dissemination_s_mean"), mean("dissemination_s_max")), (Some(3.0), Some(4.0)));
+    assert_eq!(mean("detection_all_s_mean"), Some(7.5));
+}
+
+#[test]
+fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
+    let run = |begun, waited, longest| {
+        let mut run = quiet_run();
+        let nanos = u128::from(waited) * SECOND;
+        run.traffic.wait_times = Some(WaitTimes {
+            handled: begun,
+            waited,
+            total_nanos: nanos,
+            longest: Span::from_secs(longest),
+        });
+        run.traffic.dropped = vec![2];
+        run
+    };
+    let runs = [run(10, 2, 3), run(30, 6, 1)];
+    let known = |name| of(&runs, name).expect("there are queues");
+    assert_eq!((known("queue_wait_s_mean").value, known("queued_share").value), (0.2, 0.2));
+    let longest = known("queue_wait_s_max");
+    assert_eq!(longest.interval, Some(Interval { low: 3.0, high: f64::INFINITY }));
+    assert_eq!((longest.value, known("messages_dropped").value), (3.0, 4.0));
+}
+
+#[test]
+fn the_time_without_a_leader_is_reported_once() {
+    let mut run = quiet_run();
+    run.outcome.unmonitored_nanos = Some(5 * SECOND);
+    assert_eq!(of(&[run.clone()], "unmonitored_s").map(|estimate| estimate.value), Some(5.0));
+    let (leaderless_nanos, two_leaders_nanos) = (3 * SECOND, SECOND);
+    let found = Leadership {
+        leaderless_nanos,
+        two_leaders_nanos,
+        elections: 2,
+        unnecessary_elections: 1,
+        ..Leadership::default()
+    };
+    run.outcome.leadership = Some(found);
+    let values = ["leaderless_s", "two_leaders_s", "elections", "unnecessary_elections"]
+        .map(|name| of(&[run.clone()], name).map(|estimate| estimate.value));
+    assert_eq!(values, [Some(3.0), Some(1.0), Some(2.0), Some(1.0)]);
+    assert_eq!(of(&[run], "unmonitored_s"), None);
+}

@@ -1,0 +1,226 @@
+//! Heartbeats that travel over several channels at once, such as redundant networks.
+//!
+//! Each channel has a history of its own, because a detector that learns must not mix their
+//! latencies. The histories are stored apart from the pairs, so that the usual run with one channel
+//! pays nothing for them.
+
+use hbsim_base::units::Time;
+
+use super::FailureDetector;
+use crate::network::Network;
+use crate::node_order::IndexPair;
+use crate::protocol::{Detector, HeartbeatArrival, Opinion};
+
+/// The history of each channel of each pair.
+pub(super) struct Channels<M> {
+    count: usize,
+    /// How many channels must be trusted for the subject to be trusted.
+    required: usize,
+    /// `count` histories for each slot.
+    histories: Vec<ChannelHistory<M>>,
+}
+
+/// The heartbeats received on one channel.
+struct ChannelHistory<M> {
+    history: M,
+    /// When watching began.
+    started: Time,
+    /// When the newest heartbeat was sent.
+    newest_sent: Option<Time>,
+}
+
+impl<M> Channels<M> {
+    /// `None` if there is only one channel.
+    pub(super) fn new(
+        detector: &impl Detector<History = M>,
+        (count, required): (u8, u32),
+        pair_count: usize,
+    ) -> Option<Channels<M>> {
+        let count = usize::from(count);
+        let new_history = || ChannelHistory {
+            history: detector.start(Time::ZERO),
+            started: Time::ZERO,
+            newest_sent: None,
+        };
+        (count > 1).then(|| Channels {
+            count,
+            required: required as usize,
+            histories: (0..pair_count * count).map(|_| new_history()).collect(),
+        })
+    }
+
+    /// An observer starts to watch the subject in this slot.
+    pub(super) fn start(&mut self, detector: &impl Detector<History = M>, slot: usize, now: Time) {
+        for channel in &mut self.histories[slot * self.count..][..self.count] {
+            *channel =
+                ChannelHistory { history: detector.start(now), started: now, newest_sent: None };
+        }
+    }
+
+    /// A heartbeat has arrived on a channel. Returns whether it counts.
+    pub(super) fn heartbeat_received<D: Detector<History = M>>(
+        &mut self,
+        detector: &D,
+        (slot, channel): (usize, u8),
+        last_started: Time,
+        arrival: HeartbeatArrival,
+    ) -> bool {
+        let channel = &mut self.histories[slot * self.count + usize::from(channel)];
+        let is_late = channel.newest_sent.is_some_and(|newest| arrival.sent <= newest);
+        if is_late {
+            return false;
+        }
+        let is_first_after_restart =
+            channel.newest_sent.is_some_and(|newest| newest < last_started)
+                && arrival.sent >= last_started;
+        if detector.resets_after_restart() && is_first_after_restart {
+            channel.history = detector.start(arrival.counts_from);
+        }
+        channel.newest_sent = Some(arrival.sent);
+        detector.heartbeat_received(&mut channel.history, arrival);
+        true
+    }
+
+    /// Messages sent from this time on could have kept the subject trusted.
+    pub(super) fn silent_from(&self, slot: usize) -> Time {
+        self.deciding_time(slot, |channel| {
+            channel.newest_sent.map_or(channel.started, Time::just_after)
+        })
+    }
+
+    /// The last moment at which enough channels are trusted.
+    pub(super) fn deadline(&self, detector: &impl Detector<History = M>, slot: usize) -> Time {
+        self.deciding_time(slot, |channel| detector.deadline(&channel.history))
+    }
+
+    /// The latest time that the required number of channels reach.
+    fn deciding_time(&self, slot: usize, time_of: impl Fn(&ChannelHistory<M>) -> Time) -> Time {
+        let mut times = [Time::ZERO; Network::MAX_CHANNELS];
+        let times = &mut times[..self.count];
+        for (time, channel) in times.iter_mut().zip(&self.histories[slot * self.count..]) {
+            *time = time_of(channel);
+        }
+        times.sort_unstable();
+        times[self.count - self.required]
+    }
+}
+
+impl<D: Detector> FailureDetector<D> {
+    /// A heartbeat has arrived on one of several channels.
+    #[cold]
+    pub(super) fn heartbeat_received_on_channel(
+        &mut self,
+        pair: IndexPair,
+        (slot, channel): (usize, u8),
+        (exchange_started, sent): (Time, Time),
+        now: Time,
+    ) -> Option<Time> {
+        let counts_from = self.observers.counts_from(pair.observer, sent, now);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
+        let policy = &self.observers.policy;
+        let last_started =
+            self.observers.scorer.last_started(self.node_order.node_at(pair.subject));
+        if !self.channels.as_mut()?.heartbeat_received(
+            &policy.detector,
+            (slot, channel),
+            last_started,
+            arrival,
+        ) {
+            return None;
+        }
+
+        // Another channel may have delivered a newer heartbeat already.
+        let subject = &mut self.subjects[slot];
+        subject.newest_sent =
+            if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
+        subject.has_heartbeat = true;
+
+        let opinion = subject.opinion;
+        self.log_deadline(pair, slot, now);
+        match opinion {
+            Opinion::Trusted => self.schedule_check(pair, slot, now),
+            _ => self.heartbeat_from_untrusted(pair, slot, (sent, now)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hbsim_base::units::Span;
+
+    use super::*;
+    use crate::detectors::timeout::Timeout;
+    use crate::monitoring::AtDeadline;
+    use crate::monitoring::clocks::Clocks;
+    use crate::node_order::NodeIndex;
+    use crate::protocol::rng::{RandomPurpose, RandomStreams};
+
+    const OBSERVER: NodeIndex = NodeIndex(1);
+
+    /// The deadline of a pair whose channels last received a heartbeat at these times, in seconds.
+    fn deadline(required: u32, last_heartbeats: &[f64]) -> f64 {
+        deadline_by(AtDeadline::InTime, required, last_heartbeats).seconds()
+    }
+
+    fn deadline_by(at_deadline: AtDeadline, required: u32, last_heartbeats: &[f64]) -> Time {
+        let detector = Timeout { timeout: Span::from_secs(1) };
+        let detector = &detector;
+        let mut channels =
+            Channels::new(detector, (last_heartbeats.len() as u8, required), 1).expect("several");
+        channels.start(detector, 0, Time::ZERO);
+        for (channel, seconds) in (0..).zip(last_heartbeats) {
+            let arrived = Time::from_nanos((seconds * 1e9) as u64);
+            let arrival = HeartbeatArrival {
+                sent: arrived,
+                arrived,
+                counts_from: arrived,
+                exchange_started: arrived,
+            };
+            assert!(channels.heartbeat_received(detector, (0, channel), Time::ZERO, arrival));
+        }
+        channels.deadline(&Clocks::new(at_deadline).adjusted(detector, OBSERVER), 0)
+    }
+
+    #[test]
+    fn a_subject_is_trusted_while_the_required_channels_are() {
+        let last_heartbeats = [5.0, 2.0, 9.0, 3.0];
+        for (required, expected) in [(1, 10.0), (2, 6.0), (3, 4.0), (4, 3.0)] {
+            assert_eq!(deadline(required, &last_heartbeats), expected, "{required}");
+            let deadline = Time::from_nanos((expected * 1e9) as u64);
+            assert_eq!(
+                deadline_by(AtDeadline::Late, required, &last_heartbeats),
+                deadline.just_before(),
+                "{required}"
+            );
+        }
+    }
+
+    /// For each of three channels, the range of its deadline. Then the mean time until two of them
+    /// have passed, and its standard deviation.
+    const EXPECTED_PHASES: [([[f64; 2]; 3], f64, f64); 4] = [
+        ([[2.0, 3.0], [2.0, 3.0], [2.0, 3.0]], 2.5, 0.2234),
+        ([[10.0, 15.0], [10.0, 15.0], [10.0, 15.0]], 12.5, 1.1187),
+        ([[2.0, 3.0], [8.0, 10.0], [25.0, 30.0]], 9.0, 0.5771),
+        ([[2.0, 3.0], [2.5, 4.5], [2.2, 3.2]], 2.755_708, 0.2326),
+    ];
+
+    /// The calculation assumes independent channels. Real heartbeats use all channels at the same
+    /// time, so only the deadlines are tested here.
+    #[test]
+    fn mc_02_two_of_three_independent_channels() {
+        const CRASHES: u64 = 20_000;
+        let source = RandomStreams::new(1, 0).of(RandomPurpose::Latency);
+        for (row, (ranges, expected, std_dev)) in (0..).zip(EXPECTED_PHASES) {
+            let detected = |crash| {
+                let mut stream = source.at(row, crash);
+                deadline(2, &ranges.map(|[from, to]| from - 1.0 + (to - from) * stream.fraction()))
+            };
+            let mean = (0..CRASHES).map(detected).sum::<f64>() / CRASHES as f64;
+            let allowed = 4.0 * std_dev / (CRASHES as f64).sqrt();
+            assert!(
+                (mean - expected).abs() < allowed,
+                "{ranges:?}: {mean}, not {expected} ± {allowed}"
+            );
+        }
+    }
+}

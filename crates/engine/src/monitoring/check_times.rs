@@ -1,0 +1,59 @@
+//! When an observer notices that a deadline has passed: at once, or with its next scan.
+
+use hbsim_base::units::{Span, Time};
+
+use super::policy::{CheckSchedule, grid_at_or_after};
+use crate::node_order::{NodeIndex, NodeOrder};
+use crate::protocol::{RandomPurpose, RandomStreams};
+
+pub(super) struct CheckTimes {
+    schedule: CheckSchedule,
+    /// When each observer's scans begin. Empty unless deadlines are checked by scans.
+    phases: Vec<Span>,
+    random_streams: RandomStreams,
+}
+
+impl CheckTimes {
+    pub(super) fn new(schedule: CheckSchedule, nodes: u32, random_streams: RandomStreams) -> Self {
+        let scanning = if matches!(schedule, CheckSchedule::Scan { .. }) { nodes } else { 0 };
+        CheckTimes { schedule, phases: vec![Span::ZERO; scanning as usize], random_streams }
+    }
+
+    /// An observer has started. `generation` counts its restarts.
+    pub(super) fn observer_started(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        generation: u32,
+        now: Time,
+    ) {
+        let CheckSchedule::Scan { interval, phase } = self.schedule else { return };
+
+        // Without a fixed phase, each new process draws its own.
+        self.phases[observer] = match phase {
+            Some(phase) => phase,
+            None => {
+                let streams = self.random_streams.of(RandomPurpose::Scan);
+                let mut random =
+                    streams.at(node_order.random_stream_id(observer), u64::from(generation));
+                (now + interval.fraction(random.fraction())).since_start()
+            }
+        };
+    }
+
+    /// When the observer first notices that `deadline` has passed.
+    pub(super) fn first_check_after(&self, observer: NodeIndex, deadline: Time) -> Time {
+        match self.schedule {
+            CheckSchedule::Timer => deadline.just_after(),
+            CheckSchedule::Scan { .. } => self.scan_at_or_after(observer, deadline.just_after()),
+            CheckSchedule::Grid(width) => {
+                grid_at_or_after(Span::ZERO, width, deadline.just_after())
+            }
+        }
+    }
+
+    pub(super) fn scan_at_or_after(&self, observer: NodeIndex, time: Time) -> Time {
+        let CheckSchedule::Scan { interval, .. } = self.schedule else { return time };
+        grid_at_or_after(self.phases[observer], interval, time)
+    }
+}

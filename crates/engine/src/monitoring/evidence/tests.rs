@@ -1,0 +1,477 @@
+//! Checks the cause of wrong opinions for sequences of events in which the cause is known. The
+//! timeout is ten seconds.
+
+use std::sync::Arc;
+
+use hbsim_base::units::Span;
+
+use super::*;
+use crate::monitoring::{
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
+};
+use crate::node_order::NodeOrder;
+use crate::outcome::Scorer;
+use crate::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
+use crate::protocol::properties::Heartbeats;
+use crate::protocol::{
+    BlockedDirection, Cluster, FaultId, HeartbeatArrival, NetworkPartition, NodeId, Properties,
+    RandomStreams, Watches,
+};
+use crate::run_facts::RunFacts;
+
+#[derive(Clone)]
+struct TenSeconds;
+
+impl Detector for TenSeconds {
+    type History = Time;
+
+    fn start(&self, now: Time) -> Time {
+        now
+    }
+
+    fn heartbeat_received(&self, last: &mut Time, arrival: HeartbeatArrival) {
+        *last = arrival.counts_from;
+    }
+
+    fn silent_since(&self, last: &Time) -> Time {
+        *last
+    }
+
+    fn deadline(&self, last: &Time) -> Time {
+        *last + Span::from_secs(10)
+    }
+}
+
+/// The detector of three nodes. `channels` is the number of channels, and how many of them are
+/// required.
+fn failure_detector(
+    policy: &MonitoringPolicy<TenSeconds>,
+    properties: &Properties,
+    channels: (u8, u32),
+) -> FailureDetector<TenSeconds> {
+    let cluster = Cluster::of_peers(3);
+    let scorer = Scorer::new(cluster, properties, Default::default(), Time::ZERO);
+    FailureDetector::new(
+        policy,
+        RunFacts::new(NodeOrder::new(cluster, |_| 0)),
+        properties,
+        channels,
+        RandomStreams::new(1, 0),
+        scorer,
+    )
+}
+
+/// An event. Times are in seconds.
+#[derive(Clone, Copy, Debug)]
+enum CauseTestEvent {
+    /// A heartbeat sent at the first time arrives at the second.
+    HeartbeatReceived(u64, u64),
+    /// A message between two nodes is dropped for this reason. The last value is when it was sent.
+    Dropped(u32, u32, DropReason, u64),
+    /// A node is paused when it should act.
+    NodePaused(u32, u64),
+    /// A node is isolated until this time.
+    NodeIsolated(u32, u64),
+    /// The subject crashes and restarts immediately.
+    SubjectRestarted(u64),
+    /// The observer checks its deadlines until this time.
+    DeadlineChecked(u64),
+}
+
+use CauseTestEvent::{
+    DeadlineChecked, Dropped, HeartbeatReceived, NodeIsolated, NodePaused, SubjectRestarted,
+};
+use DropReason::{Blocked, Lost, Queued, ReceiverPaused};
+
+/// How heartbeats reach the observer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ProtocolStyle {
+    /// The subject sends them.
+    Push,
+    /// The observer sends requests.
+    Pull,
+    /// Other nodes can relay them.
+    Gossip,
+    /// The observer sends requests, and other nodes can do so on its behalf.
+    Probe,
+}
+
+use ProtocolStyle::{Gossip, Probe, Pull, Push};
+
+const SUBJECT: u32 = 0;
+const OBSERVER: u32 = 1;
+const OTHER: u32 = 2;
+const PAIR: IndexPair = IndexPair { observer: NodeIndex(OBSERVER), subject: NodeIndex(SUBJECT) };
+
+fn at(seconds: u64) -> Time {
+    Time::ZERO + Span::from_secs(seconds)
+}
+
+/// The outcome of a run with these events, which ends at 100 s.
+fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent]) -> Outcome {
+    let policy = MonitoringPolicy {
+        detector: TenSeconds,
+        check: CheckSchedule::Timer,
+        at_deadline: AtDeadline::InTime,
+        timestamp: HeartbeatTimestamp::Arrival,
+        max_latency: Span::LONGEST,
+        verdict,
+    };
+    let cluster = Cluster::of_peers(3);
+    let properties = Properties {
+        watches: Watches::group(0..3, 0..3),
+        heartbeats: Heartbeats {
+            are_replies: matches!(protocol, Pull | Probe),
+            are_relayed: matches!(protocol, Gossip | Probe),
+            ..Heartbeats::default()
+        },
+        ..Properties::default()
+    };
+    let mut detector = failure_detector(&policy, &properties, (1, 1));
+    let mut checks: Vec<Time> = detector.watch(PAIR, Time::ZERO).into_iter().collect();
+    for event in events {
+        match *event {
+            HeartbeatReceived(sent, now) => {
+                checks.extend(detector.heartbeat_received(PAIR, 0, (at(sent), at(sent)), at(now)))
+            }
+            Dropped(from, to, reason, sent) => {
+                detector.message_missing(NodeIndex(from), NodeIndex(to), reason, at(sent));
+            }
+            NodeIsolated(node, until) => {
+                let partition = Arc::new(NetworkPartition {
+                    channel: None,
+                    sides: Vec::new(),
+                    direction: BlockedDirection::Both,
+                });
+                let mut partitions = detector.observers.facts.partitions.borrow_mut();
+                partitions.start(FaultId::Planned(1), &partition, cluster, Some(NodeId(node)));
+                partitions.end(FaultId::Planned(1), at(until));
+            }
+            NodePaused(node, due) => detector.action_delayed(NodeIndex(node), at(due)),
+            SubjectRestarted(now) => {
+                detector.observers.scorer.node_crashed(NodeId(SUBJECT), 0, at(now));
+                detector.observers.scorer.node_restarted(NodeId(SUBJECT), 0, &[], at(now));
+            }
+            DeadlineChecked(until) => {
+                while let Some(slot) = checks.iter().position(|check| *check <= at(until)) {
+                    let now = checks.swap_remove(slot);
+                    checks.extend(detector.check_deadline(PAIR, now));
+                }
+            }
+        }
+    }
+    detector.observers.scorer.finish(at(100), &[])
+}
+
+/// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
+fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpinion {
+    let outcome =
+        run(protocol, VerdictPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
+    assert_eq!(outcome.wrong_opinions.len(), 1, "{events:?}");
+    assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause, "{events:?}");
+    outcome.wrong_opinions[0]
+}
+
+#[test]
+fn each_cause_is_recognized() {
+    let (lost, pause) = (Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6));
+    let (blocked, queued) =
+        (Dropped(SUBJECT, OBSERVER, Blocked, 7), Dropped(SUBJECT, OBSERVER, Queued, 7));
+    let waiting = Dropped(SUBJECT, OBSERVER, ReceiverPaused, 8);
+    for (protocol, events, cause) in [
+        // A partition blocks a heartbeat, a request or a relayed message.
+        (Push, &[HeartbeatReceived(5, 5), blocked][..], Cause::Partition),
+        (
+            Pull,
+            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Blocked, 6)],
+            Cause::Partition,
+        ),
+        (
+            Gossip,
+            &[
+                HeartbeatReceived(5, 5),
+                NodeIsolated(SUBJECT, 7),
+                Dropped(SUBJECT, OTHER, Blocked, 6),
+            ],
+            Cause::Partition,
+        ),
+        (Push, &[blocked], Cause::Partition),
+        (Push, &[HeartbeatReceived(5, 5), lost, pause, blocked, waiting, queued], Cause::Partition),
+        // The subject is paused.
+        (Push, &[HeartbeatReceived(5, 5), pause], Cause::Pause),
+        (Pull, &[HeartbeatReceived(5, 5), pause, NodePaused(OBSERVER, 7)], Cause::Pause),
+        (Gossip, &[HeartbeatReceived(5, 5), pause, lost], Cause::Pause),
+        (
+            Pull,
+            &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)],
+            Cause::Pause,
+        ), // A request waits.
+        (
+            Probe,
+            &[HeartbeatReceived(5, 5), Dropped(OTHER, SUBJECT, ReceiverPaused, 6), lost],
+            Cause::Pause,
+        ),
+        (Push, &[pause], Cause::Pause),
+        // The observer is paused: a heartbeat waits, or it sends no request.
+        (Push, &[HeartbeatReceived(5, 5), waiting], Cause::ObserverPause),
+        (Push, &[HeartbeatReceived(5, 5), lost, waiting, queued], Cause::ObserverPause),
+        (
+            Pull,
+            &[HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6), NodePaused(OBSERVER, 7)],
+            Cause::ObserverPause,
+        ),
+        (Probe, &[HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6)], Cause::ObserverPause),
+        (
+            Gossip,
+            &[HeartbeatReceived(5, 5), Dropped(OTHER, OBSERVER, ReceiverPaused, 6)],
+            Cause::ObserverPause,
+        ),
+        // A full queue.
+        (Push, &[HeartbeatReceived(5, 5), queued], Cause::Overload),
+        (Push, &[queued], Cause::Overload),
+        (
+            Gossip,
+            &[HeartbeatReceived(5, 5), lost, Dropped(OTHER, OBSERVER, Queued, 6)],
+            Cause::Overload,
+        ),
+        // A heartbeat, the very first heartbeat or a request is lost.
+        (Push, &[HeartbeatReceived(5, 5), lost], Cause::Loss),
+        (Push, &[lost], Cause::Loss),
+        (Push, &[Dropped(SUBJECT, OBSERVER, Lost, 0)], Cause::Loss),
+        (Pull, &[HeartbeatReceived(5, 5), Dropped(OBSERVER, SUBJECT, Lost, 6)], Cause::Loss),
+        (Gossip, &[HeartbeatReceived(5, 5), Dropped(SUBJECT, OTHER, Lost, 6)], Cause::Loss),
+        // No heartbeat has arrived since the start, and no message went missing.
+        (Push, &[], Cause::StartUp),
+        (Push, &[HeartbeatReceived(5, 5), SubjectRestarted(6)], Cause::StartUp),
+        (Gossip, &[NodePaused(OTHER, 3)], Cause::StartUp),
+        // No message went missing since the last heartbeat.
+        (Push, &[HeartbeatReceived(5, 5)], Cause::Latency),
+        (
+            Push,
+            &[HeartbeatReceived(5, 5), SubjectRestarted(6), HeartbeatReceived(7, 7)],
+            Cause::Latency,
+        ),
+        (Push, &[blocked, queued, lost, pause, waiting, HeartbeatReceived(9, 9)], Cause::Latency),
+        (Pull, &[NodePaused(OBSERVER, 3), HeartbeatReceived(5, 5)], Cause::Latency),
+    ] {
+        assert_eq!(wrong_opinion(protocol, events).cause, cause, "{protocol:?} {events:?}");
+    }
+}
+
+#[test]
+fn irrelevant_events_are_no_cause() {
+    for (protocol, event) in [
+        (Push, Dropped(SUBJECT, OTHER, Blocked, 6)),
+        (Push, Dropped(OBSERVER, SUBJECT, Blocked, 6)),
+        (Push, Dropped(OBSERVER, SUBJECT, Lost, 6)),
+        (Gossip, Dropped(SUBJECT, OTHER, Blocked, 6)), // No partition separates the two nodes.
+        (Push, Dropped(OTHER, OBSERVER, Lost, 6)),
+        (Push, NodePaused(OTHER, 6)),
+        (Push, NodePaused(OBSERVER, 6)), // It was paused, but no heartbeat had to wait for it.
+        (Gossip, NodePaused(OBSERVER, 6)),
+        (Push, Dropped(OBSERVER, SUBJECT, ReceiverPaused, 6)), // It needs no requests.
+        (Gossip, Dropped(OTHER, SUBJECT, ReceiverPaused, 6)),
+        (Gossip, Dropped(SUBJECT, OTHER, ReceiverPaused, 6)),
+        (Probe, Dropped(SUBJECT, OTHER, ReceiverPaused, 6)),
+        (Pull, Dropped(OTHER, OBSERVER, ReceiverPaused, 6)),
+    ] {
+        assert_eq!(
+            wrong_opinion(protocol, &[HeartbeatReceived(5, 5), event]).cause,
+            Cause::Latency,
+            "{protocol:?} {event:?}"
+        );
+    }
+}
+
+#[test]
+fn an_observer_pause_is_no_cause_after_a_later_poll_failed() {
+    let paused = [HeartbeatReceived(5, 5), NodePaused(OBSERVER, 6)];
+    for (protocol, dropped, cause) in [
+        (Pull, Dropped(OBSERVER, SUBJECT, Lost, 8), Cause::Loss),
+        (Pull, Dropped(SUBJECT, OBSERVER, Queued, 8), Cause::Overload),
+        (Probe, Dropped(OTHER, OBSERVER, Lost, 8), Cause::Loss),
+        (Pull, Dropped(OBSERVER, SUBJECT, Lost, 6), Cause::ObserverPause), // Not after the pause.
+        (Pull, Dropped(SUBJECT, OBSERVER, ReceiverPaused, 8), Cause::ObserverPause),
+    ] {
+        assert_eq!(
+            wrong_opinion(protocol, &[paused[0], paused[1], dropped]).cause,
+            cause,
+            "{protocol:?} {dropped:?}"
+        );
+    }
+}
+
+#[test]
+fn messages_sent_before_a_restart_are_no_cause() {
+    for earlier in [Dropped(SUBJECT, OBSERVER, Lost, 6), NodePaused(SUBJECT, 6)] {
+        assert_eq!(
+            wrong_opinion(Push, &[HeartbeatReceived(5, 5), earlier, SubjectRestarted(7)]).cause,
+            Cause::StartUp,
+            "{earlier:?}"
+        );
+    }
+    let events =
+        [HeartbeatReceived(5, 5), SubjectRestarted(7), Dropped(SUBJECT, OBSERVER, Lost, 7)];
+    assert_eq!(wrong_opinion(Push, &events).cause, Cause::Loss);
+}
+
+#[test]
+fn missing_messages_are_counted_since_the_last_heartbeat() {
+    let events = [
+        Dropped(SUBJECT, OBSERVER, Lost, 3),
+        HeartbeatReceived(5, 5),
+        Dropped(SUBJECT, OBSERVER, Lost, 6),
+        Dropped(SUBJECT, OBSERVER, Lost, 7),
+        Dropped(SUBJECT, OBSERVER, Blocked, 8),
+        Dropped(SUBJECT, OBSERVER, Queued, 9),
+        Dropped(SUBJECT, OBSERVER, ReceiverPaused, 10),
+        NodePaused(SUBJECT, 11),
+        NodePaused(SUBJECT, 12),
+        NodePaused(SUBJECT, 13),
+    ];
+    let wrong_opinion = wrong_opinion(Push, &events);
+    let missing = MissingCounts {
+        lost: 2,
+        blocked: 1,
+        queued: 1,
+        receiver_paused: 1,
+        not_sent: 3,
+        observer_paused: true,
+    };
+    assert_eq!((wrong_opinion.missing, wrong_opinion.missing.waiting()), (missing, 2));
+    assert_eq!((wrong_opinion.last_heartbeat, wrong_opinion.late), (Some(at(5)), None));
+}
+
+#[test]
+fn the_delay_of_a_late_heartbeat_is_recorded() {
+    let declared = at(15).just_after();
+    for (back, successes, late) in [
+        (&[HeartbeatReceived(14, 18)][..], 1, Some(at(18) - declared)),
+        (&[HeartbeatReceived(16, 18)], 1, None), // Sent after the verdict.
+        (&[], 1, None),
+        (
+            &[HeartbeatReceived(14, 18), HeartbeatReceived(15, 19), HeartbeatReceived(20, 20)],
+            3,
+            Some(at(18) - declared),
+        ),
+    ] {
+        let verdict = VerdictPolicy { successes, ..VerdictPolicy::IMMEDIATE };
+        let events =
+            [&[HeartbeatReceived(5, 5), DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]]
+                .concat();
+        let outcome = run(Push, verdict, &events);
+        assert_eq!(outcome.wrong_opinions[0].late, late, "{back:?}");
+    }
+}
+
+#[test]
+fn decisions_of_the_protocol_have_causes_too() {
+    for (reason, cause) in [
+        (SuspicionReason::ReportedByOther, Cause::ReportedByOther),
+        (SuspicionReason::Silence(at(6)), Cause::Loss), // The request sent at this time was lost.
+        (SuspicionReason::Silence(at(7)), Cause::Latency),
+    ] {
+        let policy = MonitoringPolicy {
+            detector: TenSeconds,
+            check: CheckSchedule::Timer,
+            at_deadline: AtDeadline::InTime,
+            timestamp: HeartbeatTimestamp::Arrival,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
+        };
+        let properties = Properties {
+            heartbeats: Heartbeats { are_relayed: true, ..Heartbeats::default() },
+            ..Properties::default()
+        };
+        let mut detector = failure_detector(&policy, &properties, (1, 1));
+        detector.message_missing(PAIR.observer, PAIR.subject, Lost, at(6));
+        detector.opinion_of_protocol(PAIR, Opinion::Suspected, reason, at(8));
+        detector.opinion_of_protocol(PAIR, Opinion::Dead, reason, at(9));
+        let outcome = detector.observers.scorer.finish(at(20), &[]);
+        assert_eq!(outcome.wrong_opinions[0].cause, cause);
+        assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause);
+    }
+}
+
+/// For random events, every wrong opinion and every suspicion has exactly one cause.
+#[test]
+fn counts_by_cause_sum_to_the_total() {
+    use crate::protocol::rng::RandomPurpose;
+    for seed in 0..200 {
+        let mut random = RandomStreams::new(seed, 0).of(RandomPurpose::PeerChoice).at(1, 1);
+        let mut draw = |below: f64| (random.fraction() * below) as u64;
+        let mut events = Vec::new();
+        for second in 1..90_u64 {
+            let node = [SUBJECT, OBSERVER, OTHER][draw(3.0) as usize];
+            events.push(match draw(12.0) {
+                0 => HeartbeatReceived(second.saturating_sub(draw(4.0)), second),
+                1 => SubjectRestarted(second),
+                2 => NodePaused(node, second),
+                kind @ 3..7 => {
+                    let reason = [Lost, Blocked, Queued, ReceiverPaused][kind as usize - 3];
+                    Dropped(node, (node + 1 + draw(2.0) as u32) % 3, reason, second)
+                }
+                _ => DeadlineChecked(second),
+            });
+        }
+        let protocol = [Push, Pull, Gossip, Probe][(seed % 4) as usize];
+        let verdict =
+            VerdictPolicy { confirm_after: Span::from_secs(seed % 3), ..VerdictPolicy::IMMEDIATE };
+        let outcome = run(protocol, verdict, &events);
+        let mut by_cause = [0; Cause::ALL.len()];
+        outcome
+            .wrong_opinions
+            .iter()
+            .for_each(|wrong_opinion| by_cause[wrong_opinion.cause as usize] += 1);
+        assert_eq!(outcome.wrong_opinions_by_cause, by_cause);
+        assert_eq!(outcome.wrong_opinions_total(), outcome.wrong_opinions.len() as u64);
+        assert!(outcome.wrong_opinions.iter().all(|wrong_opinion| {
+            wrong_opinion.missing.cause().is_none_or(|cause| cause == wrong_opinion.cause)
+                && (wrong_opinion.last_heartbeat.is_some() || wrong_opinion.cause != Cause::Latency)
+        }));
+        assert!(outcome.false_suspicions_total() >= outcome.wrong_opinions_total());
+    }
+}
+
+/// If both channels must be trusted, a message lost on one of them is the cause while the other
+/// still works.
+#[test]
+fn messages_missing_on_a_silent_channel_are_a_cause() {
+    for (required_channels, received_until, cause) in [(2, 20, Cause::Loss), (1, 9, Cause::Latency)]
+    {
+        let policy = MonitoringPolicy {
+            detector: TenSeconds,
+            check: CheckSchedule::Timer,
+            at_deadline: AtDeadline::InTime,
+            timestamp: HeartbeatTimestamp::Arrival,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
+        };
+        let properties =
+            Properties { watches: Watches::group(0..3, 0..3), ..Properties::default() };
+        let mut detector = failure_detector(&policy, &properties, (2, required_channels));
+        let mut check = detector.watch(PAIR, Time::ZERO);
+        for second in 1..50 {
+            while let Some(now) = check.filter(|check| *check < at(second)) {
+                check = detector.check_deadline(PAIR, now);
+            }
+            if second < 6 {
+                check = detector
+                    .heartbeat_received(PAIR, 1, (at(second), at(second)), at(second))
+                    .or(check);
+            } else if second < 9 {
+                detector.message_missing(PAIR.subject, PAIR.observer, Lost, at(second));
+            }
+            if second <= received_until {
+                check = detector
+                    .heartbeat_received(PAIR, 0, (at(second), at(second)), at(second))
+                    .or(check);
+            }
+        }
+        assert_eq!(
+            detector.observers.scorer.finish(at(50), &[]).wrong_opinions[0].cause,
+            cause,
+            "{required_channels}"
+        );
+    }
+}

@@ -1,0 +1,615 @@
+//! Failure detection for topologies in which all members watch each other.
+//!
+//! A [`WatchedSubject`](super::WatchedSubject) and a check for each pair would be far too slow: a
+//! message brings news of hundreds of members, and a short timeout expires millions of times. So
+//! each observer has a table with a few bits for each subject, and one check that runs at its
+//! earliest deadline. Only a subject that waits for something, such as the end of its probation,
+//! needs more than bits.
+//!
+//! The rules are the same as for single pairs, and a test compares the two. But a message that
+//! was overtaken still counts here, because a counter that has risen is always news.
+
+mod deadlines;
+mod last_messages;
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::{Span, Time};
+
+use super::FailureDetector;
+use super::observers::Observers;
+use super::policy::MonitoringPolicy;
+use super::recovery::{NOT_RECOVERING, Recovery};
+use crate::event_log::{Event, Silence};
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::outcome::SilenceEvidence;
+use crate::protocol::entry_set::SetBits;
+use crate::protocol::prefetch::prefetch;
+use crate::protocol::{Detector, EntrySet, HeartbeatArrival, NodeMap, Opinion, Pair};
+use deadlines::Deadlines;
+use last_messages::LastMessages;
+
+/// The tables of all observers. There are none unless all members watch each other.
+pub(crate) struct Tables<D: Detector> {
+    by_observer: Vec<Table>,
+    deadlines: Deadlines<D::History>,
+    /// The most heartbeats that a subject can have in this run.
+    pub max_heartbeats: Option<u64>,
+}
+
+/// What one observer thinks of all other members. Each followed member has an entry.
+struct Table {
+    /// The other subjects are dead, unless they wait for that.
+    trusted: EntrySet,
+    waiting: BTreeMap<usize, Waiting>,
+    /// The subjects of which no heartbeat had arrived in the whole run when they last expired,
+    /// if there are any.
+    never_heard: Option<Box<EntrySet>>,
+    /// The last silence of each subject that has expired, but only if the details are wanted.
+    silences: NodeMap<Silence>,
+    started: Time,
+    /// When to check the deadlines, and when to confirm suspicions. A check at any other time is
+    /// outdated and does nothing.
+    next_check: Time,
+    next_confirmation: Time,
+}
+
+/// What a subject that is not trusted waits for.
+#[derive(Clone, Copy)]
+enum Waiting {
+    /// It is suspected, and will be declared dead at this time.
+    Confirmation(Time),
+    /// It is suspected, and will be declared dead when the rate limit allows that.
+    RateLimit,
+    /// It is dead, but its heartbeats have returned.
+    Recovery(Recovery),
+}
+
+/// A subject in the table of an observer.
+#[derive(Clone, Copy)]
+pub(super) struct TableEntry {
+    indices: IndexPair,
+    ids: Pair,
+    number: usize,
+}
+
+impl Table {
+    /// The table of an observer that has not started yet.
+    fn empty() -> Table {
+        Table {
+            trusted: EntrySet::default(),
+            waiting: BTreeMap::new(),
+            never_heard: None,
+            silences: NodeMap::default(),
+            started: Time::ZERO,
+            next_check: Time::NEVER,
+            next_confirmation: Time::NEVER,
+        }
+    }
+
+    #[inline]
+    fn opinion(&self, entry: usize) -> Opinion {
+        if self.trusted.contains(entry) {
+            return Opinion::Trusted;
+        }
+        match self.waiting.get(&entry) {
+            Some(Waiting::Confirmation(_) | Waiting::RateLimit) => Opinion::Suspected,
+            Some(Waiting::Recovery(_)) | None => Opinion::Dead,
+        }
+    }
+
+    /// The deadline of the subjects in these words has passed.
+    #[cold]
+    fn update_never_heard(&mut self, words: &[u64], silence: Silence) {
+        let subjects = &mut EntrySet::with_words(words.len());
+        subjects.insert_words(words);
+        match (&mut self.never_heard, silence.since == Time::ZERO) {
+            (None, false) => (),
+            (None, true) => self.never_heard = Some(Box::new(subjects.clone())),
+            (Some(never_heard), true) => never_heard.insert_all(subjects),
+            (Some(never_heard), false) => {
+                never_heard.remove_all(subjects);
+                self.never_heard.take_if(|never_heard| never_heard.is_empty());
+            }
+        }
+    }
+}
+
+impl<D: Detector> Tables<D> {
+    pub(super) fn new(policy: &MonitoringPolicy<D>, count: usize) -> Tables<D> {
+        Tables {
+            by_observer: (0..count).map(|_| Table::empty()).collect(),
+            deadlines: Deadlines::new(policy, count),
+            max_heartbeats: None,
+        }
+    }
+
+    /// An observer has missed a scan, which runs now.
+    pub(super) fn make_check_due(&mut self, observer: NodeIndex, now: Time) {
+        if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
+            table.next_check = now;
+        }
+    }
+
+    /// An observer has crashed.
+    pub(super) fn cancel_checks(&mut self, observer: NodeIndex) {
+        if let Some(table) = self.by_observer.get_mut(observer.as_usize()) {
+            (table.next_check, table.next_confirmation) = (Time::NEVER, Time::NEVER);
+        }
+    }
+
+    /// Bytes for each entry of a table.
+    pub(crate) fn bytes_per_entry(detector: &D) -> usize {
+        Deadlines::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
+    }
+
+    /// Lets all detectors with a fixed timeout that ignore no message remember the messages
+    /// together. No observer may have started.
+    pub(crate) fn share_messages(detectors: &mut [FailureDetector<D>]) {
+        let is_plain = |one: &&mut FailureDetector<D>| {
+            matches!(one.tables.deadlines, Deadlines::ByMessage(_))
+                && one.observers.policy.max_latency == Span::LONGEST
+        };
+        let mut plain = Vec::from_iter(detectors.iter_mut().filter(is_plain));
+        for group in plain.chunks_mut(LastMessages::MAX_DETECTORS) {
+            let views = LastMessages::shared_by(group.len(), group[0].tables.by_observer.len());
+            for (detector, view) in group.iter_mut().zip(views) {
+                detector.tables.deadlines = Deadlines::ByMessage(view);
+            }
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, observer: NodeIndex) {
+        if let Some(table) = self.by_observer.get(observer.as_usize()) {
+            prefetch(&table.trusted);
+            prefetch(&table.next_check);
+            if let Deadlines::ByMessage(messages) = &self.deadlines {
+                messages.prefetch(observer);
+            }
+        }
+    }
+
+    /// The second step, when what the first has loaded is there.
+    #[inline(always)]
+    pub(crate) fn prefetch_deadlines(&self, observer: NodeIndex) {
+        if let Deadlines::ByMessage(messages) = &self.deadlines
+            && observer.as_usize() < self.by_observer.len()
+        {
+            messages.prefetch_next(observer);
+        }
+    }
+
+    /// A member starts to watch all others. Returns when to check its table.
+    pub(crate) fn watch_all(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<Time> {
+        let (members, followed) = (observers.cluster.members, &observers.facts.followed);
+        let (entries, me) = (
+            followed.count(members),
+            followed.entry_of(observers.facts.node_order.node_at(observer)),
+        );
+        let others = EntrySet::of(entries, (0..entries).filter(|entry| Some(*entry) != me));
+
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        let table = self.by_observer.get_mut(observer.as_usize())?;
+        let earliest = self.deadlines.start(
+            (observer, &detector),
+            (&others, entries),
+            self.max_heartbeats,
+            now,
+        );
+        *table = Table { trusted: others, started: now, ..Table::empty() };
+
+        if let Some(queues) = &mut observers.verdict_queues {
+            queues.reset(observer, members - 1);
+        }
+        self.schedule_check(observers, observer, earliest, now)
+    }
+
+    /// An observer has received the heartbeats of several subjects in one message. Returns the time
+    /// of the next check if it is earlier than the pending one.
+    #[inline]
+    pub(crate) fn heartbeats_received(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        subjects: &EntrySet,
+        (sent, now): (Time, Time),
+    ) -> Option<Time> {
+        if now > sent.saturating_add(observers.policy.max_latency) {
+            return None;
+        }
+        let counts_from = observers.counts_from(observer, sent, now);
+        let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+
+        if detector.resets_after_restart()
+            && let Some(row) = self.deadlines.row(observer)
+        {
+            // The downtime before the first heartbeat of a new process is no interval.
+            for (node, restarted) in observers.scorer.restarted_nodes() {
+                let entry = observers.facts.followed.entry_of(node);
+                row.update(&detector, entry.filter(|entry| subjects.contains(*entry)), |history| {
+                    if detector.silent_since(history) < restarted {
+                        *history = detector.start(counts_from);
+                    }
+                });
+            }
+        }
+
+        let mut earliest =
+            self.deadlines.heartbeats_received((observer, &detector), subjects, arrival);
+        let trusted = &self.by_observer[observer].trusted;
+        if !trusted.contains_all(subjects) {
+            let untrusted = &mut subjects.without(trusted);
+            earliest =
+                self.heartbeats_from_untrusted(observers, observer, untrusted, arrival, earliest);
+        }
+        self.schedule_check(observers, observer, earliest, now)
+    }
+
+    /// Trusts these subjects again if their heartbeats are enough for that. `earliest` is the
+    /// earliest deadline of the message. Returns what it is afterwards.
+    #[inline(never)]
+    fn heartbeats_from_untrusted(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        subjects: &mut EntrySet,
+        HeartbeatArrival { sent, arrived: now, .. }: HeartbeatArrival,
+        earliest: Time,
+    ) -> Time {
+        if observers.has_plain_opinions() && earliest >= now {
+            observers.scorer.trust_all(observers.facts.node_order.node_at(observer), subjects, now);
+        } else {
+            for number in Vec::from_iter(subjects.iter()) {
+                let entry = self.entry(observers, observer, number);
+                let deadline = self.deadlines.row(observer).map(|row| row.deadline(number));
+                if !self.trust_if_recovered(
+                    observers,
+                    entry,
+                    (sent, now),
+                    deadline.unwrap_or(earliest),
+                ) {
+                    subjects.remove(number);
+                }
+            }
+        }
+        self.by_observer[observer].trusted.insert_all(subjects);
+
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        let Some(row) = self.deadlines.row(observer) else { return earliest };
+        earliest.min(row.update(&detector, subjects.iter(), |one| detector.trusted_again(one)))
+    }
+
+    /// A heartbeat with this deadline has come from a subject that is not trusted. Returns whether
+    /// that has changed.
+    fn trust_if_recovered(
+        &mut self,
+        observers: &mut Observers<D>,
+        TableEntry { indices, ids, number }: TableEntry,
+        (sent, now): (Time, Time),
+        deadline: Time,
+    ) -> bool {
+        let opinion = self.by_observer[indices.observer].opinion(number);
+        if opinion == Opinion::Dead
+            && !observers.accepts_heartbeat_from_dead(indices, ids, sent, now)
+        {
+            return false;
+        }
+        if now > deadline {
+            return false; // The heartbeat is too old.
+        }
+        observers.facts.log(now, Event::HeartbeatReceived { pair: ids, sent });
+
+        let table = &mut self.by_observer[indices.observer];
+        if opinion == Opinion::Dead
+            && observers.policy.verdict.requires_recovery()
+            && let Waiting::Recovery(recovery) =
+                table.waiting.entry(number).or_insert(Waiting::Recovery(NOT_RECOVERING))
+            && !recovery.count_heartbeat(&observers.policy.verdict, now)
+        {
+            return false;
+        }
+
+        table.waiting.remove(&number);
+        observers.report_trust(indices, ids, opinion, now);
+        true
+    }
+
+    /// Runs a check of a table that was scheduled for now. Returns the time of the next one.
+    pub(crate) fn check(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<Time> {
+        let Table { next_check, next_confirmation, .. } =
+            *self.by_observer.get(observer.as_usize())?;
+        if next_check.min(next_confirmation) > now {
+            return None;
+        }
+
+        if next_check <= now {
+            self.check_deadlines(observers, observer, now);
+        }
+        if next_confirmation <= now {
+            self.confirm_suspicions(observers, observer, now);
+        }
+
+        let table = &self.by_observer[observer];
+        Some(table.next_check.min(table.next_confirmation))
+    }
+
+    /// Acts on the deadlines that have passed, and plans the next check.
+    fn check_deadlines(&mut self, observers: &mut Observers<D>, observer: NodeIndex, now: Time) {
+        // After its own pause, an observer cannot tell who was silent. So the guard makes it wait.
+        let guarded_until = observers.pause_guards.active_until(observer, now);
+        let wants_silences = observers.wants_silences();
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        let table = &mut self.by_observer[observer];
+
+        let mut overdue = EntrySet::with_words(table.trusted.words().len());
+        let found = |words: &[u64], silence: Silence| {
+            overdue.insert_words(words);
+            if silence.since == Time::ZERO || table.never_heard.is_some() {
+                table.update_never_heard(words, silence);
+            }
+            if wants_silences {
+                for entry in SetBits::of(words) {
+                    table.silences.insert(observers.facts.followed.member_at(entry), silence);
+                }
+            }
+        };
+        let earliest =
+            self.deadlines.find_overdue((observer, &detector), now, guarded_until.is_none(), found);
+        table.next_check = guarded_until.filter(|_| !overdue.is_empty()).unwrap_or(Time::NEVER);
+
+        if !table.trusted.contains_all(&overdue) {
+            let untrusted = overdue.without(&table.trusted);
+            overdue.remove_all(&untrusted);
+            self.untrusted_subjects_expired(observers, observer, &untrusted);
+        }
+        self.schedule_check(observers, observer, earliest, now);
+        if guarded_until.is_none() && !overdue.is_empty() {
+            self.suspect_all(observers, observer, &overdue, now);
+        }
+    }
+
+    /// Dead subjects have fallen silent during their recovery, or have not started in time.
+    fn untrusted_subjects_expired(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        subjects: &EntrySet,
+    ) {
+        for number in subjects.iter() {
+            let TableEntry { indices, ids, .. } = self.entry(observers, observer, number);
+            let table = &mut self.by_observer[observer];
+            if table.opinion(number) == Opinion::Dead {
+                table.waiting.remove(&number);
+                observers.dead_subject_expired(indices, ids);
+            }
+        }
+    }
+
+    /// Suspects subjects that were trusted so far.
+    fn suspect_all(
+        &mut self,
+        observers: &mut Observers<D>,
+        observer: NodeIndex,
+        silent: &EntrySet,
+        now: Time,
+    ) {
+        let has_plain_opinions = observers.has_plain_opinions();
+        let table = &mut self.by_observer[observer];
+        table.trusted.remove_all(silent);
+
+        if has_plain_opinions {
+            let observer = observers.facts.node_order.node_at(observer);
+            let Some(never_heard) = &table.never_heard else {
+                return observers.scorer.declare_all(observer, silent, false, now);
+            };
+            // The two kinds only mix if the detector learns, or the observer was paused.
+            let heard = silent.without(never_heard);
+            if heard.is_empty() || heard == *silent {
+                return observers.scorer.declare_all(observer, silent, heard != *silent, now);
+            }
+        }
+
+        for number in silent.iter() {
+            let entry = self.entry(observers, observer, number);
+            let evidence = self.evidence(observers, entry, now);
+            observers.report_suspicion(observer, entry.ids, &evidence, now);
+            if observers.facts.records_events() {
+                let silence = self.by_observer[observer].silences.get(entry.ids.subject).copied();
+                observers.log_suspicion(entry.ids, silence, now);
+            }
+
+            if let Some(confirmed_at) = observers.confirmed_at(entry.ids, now) {
+                let table = &mut self.by_observer[observer];
+                table.waiting.insert(number, Waiting::Confirmation(confirmed_at));
+                table.next_confirmation = table.next_confirmation.min(confirmed_at);
+            } else {
+                self.confirm_suspicion(observers, entry, &evidence, now);
+            }
+        }
+    }
+
+    /// Confirms the suspicions that have lasted long enough, and plans the next confirmation.
+    fn confirm_suspicions(&mut self, observers: &mut Observers<D>, observer: NodeIndex, now: Time) {
+        let table = &mut self.by_observer[observer];
+        if let Some(until) = observers.pause_guards.active_until(observer, now) {
+            table.next_confirmation = until;
+            return;
+        }
+
+        let mut due = Vec::new();
+        table.next_confirmation = Time::NEVER;
+        table.waiting.retain(|number, waiting| match *waiting {
+            Waiting::Confirmation(time) if time <= now => {
+                due.push(*number);
+                false
+            }
+            Waiting::Confirmation(time) => {
+                table.next_confirmation = table.next_confirmation.min(time);
+                true
+            }
+            Waiting::RateLimit | Waiting::Recovery(_) => true,
+        });
+
+        for number in due {
+            let entry = self.entry(observers, observer, number);
+            let evidence = self.evidence(observers, entry, now);
+            self.confirm_suspicion(observers, entry, &evidence, now);
+        }
+    }
+
+    /// Declares a suspected subject dead, or queues it if there is a rate limit.
+    #[inline(always)]
+    fn confirm_suspicion(
+        &mut self,
+        observers: &mut Observers<D>,
+        entry: TableEntry,
+        evidence: &SilenceEvidence,
+        now: Time,
+    ) {
+        let observer = entry.indices.observer;
+        if observers.verdict_queues.is_some() {
+            self.by_observer[observer].waiting.insert(entry.number, Waiting::RateLimit);
+            observers.enqueue_death(observer, entry.ids, now);
+        } else {
+            observers.report_death(entry.ids, evidence, now);
+        }
+    }
+
+    /// An observer declares a subject dead, whatever it has thought of it so far.
+    pub(super) fn declare(&mut self, observers: &mut Observers<D>, entry: TableEntry, now: Time) {
+        let table = &mut self.by_observer[entry.indices.observer];
+        table.trusted.remove(entry.number);
+        table.waiting.remove(&entry.number);
+        let evidence = self.evidence(observers, entry, now);
+        observers.report_death(entry.ids, &evidence, now);
+    }
+
+    /// An observer gives a dead subject one timeout from now on. Returns the time of the next check
+    /// if it is earlier than the pending one.
+    pub(super) fn restart_timeout(
+        &mut self,
+        observers: &Observers<D>,
+        entry: TableEntry,
+        now: Time,
+    ) -> Option<Time> {
+        let observer = entry.indices.observer;
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        let deadline = match self.deadlines.row(observer) {
+            Some(row) => row.update(&detector, [entry.number], |one| *one = detector.start(now)),
+            // For a fixed timeout, that is the same as a heartbeat. No other detector sees it,
+            // because a run with restarts has only one.
+            None => {
+                let entries = observers.facts.followed.count(observers.cluster.members);
+                let subject = EntrySet::of(entries, [entry.number]);
+                let arrival = HeartbeatArrival {
+                    sent: now,
+                    arrived: now,
+                    counts_from: now,
+                    exchange_started: now,
+                };
+                self.deadlines.heartbeats_received((observer, &detector), &subject, arrival)
+            }
+        };
+        self.schedule_check(observers, observer, deadline, now)
+    }
+
+    pub(super) fn opinion(&self, entry: TableEntry) -> Opinion {
+        self.by_observer[entry.indices.observer].opinion(entry.number)
+    }
+
+    /// The entry of a pair, if the observer has a table and the subject is in it.
+    pub(super) fn entry_of(&self, observers: &Observers<D>, pair: IndexPair) -> Option<TableEntry> {
+        self.by_observer.get(pair.observer.as_usize()).filter(|_| pair.observer != pair.subject)?;
+        let number =
+            observers.facts.followed.entry_of(observers.facts.node_order.node_at(pair.subject))?;
+        Some(self.entry(observers, pair.observer, number))
+    }
+
+    #[inline(always)]
+    fn entry(&self, observers: &Observers<D>, observer: NodeIndex, number: usize) -> TableEntry {
+        let subject = observers.facts.followed.member_at(number);
+        TableEntry {
+            indices: IndexPair { observer, subject: observers.facts.node_order.index_of(subject) },
+            ids: Pair { observer: observers.facts.node_order.node_at(observer), subject },
+            number,
+        }
+    }
+
+    /// What an observer knows of a silence. That is little, unless the details are wanted.
+    #[inline(always)]
+    fn evidence(
+        &self,
+        observers: &Observers<D>,
+        TableEntry { indices, ids, number }: TableEntry,
+        now: Time,
+    ) -> SilenceEvidence {
+        let table = &self.by_observer[indices.observer];
+        let is_since_start = table.never_heard.as_ref().is_some_and(|all| all.contains(number));
+        let silence = table.silences.get(ids.subject).filter(|_| observers.scorer.wants_evidence());
+        let Some(&Silence { since, .. }) = silence else {
+            return SilenceEvidence { is_since_start, ..SilenceEvidence::default() };
+        };
+
+        // Heartbeats take time to spread, so earlier messages could have ended the silence, too.
+        let matters_from = since.min(observers.scorer.spreading_since(now));
+        let last_heartbeat = (since > table.started).then_some(since);
+        let evidence = observers.evidence_from(indices, None, (last_heartbeat, matters_from));
+        SilenceEvidence { is_since_start, ..evidence }
+    }
+
+    /// The speed of an observer's clock has changed. Returns when to check its table, if it has
+    /// one.
+    pub(crate) fn reschedule_check(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<Time> {
+        let detector = observers.clocks.adjusted(&observers.policy.detector, observer);
+        self.by_observer.get(observer.as_usize())?;
+        if let Some(row) = self.deadlines.row(observer) {
+            row.update(&detector, row.pending(), |_| ());
+        }
+        // No deadline lies before the start of the run.
+        let earliest =
+            self.deadlines.find_overdue((observer, &detector), Time::ZERO, false, |_, _| ());
+        self.schedule_check(observers, observer, earliest, now)
+    }
+
+    /// Schedules a check for when `deadline` has passed. Returns its time if it is earlier than the
+    /// pending one.
+    #[inline]
+    fn schedule_check(
+        &mut self,
+        observers: &Observers<D>,
+        observer: NodeIndex,
+        deadline: Time,
+        now: Time,
+    ) -> Option<Time> {
+        let pending = self.by_observer[observer].next_check;
+        if deadline >= Time::AFTER_ANY_RUN || deadline.just_after() >= pending {
+            return None;
+        }
+        let check = observers.check_times.first_check_after(observer, deadline).max(now);
+        if check >= pending {
+            return None;
+        }
+        self.by_observer[observer].next_check = check;
+        Some(check)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,175 @@
+//! Until when each observer trusts each of the subjects in its table.
+
+use hbsim_base::units::Time;
+
+use super::last_messages::{BYTES_PER_ENTRY, LastMessages};
+use crate::event_log::Silence;
+use crate::monitoring::{HeartbeatTimestamp, MonitoringPolicy};
+use crate::node_order::NodeIndex;
+use crate::protocol::{Detector, EntrySet, HeartbeatArrival};
+
+/// The deadlines of all tables. Methods get the detector as it works with the observer's clock.
+pub(super) enum Deadlines<M> {
+    /// For a fixed timeout that counts from the arrival.
+    ByMessage(LastMessages),
+    /// For all others, such as a detector that learns: a row for each observer.
+    BySubject(Vec<Row<M>>),
+}
+
+/// The history of each subject. Its deadline is stored, too, because that can take long to
+/// calculate. It is [`Time::NEVER`] once it has ended.
+pub(super) struct Row<M> {
+    histories: Vec<M>,
+    deadlines: Vec<Time>,
+}
+
+impl<M> Deadlines<M> {
+    /// Bytes for each entry of a table.
+    pub(super) fn bytes_per_entry(has_fixed_timeout: bool) -> usize {
+        if has_fixed_timeout { BYTES_PER_ENTRY } else { size_of::<(M, Time)>() }
+    }
+
+    pub(super) fn new<D: Detector>(policy: &MonitoringPolicy<D>, observers: usize) -> Self {
+        if policy.detector.has_fixed_timeout() && policy.timestamp == HeartbeatTimestamp::Arrival {
+            return Deadlines::ByMessage(LastMessages::shared_by(1, observers).remove(0));
+        }
+        let empty_row = |_| Row { histories: Vec::new(), deadlines: Vec::new() };
+        Deadlines::BySubject((0..observers).map(empty_row).collect())
+    }
+
+    /// An observer starts to watch these subjects, in a table with this many entries. No subject
+    /// will have more than `max_heartbeats`. Returns their deadline.
+    pub(super) fn start<D: Detector<History = M>>(
+        &mut self,
+        (observer, detector): (NodeIndex, &D),
+        (subjects, entries): (&EntrySet, usize),
+        max_heartbeats: Option<u64>,
+        now: Time,
+    ) -> Time {
+        let deadline = deadline_after(detector, now);
+        match self {
+            Deadlines::ByMessage(messages) => messages.start(observer, subjects, now),
+            Deadlines::BySubject(rows) => {
+                let mut histories = Vec::from_iter((0..entries).map(|_| detector.start(now)));
+                if let Some(count) = max_heartbeats {
+                    histories.iter_mut().for_each(|one| detector.limit_heartbeats(one, count));
+                }
+                let mut deadlines = vec![Time::NEVER; entries];
+                subjects.iter().for_each(|entry| deadlines[entry] = deadline);
+                rows[observer] = Row { histories, deadlines };
+            }
+        }
+        deadline
+    }
+
+    /// Records the heartbeats of one message. Returns the earliest of their deadlines.
+    #[inline(always)]
+    pub(super) fn heartbeats_received<D: Detector<History = M>>(
+        &mut self,
+        (observer, detector): (NodeIndex, &D),
+        subjects: &EntrySet,
+        arrival: HeartbeatArrival,
+    ) -> Time {
+        match self {
+            Deadlines::ByMessage(messages) => {
+                messages.add(observer, subjects, arrival.arrived);
+                deadline_after(detector, arrival.arrived)
+            }
+            Deadlines::BySubject(rows) => {
+                rows[observer].update(detector, subjects.iter(), |history| {
+                    detector.heartbeat_received(history, arrival)
+                })
+            }
+        }
+    }
+
+    /// The histories of an observer, if it has any.
+    #[inline]
+    pub(super) fn row(&mut self, observer: NodeIndex) -> Option<&mut Row<M>> {
+        match self {
+            Deadlines::ByMessage(_) => None,
+            Deadlines::BySubject(rows) => Some(&mut rows[observer]),
+        }
+    }
+
+    /// Calls `found` with the words of each set of subjects whose deadline has passed. If
+    /// `ends_deadlines`, they are not found again. Returns the earliest deadline that has not
+    /// passed.
+    #[inline]
+    pub(super) fn find_overdue<D: Detector<History = M>>(
+        &mut self,
+        (observer, detector): (NodeIndex, &D),
+        now: Time,
+        ends_deadlines: bool,
+        mut found: impl FnMut(&[u64], Silence),
+    ) -> Time {
+        let mut earliest = Time::NEVER;
+        match self {
+            Deadlines::ByMessage(messages) => {
+                messages.visit_overdue(observer, ends_deadlines, |since, words| {
+                    let deadline = deadline_after(detector, since);
+                    if deadline < now {
+                        found(words, Silence { since, deadline });
+                    } else {
+                        earliest = deadline;
+                    }
+                    deadline < now
+                })
+            }
+            Deadlines::BySubject(rows) => {
+                let Row { histories, deadlines } = &mut rows[observer];
+                for entry in 0..deadlines.len() {
+                    let deadline = deadlines[entry];
+                    if deadline >= now {
+                        earliest = earliest.min(deadline);
+                        continue;
+                    }
+                    let since = detector.silent_since(&histories[entry]);
+                    found(
+                        EntrySet::of(histories.len(), [entry]).words(),
+                        Silence { since, deadline },
+                    );
+                    if ends_deadlines {
+                        deadlines[entry] = Time::NEVER;
+                    }
+                }
+            }
+        }
+        earliest
+    }
+}
+
+impl<M> Row<M> {
+    /// Changes the histories of some subjects. Returns the earliest of their new deadlines.
+    #[inline]
+    pub(super) fn update<D: Detector<History = M>>(
+        &mut self,
+        detector: &D,
+        entries: impl IntoIterator<Item = usize>,
+        change: impl Fn(&mut M),
+    ) -> Time {
+        let mut earliest = Time::NEVER;
+        for entry in entries {
+            change(&mut self.histories[entry]);
+            self.deadlines[entry] = detector.deadline(&self.histories[entry]);
+            earliest = earliest.min(self.deadlines[entry]);
+        }
+        earliest
+    }
+
+    pub(super) fn deadline(&self, entry: usize) -> Time {
+        self.deadlines[entry]
+    }
+
+    /// The subjects whose deadline has not ended.
+    pub(super) fn pending(&self) -> Vec<usize> {
+        (0..self.deadlines.len()).filter(|entry| self.deadlines[*entry] != Time::NEVER).collect()
+    }
+}
+
+/// The deadline of a subject that is watched from this time on. With a fixed timeout, that is also
+/// the deadline after a heartbeat.
+#[inline(always)]
+fn deadline_after<D: Detector>(detector: &D, time: Time) -> Time {
+    detector.deadline(&detector.start(time))
+}

@@ -1,0 +1,181 @@
+//! The deadlines of a fixed timeout that counts from the arrival of a heartbeat.
+//!
+//! All subjects whose last heartbeat came in the same message have the same deadline. So an
+//! observer only remembers its last messages, each with a bit for every subject that it had news
+//! of. These are the same for all timeouts, and the detectors of a sweep share them.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use hbsim_base::units::Time;
+
+use crate::node_order::NodeIndex;
+use crate::protocol::entry_set::{EntrySet, for_each_word};
+use crate::protocol::prefetch::prefetch;
+
+/// Outdated messages are removed after this many new ones. About 25 are not outdated, so this
+/// takes little memory and little time.
+const MESSAGES_BETWEEN_CLEANUPS: usize = 16;
+/// The memory for each subject: a bit in each of these messages.
+pub(super) const BYTES_PER_ENTRY: usize = 6;
+
+/// One detector's view of the last messages of all observers.
+pub(super) struct LastMessages {
+    by_observer: Rc<RefCell<Vec<Messages>>>,
+    me: Detectors,
+    all: Detectors,
+}
+
+/// A bit for each of the detectors that share the messages.
+type Detectors = u64;
+/// It adds the messages for all, because it is the first to learn of them.
+const FIRST_DETECTOR: Detectors = 1;
+
+/// The last messages of one observer, the oldest first. A subject belongs to the newest one that
+/// has its bit.
+#[derive(Clone, Default)]
+struct Messages {
+    headers: Vec<Header>,
+    /// For each message, the words of an [`EntrySet`]: the subjects of its heartbeats.
+    words: Vec<u64>,
+    words_per_message: usize,
+    /// How many have been added since outdated ones were removed.
+    added: usize,
+}
+
+#[derive(Clone, Copy)]
+struct Header {
+    /// When it arrived.
+    time: Time,
+    /// The detectors for which its deadline has not ended.
+    pending_for: Detectors,
+    /// False once all of its subjects have been found in newer messages.
+    has_subjects: bool,
+}
+
+impl LastMessages {
+    /// The most detectors that can share them.
+    pub(super) const MAX_DETECTORS: usize = Detectors::BITS as usize;
+
+    /// The views of this many detectors, which must learn of each message in this order.
+    pub(super) fn shared_by(detectors: usize, observers: usize) -> Vec<LastMessages> {
+        let by_observer = Rc::new(RefCell::new(vec![Messages::default(); observers]));
+        let bits = (0..detectors).map(|number| FIRST_DETECTOR << number);
+        let all = bits.clone().sum();
+        bits.map(|me| LastMessages { by_observer: Rc::clone(&by_observer), me, all }).collect()
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(&self, observer: NodeIndex) {
+        if self.me == FIRST_DETECTOR {
+            prefetch(&self.by_observer.borrow()[observer]);
+        }
+    }
+
+    /// Loads the memory into which the next message of an observer will go.
+    #[inline(always)]
+    pub(super) fn prefetch_next(&self, observer: NodeIndex) {
+        if self.me == FIRST_DETECTOR {
+            let Messages { headers, words, .. } = &self.by_observer.borrow()[observer];
+            if let (Some(header), Some(word)) = (headers.last(), words.last()) {
+                prefetch(header);
+                prefetch(word);
+            }
+        }
+    }
+
+    /// An observer starts to watch these subjects, and forgets all earlier messages.
+    pub(super) fn start(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+        if self.me == FIRST_DETECTOR {
+            self.by_observer.borrow_mut()[observer] =
+                Messages { words_per_message: subjects.words().len(), ..Messages::default() };
+        }
+        self.add(observer, subjects, now);
+    }
+
+    /// An observer has received heartbeats of these subjects.
+    #[inline]
+    pub(super) fn add(&mut self, observer: NodeIndex, subjects: &EntrySet, now: Time) {
+        if self.me != FIRST_DETECTOR {
+            return;
+        }
+        let messages = &mut self.by_observer.borrow_mut()[observer];
+        messages.headers.push(Header { time: now, pending_for: self.all, has_subjects: true });
+        // For the two words of a sample, this is faster than a call of `extend_from_slice`.
+        for word in subjects.words() {
+            messages.words.push(*word);
+        }
+        messages.added += 1;
+        if messages.added == MESSAGES_BETWEEN_CLEANUPS {
+            messages.remove_outdated();
+        }
+    }
+
+    /// Calls `is_overdue` with the arrival and the subjects of each message whose deadline is
+    /// pending, the oldest first, until it returns false. If `ends_deadlines`, the overdue ones are
+    /// no longer pending afterwards.
+    #[inline(always)]
+    pub(super) fn visit_overdue(
+        &mut self,
+        observer: NodeIndex,
+        ends_deadlines: bool,
+        mut is_overdue: impl FnMut(Time, &[u64]) -> bool,
+    ) {
+        let messages = &mut self.by_observer.borrow_mut()[observer];
+        let length = messages.words_per_message;
+        for number in messages.keep_newest_of_each_subject(self.me)..messages.headers.len() {
+            let (header, words) =
+                (&mut messages.headers[number], &messages.words[number * length..][..length]);
+            if header.has_subjects && !is_overdue(header.time, words) {
+                return;
+            }
+            if ends_deadlines {
+                header.pending_for &= !self.me;
+            }
+        }
+    }
+}
+
+impl Messages {
+    /// Removes each subject from all but its newest message, as far back as one of these detectors
+    /// waits for them. Returns the number of the oldest such message.
+    #[inline]
+    fn keep_newest_of_each_subject(&mut self, detectors: Detectors) -> usize {
+        let length = self.words_per_message;
+        let mut found = EntrySet::with_words(length);
+        let found = &mut found.words_mut()[..length];
+
+        // Deadlines end in the order of their messages.
+        let mut oldest = self.headers.len();
+        while oldest > 0 && self.headers[oldest - 1].pending_for & detectors != 0 {
+            oldest -= 1;
+            let (words, mut any_left) = (&mut self.words[oldest * length..][..length], 0);
+            for_each_word(length, |word| {
+                words[word] &= !found[word];
+                found[word] |= words[word];
+                any_left |= words[word];
+            });
+            self.headers[oldest].has_subjects = any_left != 0;
+        }
+        oldest
+    }
+
+    /// Removes the messages for which no detector waits, or whose subjects are all in newer ones.
+    #[inline(never)]
+    fn remove_outdated(&mut self) {
+        let (length, mut kept) = (self.words_per_message, 0);
+        for number in self.keep_newest_of_each_subject(Detectors::MAX)..self.headers.len() {
+            if !self.headers[number].has_subjects {
+                continue;
+            }
+            self.headers[kept] = self.headers[number];
+            for_each_word(length, |word| {
+                self.words[kept * length + word] = self.words[number * length + word]
+            });
+            kept += 1;
+        }
+        self.headers.truncate(kept);
+        self.words.truncate(kept * length);
+        self.added = 0;
+    }
+}

@@ -1,0 +1,265 @@
+//! Which node watches which, and the slot of each watched pair.
+//!
+//! A slot is an index into all vectors that store data per pair. The slots of a monitor are
+//! adjacent and follow the order of [`NodeIndex`], so that members with successive heartbeats are
+//! close together in memory.
+
+use std::ops::Range;
+
+use crate::node_order::{NodeIndex, NodeOrder};
+use crate::protocol::{Cluster, NodeId, Watches};
+
+/// The slots of all pairs of an observer and a subject that it can watch.
+pub(crate) struct WatchedPairs {
+    cluster: Cluster,
+    by_members: MemberWatches,
+    /// For each node that is not a member, in the order of their ids.
+    by_others: Vec<SubjectRange>,
+    /// The subjects that members have chosen, if each member watches only a few.
+    chosen_subjects: Vec<NodeId>,
+    pair_count: usize,
+}
+
+/// Which nodes each member watches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum MemberWatches {
+    Nobody,
+    /// All nodes in a range: the first node and the number of nodes.
+    All(u32, u32),
+    /// At most this many nodes.
+    Some(u32),
+    Table,
+}
+
+/// Which nodes a node that is not a member watches.
+#[derive(Clone, Copy)]
+struct SubjectRange {
+    offset: usize,
+    first: u32,
+    count: u32,
+    /// Whether the range is exactly all members. Their slots follow the order of [`NodeIndex`].
+    all_members: bool,
+}
+
+const FREE: NodeId = NodeId(u32::MAX);
+
+impl WatchedPairs {
+    pub(crate) fn new(cluster: Cluster, watches: &Watches) -> WatchedPairs {
+        let members = cluster.members as usize;
+        let (by_members, mut pair_count) = match watches {
+            Watches::Nobody => (MemberWatches::Nobody, 0),
+            Watches::Some(max) => (MemberWatches::Some(*max), members * *max as usize),
+            Watches::AllMembers => (MemberWatches::Table, 0),
+            Watches::Groups(_) => match watches.subjects_in_group(NodeId(0)) {
+                Range { start, end } if start < end => {
+                    (MemberWatches::All(start, end - start), members * (end - start) as usize)
+                }
+                _ => (MemberWatches::Nobody, 0),
+            },
+        };
+        let chosen_subjects = if let MemberWatches::Some(_) = by_members {
+            vec![FREE; pair_count]
+        } else {
+            Vec::new()
+        };
+        let mut by_others = Vec::new();
+        for other in cluster.members..cluster.nodes() {
+            let range = watches.subjects_in_group(NodeId(other));
+            let all_members = range == (0..cluster.members);
+            let (offset, first, count) = (pair_count, range.start, range.end - range.start);
+            by_others.push(SubjectRange { offset, first, count, all_members });
+            pair_count += range.len();
+        }
+        WatchedPairs { cluster, by_members, by_others, chosen_subjects, pair_count }
+    }
+
+    /// The number of slots.
+    pub(crate) fn pair_count(&self) -> usize {
+        self.pair_count
+    }
+
+    /// All nodes that may watch others.
+    pub(crate) fn observers(&self) -> impl Iterator<Item = NodeIndex> {
+        let first = if self.by_members == MemberWatches::Nobody { self.cluster.members } else { 0 };
+        (first..self.cluster.nodes()).map(NodeIndex)
+    }
+
+    /// The slot of a pair, if it has one.
+    #[inline(always)]
+    pub(crate) fn slot(
+        &self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        subject: NodeIndex,
+    ) -> Option<usize> {
+        if let Some(other) = observer.0.checked_sub(self.cluster.members) {
+            let row = self.by_others[other as usize];
+            if row.all_members {
+                return (subject.0 < row.count).then(|| row.offset + subject.as_usize());
+            }
+            let number = node_order.node_at(subject).0.wrapping_sub(row.first);
+            return (number < row.count).then(|| row.offset + number as usize);
+        }
+        match self.by_members {
+            MemberWatches::Nobody | MemberWatches::Table => None,
+            MemberWatches::All(first, count) => {
+                let number = node_order.node_at(subject).0.wrapping_sub(first);
+                (number < count).then(|| observer.as_usize() * count as usize + number as usize)
+            }
+            MemberWatches::Some(max) => {
+                let subject = node_order.node_at(subject);
+                let offset = observer.as_usize() * max as usize;
+                let chosen = &self.chosen_subjects[offset..offset + max as usize];
+                chosen.iter().position(|node| *node == subject).map(|number| offset + number)
+            }
+        }
+    }
+
+    /// The slot of a pair. If members choose their subjects, it assigns one that is new, or else
+    /// one that is no longer watched.
+    pub(crate) fn slot_or_insert(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        subject: NodeIndex,
+        is_watched: impl Fn(usize) -> bool,
+    ) -> Option<usize> {
+        let existing = self.slot(node_order, observer, subject);
+        let MemberWatches::Some(max) = self.by_members else { return existing };
+        if existing.is_some() || !node_order.is_member(observer) {
+            return existing;
+        }
+        let offset = observer.as_usize() * max as usize;
+        let mut slots = offset..offset + max as usize;
+        let new = slots.clone().find(|slot| self.chosen_subjects[*slot] == FREE);
+        let slot = new.or_else(|| slots.find(|slot| !is_watched(*slot)))?;
+        self.chosen_subjects[slot] = node_order.node_at(subject);
+        Some(slot)
+    }
+
+    /// The slots of an observer, each with its subject.
+    pub(crate) fn slots_of<'a>(
+        &'a self,
+        node_order: &'a NodeOrder,
+        observer: NodeIndex,
+    ) -> impl Iterator<Item = (usize, NodeIndex)> + 'a {
+        let (offset, count) = match observer.0.checked_sub(self.cluster.members) {
+            Some(other) => {
+                (self.by_others[other as usize].offset, self.by_others[other as usize].count)
+            }
+            None => match self.by_members {
+                MemberWatches::Nobody | MemberWatches::Table => (0, 0),
+                MemberWatches::All(_, count) | MemberWatches::Some(count) => {
+                    (observer.as_usize() * count as usize, count)
+                }
+            },
+        };
+        (0..count).filter_map(move |number| {
+            let slot = offset + number as usize;
+            Some((slot, self.subject_at(node_order, observer, number, slot)?))
+        })
+    }
+
+    fn subject_at(
+        &self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        number: u32,
+        slot: usize,
+    ) -> Option<NodeIndex> {
+        let first = match observer.0.checked_sub(self.cluster.members) {
+            Some(other) => {
+                let row = self.by_others[other as usize];
+                if row.all_members {
+                    return Some(NodeIndex(number));
+                }
+                row.first
+            }
+            None => match self.by_members {
+                MemberWatches::Some(_) => {
+                    let node = self.chosen_subjects[slot];
+                    return (node != FREE).then(|| node_order.index_of(node));
+                }
+                MemberWatches::All(first, _) => first,
+                MemberWatches::Nobody | MemberWatches::Table => return None,
+            },
+        };
+        Some(node_order.index_of(NodeId(first + number)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::ObserverGroup;
+
+    const CLUSTER: Cluster = Cluster { members: 4, monitors: 2, coordinators: 2, globals: 1 };
+
+    fn node_order() -> NodeOrder {
+        NodeOrder::new(CLUSTER, |node| [7, 3, 7, 0][node.index()])
+    }
+
+    #[test]
+    fn every_pair_has_its_own_slot() {
+        let node_order = node_order();
+        let group = |observers, subjects| ObserverGroup { observers, subjects };
+        let groups = vec![
+            group(0..4, 4..6),
+            group(4..6, 0..4),
+            group(6..7, 0..1),
+            group(7..8, 1..4),
+            group(8..9, 6..8),
+        ];
+        for (watches, expected) in
+            [(Watches::Some(2), 3), (Watches::Groups(groups), 4 * 2 + 2 * 4 + 1 + 3 + 2)]
+        {
+            let mut watched_pairs = WatchedPairs::new(CLUSTER, &watches);
+            if let Watches::Some(_) = watches {
+                for (observer, subject) in [(0, 1), (0, 2), (3, 0)] {
+                    let [observer, subject] =
+                        [observer, subject].map(|node| node_order.index_of(NodeId(node)));
+                    assert!(
+                        watched_pairs
+                            .slot_or_insert(&node_order, observer, subject, |_| true)
+                            .is_some()
+                    );
+                }
+            }
+            let mut seen = Vec::new();
+            for observer in (0..CLUSTER.nodes()).map(NodeIndex) {
+                for (slot, subject) in watched_pairs.slots_of(&node_order, observer) {
+                    assert_eq!(watched_pairs.slot(&node_order, observer, subject), Some(slot));
+                    seen.push(slot);
+                }
+            }
+            let count = seen.len();
+            seen.sort_unstable();
+            seen.dedup();
+            assert_eq!((seen.len(), count), (expected, expected), "{watches:?}");
+            assert!(seen.iter().all(|slot| *slot < watched_pairs.pair_count()));
+        }
+    }
+
+    #[test]
+    fn unwatched_pairs_have_no_slot() {
+        let node_order = node_order();
+        let watched_pairs = WatchedPairs::new(CLUSTER, &Watches::group(4..5, 0..4));
+        let node_index = |node| node_order.index_of(NodeId(node));
+        assert_eq!(
+            watched_pairs.slot(&node_order, node_index(0), node_index(1)),
+            None,
+            "members do not watch"
+        );
+        assert_eq!(
+            watched_pairs.slot(&node_order, node_index(5), node_index(1)),
+            None,
+            "the other monitor does not watch"
+        );
+        assert_eq!(
+            watched_pairs.slot(&node_order, node_index(4), node_index(5)),
+            None,
+            "monitors are not watched"
+        );
+        assert_eq!(watched_pairs.slots_of(&node_order, node_index(0)).count(), 0);
+    }
+}

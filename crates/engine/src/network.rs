@@ -1,0 +1,267 @@
+//! The network: latency, packet loss, partitions and TCP.
+//!
+//! The fate of a message is a function of its link and its send time. It is not drawn from one
+//! shared sequence of random numbers, where each additional message would change all later ones. So
+//! two designs meet the same lost packets, and the fast path can calculate a message before it is
+//! sent. Bursts and TCP need a state for each link, and limit the fast path.
+//!
+//! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and
+//! users can measure latency and loss, but hardly the queues that cause them.
+
+mod burst_loss;
+mod degradation;
+mod delivery;
+pub(crate) mod key_numbers;
+mod link_overrides;
+pub(crate) mod packets;
+pub(crate) mod partitions;
+pub(crate) mod receive_queue;
+mod stable_link;
+pub(crate) mod tcp;
+
+use std::ops::Range;
+
+use hbsim_base::config::{TableReader, default, required};
+use hbsim_base::units::{Span, Time};
+
+use super::protocol::cluster::Region;
+use super::protocol::rng::mix;
+use super::protocol::{Latency, NodeId};
+pub(crate) use degradation::LinkQuality;
+pub(crate) use delivery::{NetworkState, SendAttempt};
+pub use packets::{
+    HEADER_BYTES, MAX_DATAGRAM_BYTES, SMALLEST_MTU, USUAL_MTU, exceeds_datagram, packet_count,
+};
+pub use partitions::Partitions;
+pub use receive_queue::WaitTimes;
+pub(crate) use stable_link::StableLink;
+pub use tcp::{ConnectionPolicy, USUAL_RTO};
+
+/// The configuration of the network, shared by all runs.
+#[derive(Debug)]
+pub struct Network<'a> {
+    /// All links without an override.
+    pub default_link: LinkModel<'a>,
+    /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the
+    /// last one applies.
+    pub overrides: Vec<LinkOverride<'a>>,
+    /// The size of the largest packet.
+    pub mtu: u32,
+    /// The messages between these are counted.
+    pub regions: &'a [Region],
+    /// Redundant channels, at most [`Network::MAX_CHANNELS`]. Each message is sent over all of
+    /// them. If empty, there is one channel with `default_link`.
+    pub channels: Vec<LinkModel<'a>>,
+    /// How many channels must be trusted for a subject to be trusted.
+    pub required_channels: u32,
+    /// How nodes use their TCP connections.
+    pub connections: ConnectionPolicy,
+}
+
+/// How a link treats messages.
+#[derive(Clone, Copy, Debug)]
+pub struct LinkModel<'a> {
+    /// How long messages travel.
+    pub latency: &'a dyn Latency,
+    /// The probability that a packet is lost, independently of all others.
+    pub loss: f64,
+    /// Losses in bursts, in addition to `loss`.
+    pub bursts: Option<BurstLoss>,
+    /// Whether lost messages are sent again.
+    pub transport: Transport,
+}
+
+/// A model for certain links.
+#[derive(Clone, Debug)]
+pub struct LinkOverride<'a> {
+    /// The senders.
+    pub from: Vec<Range<u32>>,
+    /// The receivers.
+    pub to: Vec<Range<u32>>,
+    /// The model of these links.
+    pub link: LinkModel<'a>,
+}
+
+impl LinkOverride<'_> {
+    /// Whether a node sends on these links, and whether it receives on them.
+    pub(crate) fn ends_at(&self, node: NodeId) -> [bool; 2] {
+        [&self.from, &self.to].map(|ranges| ranges.iter().any(|range| range.contains(&node.0)))
+    }
+}
+
+// The first state of a link is drawn from the long-run distribution.
+hbsim_base::table! {
+    /// The Gilbert-Elliott model: each direction of a link is good or bad, and can change after
+    /// each message.
+    #[derive(Copy, PartialEq)]
+    pub struct BurstLoss {
+        /// The probability that a good link is bad for the next message. Usual: 0.001 to 0.05.
+        pub good_to_bad: f64 = required("0.01").between(0, 1),
+        /// The probability that a bad link is good for the next message. Usual: 0.1 to 0.5.
+        pub bad_to_good: f64 = required("0.3").between(0, 1),
+        /// The probability that a good link loses a packet.
+        pub loss_good: f64 = default(0.0).between(0, 1),
+        /// The probability that a bad link loses a packet.
+        pub loss_bad: f64 = default(1.0).between(0, 1),
+    }
+    check BurstLoss::check;
+}
+
+impl BurstLoss {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        if self.good_to_bad == 0.0 && self.bad_to_good == 0.0 {
+            let reason = "good_to_bad and bad_to_good are both 0, so the link would never change";
+            table.report("good_to_bad", reason, "increase one of them");
+        }
+    }
+}
+
+/// What happens to a lost message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Transport {
+    /// It is not sent again.
+    Udp,
+    /// It is sent again, and later messages wait for it: see `network/tcp.rs`.
+    Tcp {
+        /// The first retransmission timeout.
+        rto: Span,
+    },
+}
+
+impl<'a> Network<'a> {
+    /// The maximum number of overrides, so that a bit set of them fits into one word.
+    pub const MAX_OVERRIDES: usize = 64;
+    /// The maximum number of channels.
+    pub const MAX_CHANNELS: usize = 8;
+
+    /// A network in which all links have the same model.
+    #[cfg(test)]
+    pub(crate) fn uniform(link_model: LinkModel<'a>) -> Network<'a> {
+        Network {
+            default_link: link_model,
+            overrides: Vec::new(),
+            mtu: packets::USUAL_MTU,
+            regions: &[],
+            channels: Vec::new(),
+            required_channels: 1,
+            connections: ConnectionPolicy::KERNEL,
+        }
+    }
+
+    /// The models of all links and channels.
+    fn link_models(&mut self) -> impl Iterator<Item = &mut LinkModel<'a>> {
+        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
+        overrides.chain(&mut self.channels).chain([&mut self.default_link])
+    }
+
+    /// The same network without packet loss.
+    pub fn without_loss(mut self) -> Network<'a> {
+        self.link_models().for_each(|link| (link.loss, link.bursts) = (0.0, None));
+        self
+    }
+
+    /// Whether links without an override are `StableLink`s.
+    pub fn is_stable(&self) -> bool {
+        self.channels.is_empty() && self.default_link.is_stable()
+    }
+
+    /// How many channels each message is sent over.
+    pub fn channel_count(&self) -> u8 {
+        self.channels.len().max(1) as u8
+    }
+}
+
+impl<'a> LinkModel<'a> {
+    /// A link without packet loss.
+    #[cfg(test)]
+    pub(crate) fn lossless(latency: &'a dyn Latency) -> LinkModel<'a> {
+        LinkModel { latency, loss: 0.0, bursts: None, transport: Transport::Udp }
+    }
+
+    /// Whether messages can only be delayed or lost independently.
+    fn is_plain(&self) -> bool {
+        self.is_stable() && self.transport == Transport::Udp
+    }
+
+    /// Whether a message arrives independently of earlier ones that have arrived.
+    fn is_stable(&self) -> bool {
+        self.bursts.is_none()
+    }
+}
+
+/// What happens to a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Delivery {
+    /// It arrives after this time.
+    Arrives(Span),
+    /// It is lost.
+    Lost,
+}
+
+/// Why a message did not arrive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DropReason {
+    /// The network lost it.
+    Lost,
+    /// It waits in a receive queue, or was dropped because the queue was full.
+    Queued,
+    /// The receiver is paused: the message waits.
+    ReceiverPaused,
+    /// A partition blocked it.
+    Blocked,
+}
+
+/// A link between two nodes, given by the ids of their random streams.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Link {
+    /// The sender.
+    pub from: u64,
+    /// The receiver.
+    pub to: u64,
+}
+
+impl Link {
+    /// The id of the link's random streams.
+    #[inline]
+    pub(crate) fn stream_id(self) -> u64 {
+        self.from << 32 | self.to
+    }
+}
+
+/// Distinguishes a message from all others on its link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct MessageKey {
+    /// When it is sent.
+    pub time: Time,
+    /// The index of its message kind.
+    pub kind: usize,
+    /// How many messages the sender has already sent while handling the same event.
+    pub position: u32,
+}
+
+impl MessageKey {
+    /// The index of the message in the link's random streams. Kind and position use the highest
+    /// bits, which no time reaches.
+    #[inline]
+    fn stream_index(self) -> u64 {
+        /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.
+        static REVERSED: [u64; 256] = {
+            let (mut reversed, mut byte) = ([0; 256], 0);
+            while byte < 256 {
+                reversed[byte] = (byte as u64).reverse_bits();
+                byte += 1;
+            }
+            reversed
+        };
+        let position = match REVERSED.get(self.position as usize) {
+            Some(reversed) => reversed >> 3,
+            None => u64::from(self.position << 3).reverse_bits(),
+        };
+        self.time.nanos() ^ (REVERSED[self.kind & 7] | position)
+    }
+}
+
+/// The id of part `which` of an entity. The first part has the id of the entity.
+fn derived_id(entity: u64, which: u64) -> u64 {
+    if which == 0 { entity } else { mix(entity ^ mix(which)) }
+}

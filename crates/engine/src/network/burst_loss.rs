@@ -1,0 +1,157 @@
+//! Packet loss in bursts. Each link has its own state, which can change with each message.
+
+use super::key_numbers::KeyNumbers;
+use super::{BurstLoss, Transport};
+use crate::protocol::rng::RandomSource;
+use crate::protocol::{RandomPurpose, RandomStreams};
+
+/// The state of each link that has carried a message.
+pub(super) struct BurstStates {
+    source: RandomSource,
+    link_numbers: KeyNumbers,
+    /// Whether each link is bad, by link number.
+    bad: Vec<bool>,
+}
+
+impl BurstLoss {
+    /// The long-run share of messages that find the link bad.
+    pub fn share_bad(&self) -> f64 {
+        let changes = self.good_to_bad + self.bad_to_good;
+        if changes > 0.0 { self.good_to_bad / changes } else { 0.0 }
+    }
+
+    /// The long-run share of messages that are lost.
+    pub fn mean_loss(&self) -> f64 {
+        let bad = self.share_bad();
+        bad * self.loss_bad + (1.0 - bad) * self.loss_good
+    }
+
+    /// The same bursts with the losses of messages instead of packets.
+    pub fn of_messages(self, transport: Transport, packets: u64) -> BurstLoss {
+        let [loss_good, loss_bad] =
+            [self.loss_good, self.loss_bad].map(|loss| transport.message_loss(loss, packets));
+        BurstLoss { loss_good, loss_bad, ..self }
+    }
+}
+
+impl BurstStates {
+    pub(super) fn new(streams: RandomStreams) -> BurstStates {
+        BurstStates {
+            source: streams.of(RandomPurpose::BurstLoss),
+            link_numbers: KeyNumbers::default(),
+            bad: Vec::new(),
+        }
+    }
+
+    /// Whether the link loses a message. Then the state of the link may change. `entity` and
+    /// `index` select the random numbers.
+    pub(super) fn loses(&mut self, bursts: &BurstLoss, link: u64, entity: u64, index: u64) -> bool {
+        let mut random = self.source.at(entity, index);
+        let (link, is_new) = self.link_numbers.number(link);
+        if is_new {
+            self.bad.push(random.chance(bursts.share_bad()));
+        }
+        let bad = &mut self.bad[link];
+        let (loss, change) = match *bad {
+            false => (bursts.loss_good, bursts.good_to_bad),
+            true => (bursts.loss_bad, bursts.bad_to_good),
+        };
+        let lost = random.chance(loss);
+        *bad ^= random.chance(change);
+        lost
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The probability that `run` messages in a row are lost, from the transition matrix of the
+    /// model.
+    fn probability_of_losses_in_a_row(bursts: &BurstLoss, run: u32) -> f64 {
+        let BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad } = *bursts;
+        let bad = bursts.share_bad();
+        let (mut good, mut bad) = ((1.0 - bad) * loss_good, bad * loss_bad);
+        for _ in 1..run {
+            let to_good = good * (1.0 - good_to_bad) + bad * bad_to_good;
+            let to_bad = good * good_to_bad + bad * (1.0 - bad_to_good);
+            (good, bad) = (to_good * loss_good, to_bad * loss_bad);
+        }
+        good + bad
+    }
+
+    const CASES: [(f64, f64, f64, f64, u32, f64); 5] = [
+        (0.01, 0.3, 0.0, 1.0, 3, 0.015_806_45),
+        (0.01, 0.3, 0.001, 0.5, 3, 0.001_979_23),
+        (0.02, 0.2, 0.0, 1.0, 4, 0.046_545_45),
+        (0.05, 0.5, 0.01, 0.8, 2, 0.029_904_55),
+        (0.005, 0.1, 0.0, 0.9, 5, 0.018_448_59),
+    ];
+
+    #[test]
+    fn the_formula_gives_the_expected_values() {
+        for (good_to_bad, bad_to_good, loss_good, loss_bad, run, expected) in CASES {
+            let bursts = BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad };
+            assert!(
+                (probability_of_losses_in_a_row(&bursts, run) - expected).abs() < 1e-8,
+                "{bursts:?}"
+            );
+            assert!(
+                (probability_of_losses_in_a_row(&bursts, 1) - bursts.mean_loss()).abs() < 1e-15
+            );
+        }
+    }
+
+    /// Links are independent, so their variance gives the standard error of the mean.
+    #[test]
+    fn losses_in_a_row_are_as_frequent_as_the_formula_predicts() {
+        const LINKS: u64 = 200;
+        const MESSAGES: u64 = 2000;
+        for (good_to_bad, bad_to_good, loss_good, loss_bad, run, expected) in CASES {
+            let bursts = BurstLoss { good_to_bad, bad_to_good, loss_good, loss_bad };
+            let mut burst_states = BurstStates::new(RandomStreams::new(7, 0));
+            let (mut sum, mut squares, mut first) = (0.0, 0.0, 0.0);
+            for link in 0..LINKS {
+                let (mut in_a_row, mut windows) = (0, 0.0);
+                for message in 0..MESSAGES {
+                    let lost = burst_states.loses(&bursts, link, link, message);
+                    in_a_row = if lost { in_a_row + 1 } else { 0 };
+                    windows += f64::from(u8::from(in_a_row >= run));
+                    first += f64::from(u8::from(lost && message == 0));
+                }
+                let share = windows / (MESSAGES - u64::from(run) + 1) as f64;
+                sum += share;
+                squares += share * share;
+            }
+            let links = LINKS as f64;
+            let (mean, loss) = (sum / links, bursts.mean_loss());
+            let error = f64::sqrt((squares / links - mean * mean) / links);
+            assert!(
+                (mean - expected).abs() < 4.0 * error,
+                "{bursts:?}: {mean} ± {error}, not {expected}"
+            );
+            let error = f64::sqrt(loss * (1.0 - loss) / links);
+            assert!(
+                (first / links - loss).abs() < 4.0 * error,
+                "a link starts in its long-run state: {bursts:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn links_change_state_independently() {
+        let bursts =
+            BurstLoss { good_to_bad: 0.1, bad_to_good: 0.2, loss_good: 0.0, loss_bad: 1.0 };
+        let alone: Vec<bool> = {
+            let mut burst_states = BurstStates::new(RandomStreams::new(1, 0));
+            (0..500).map(|message| burst_states.loses(&bursts, 3, 3, message)).collect()
+        };
+        let mut burst_states = BurstStates::new(RandomStreams::new(1, 0));
+        for (message, lost) in (0..).zip(alone) {
+            for other in [1, 2, 4] {
+                burst_states.loses(&bursts, other, other, message);
+            }
+            assert_eq!(burst_states.loses(&bursts, 3, 3, message), lost);
+        }
+    }
+}

@@ -1,0 +1,236 @@
+//! Links with temporarily higher packet loss or latency.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use hbsim_base::units::Span;
+
+use crate::protocol::{Degradation, DegradedLinks, FaultId, NodeId};
+
+/// All active degradations.
+#[derive(Default)]
+pub(super) struct Degradations {
+    /// Degradations of named links, by fault id and in the order in which they started.
+    on_named_links: Vec<(FaultId, Arc<Degradation>)>,
+    /// Degradations of all links of a node, by fault id and in the order in which they started.
+    by_node: BTreeMap<NodeId, Vec<(FaultId, LinkQuality)>>,
+    /// The combined effect of `by_node`, up to the last node that was ever affected.
+    node_links: Vec<LinkQuality>,
+}
+
+/// The effect of degradations on a link.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct LinkQuality {
+    /// The probability that no degradation loses a message.
+    delivery_rate: f64,
+    /// How many times longer messages travel.
+    pub latency_factor: f64,
+    pub added_latency: Span,
+}
+
+impl LinkQuality {
+    pub(super) const UNCHANGED: LinkQuality =
+        LinkQuality { delivery_rate: 1.0, latency_factor: 1.0, added_latency: Span::ZERO };
+
+    /// Losses are independent, latency factors multiply.
+    pub(crate) fn combine(self, other: LinkQuality) -> LinkQuality {
+        LinkQuality {
+            delivery_rate: self.delivery_rate * other.delivery_rate,
+            latency_factor: self.latency_factor * other.latency_factor,
+            added_latency: (self.added_latency + other.added_latency).min(Span::LONGEST),
+        }
+    }
+
+    /// The total loss of a link whose own loss is `base`.
+    pub(crate) fn loss(self, base: f64) -> f64 {
+        if self.delivery_rate == 1.0 { base } else { 1.0 - (1.0 - base) * self.delivery_rate }
+    }
+
+    /// The latency of a message that would normally take `base`.
+    #[inline(never)]
+    pub(super) fn latency(self, base: Span) -> Span {
+        let scaled =
+            if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) };
+        scaled + self.added_latency
+    }
+}
+
+impl Degradation {
+    #[inline]
+    pub(crate) fn link_quality(&self) -> LinkQuality {
+        LinkQuality {
+            delivery_rate: 1.0 - self.loss,
+            latency_factor: self.latency_factor,
+            added_latency: self.added_latency,
+        }
+    }
+
+    /// Whether it loses every packet between two nodes, in at least one direction.
+    pub(crate) fn separates(&self, one: NodeId, other: NodeId) -> bool {
+        self.loss == 1.0 && one != other && (self.affects(one, other) || self.affects(other, one))
+    }
+
+    /// Whether the degradation names this link.
+    fn affects(&self, from: NodeId, to: NodeId) -> bool {
+        match &self.links {
+            DegradedLinks::ToAndFrom(nodes) => {
+                contains_node(nodes, from) || contains_node(nodes, to)
+            }
+            DegradedLinks::Between(senders, receivers) => {
+                contains_node(senders, from) && contains_node(receivers, to)
+            }
+        }
+    }
+}
+
+fn contains_node(ranges: &[Range<u32>], node: NodeId) -> bool {
+    ranges.iter().any(|range| range.contains(&node.0))
+}
+
+impl Degradations {
+    pub(super) fn is_empty(&self) -> bool {
+        self.on_named_links.is_empty() && self.by_node.is_empty()
+    }
+
+    /// A degradation starts. Without named links it affects all links of the `affected` node.
+    pub(super) fn start(
+        &mut self,
+        fault_id: FaultId,
+        degradation: &Arc<Degradation>,
+        affected: Option<NodeId>,
+    ) {
+        match (&degradation.links, affected) {
+            (DegradedLinks::ToAndFrom(nodes), Some(node)) if nodes.is_empty() => {
+                self.by_node.entry(node).or_default().push((fault_id, degradation.link_quality()));
+                self.update_node(node);
+            }
+            _ => self.on_named_links.push((fault_id, degradation.clone())),
+        }
+    }
+
+    /// A degradation ends. Does nothing if it never started.
+    pub(super) fn end(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
+        let Some((node, degradations)) =
+            affected.and_then(|node| Some((node, self.by_node.get_mut(&node)?)))
+        else {
+            return self.on_named_links.retain(|(id, _)| *id != fault_id);
+        };
+        degradations.retain(|(id, _)| *id != fault_id);
+        if degradations.is_empty() {
+            self.by_node.remove(&node);
+        }
+        self.update_node(node);
+    }
+
+    /// Combines the degradations of a node again. Dividing by the one that ended would cause
+    /// rounding errors.
+    fn update_node(&mut self, node: NodeId) {
+        if self.node_links.len() <= node.index() {
+            self.node_links.resize(node.index() + 1, LinkQuality::UNCHANGED);
+        }
+        let degradations = self.by_node.get(&node).into_iter().flatten();
+        self.node_links[node.index()] = degradations
+            .fold(LinkQuality::UNCHANGED, |total, (_, quality)| total.combine(*quality));
+    }
+
+    /// The combined effect of all active degradations on a link.
+    pub(super) fn link_quality(&self, [from, to]: [NodeId; 2]) -> LinkQuality {
+        let of_node = |node: NodeId| {
+            self.node_links.get(node.index()).copied().unwrap_or(LinkQuality::UNCHANGED)
+        };
+        // Messages to itself are affected only once.
+        let ends = if from == to { of_node(from) } else { of_node(from).combine(of_node(to)) };
+        let named =
+            self.on_named_links.iter().filter(|(_, degradation)| degradation.affects(from, to));
+        named.fold(ends, |total, (_, degradation)| total.combine(degradation.link_quality()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn degradation(links: DegradedLinks, loss: f64, latency_factor: f64) -> Arc<Degradation> {
+        Arc::new(Degradation {
+            links,
+            loss,
+            latency_factor,
+            added_latency: Span::ZERO,
+            channel: None,
+        })
+    }
+
+    fn only(node: u32) -> Vec<Range<u32>> {
+        std::iter::once(node..node + 1).collect()
+    }
+
+    #[test]
+    fn losses_are_independent_and_latency_factors_multiply() {
+        let mut degradations = Degradations::default();
+        let quality_of = |degradations: &Degradations, from, to| {
+            let quality = degradations.link_quality([NodeId(from), NodeId(to)]);
+            (quality.loss(0.0), quality.latency_factor)
+        };
+        degradations.start(
+            FaultId::Planned(1),
+            &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 3.0),
+            Some(NodeId(4)),
+        );
+        degradations.start(
+            FaultId::Planned(2),
+            &degradation(DegradedLinks::ToAndFrom(only(1)), 0.25, 1.0),
+            None,
+        );
+        degradations.start(
+            FaultId::Planned(3),
+            &degradation(DegradedLinks::Between(only(1), only(4)), 0.0, 2.0),
+            None,
+        );
+        degradations.start(
+            FaultId::Planned(4),
+            &degradation(DegradedLinks::ToAndFrom(Vec::new()), 0.5, 1.0),
+            Some(NodeId(4)),
+        );
+        for (from, to, quality) in [
+            (0, 2, (0.0, 1.0)),
+            (0, 1, (0.25, 1.0)),
+            (1, 0, (0.25, 1.0)),
+            (4, 0, (0.75, 3.0)),
+            (4, 4, (0.75, 3.0)),
+            (4, 1, (0.8125, 3.0)),
+            (1, 4, (0.8125, 6.0)),
+            (9, 9, (0.0, 1.0)),
+        ] {
+            assert_eq!(quality_of(&degradations, from, to), quality, "{from} to {to}");
+        }
+        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
+        degradations.end(FaultId::Planned(1), Some(NodeId(4)));
+        assert_eq!(quality_of(&degradations, 1, 4), (0.625, 2.0));
+        let remaining = [(2, None), (3, None), (4, Some(NodeId(4)))];
+        remaining.into_iter().for_each(|(fault_id, affected)| {
+            degradations.end(FaultId::Planned(fault_id), affected)
+        });
+        assert!(degradations.is_empty());
+        assert_eq!(
+            quality_of(&degradations, 1, 4),
+            (0.0, 1.0),
+            "degradations that ended have no effect"
+        );
+    }
+
+    #[test]
+    fn degradation_adds_to_the_loss_and_latency_of_the_link() {
+        let quality =
+            LinkQuality { delivery_rate: 0.5, latency_factor: 2.5, ..LinkQuality::UNCHANGED };
+        assert_eq!(quality.loss(0.5), 0.75);
+        assert_eq!(quality.latency(Span::from_millis(10)), Span::from_millis(25));
+        assert_eq!(
+            quality.latency(Span::LONGEST),
+            Span::LONGEST,
+            "latency is limited to the longest span"
+        );
+        assert_eq!(LinkQuality::UNCHANGED.loss(0.1), 0.1);
+        assert_eq!(LinkQuality::UNCHANGED.latency(Span::from_nanos(7)), Span::from_nanos(7));
+    }
+}

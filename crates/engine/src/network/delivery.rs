@@ -1,0 +1,296 @@
+//! Decides what happens to each message of a run.
+
+use std::sync::Arc;
+
+use hbsim_base::units::Time;
+
+use super::burst_loss::BurstStates;
+use super::degradation::{Degradations, LinkQuality};
+use super::link_overrides::LinkOverrides;
+use super::packets::{exceeds_datagram, loses_any, most_packets_per_byte, packet_count};
+use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
+use crate::protocol::cluster::Region;
+use crate::protocol::rng::{Bernoulli, RandomSource};
+use crate::protocol::{Degradation, FaultId, NodeId, RandomPurpose, RandomStreams, Sampler};
+
+/// The network during one run.
+pub(crate) struct NetworkState<'a> {
+    network: &'a Network<'a>,
+    /// The latency sampler of the default link.
+    sampler: &'a dyn Sampler,
+    /// The packet loss of the default link.
+    default_loss: Bernoulli,
+    /// That of `network`, which would be a further step away for each message.
+    mtu: u64,
+    /// No message of several packets is lost more often on the default link.
+    most_loss_per_byte: f64,
+    latency: RandomSource,
+    loss: RandomSource,
+    /// Whether all links use the default model, and messages can only be delayed or lost
+    /// independently.
+    is_plain: bool,
+    extras: NetworkExtras,
+}
+
+/// Features that most networks do not use.
+struct NetworkExtras {
+    overrides: LinkOverrides,
+    /// The number of the region of each node; empty without regions.
+    regions: Vec<u32>,
+    burst_states: BurstStates,
+    /// Those of each channel.
+    degradations: Vec<Degradations>,
+}
+
+/// One attempt to send a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SendAttempt {
+    /// The sender and the receiver.
+    pub ends: [NodeId; 2],
+    /// The link, which selects the random numbers.
+    pub link: Link,
+    /// The channel that the message is sent over.
+    pub channel: u8,
+    /// How often the message was already sent.
+    pub previous_attempts: u8,
+    /// Its size. Zero stands for a single packet.
+    pub bytes: u64,
+}
+
+impl<'a> NetworkState<'a> {
+    /// The network before the first message.
+    pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
+        let extras = NetworkExtras {
+            overrides: LinkOverrides::new(&network.overrides),
+            regions: regions_by_node(network.regions),
+            burst_states: BurstStates::new(streams),
+            degradations: (0..network.channel_count()).map(|_| Degradations::default()).collect(),
+        };
+        let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
+        let sampler = network.default_link.latency.sampler();
+        let default_loss = Bernoulli::new(network.default_link.loss);
+        let mtu = network.mtu.into();
+        let mut network_state = NetworkState {
+            network,
+            sampler,
+            default_loss,
+            mtu,
+            most_loss_per_byte: network.default_link.loss * most_packets_per_byte(network.mtu),
+            latency,
+            loss,
+            is_plain: true,
+            extras,
+        };
+        network_state.update_is_plain();
+        network_state
+    }
+
+    /// Whether [`NetworkState::deliver`] can be used: all links have the default model, and
+    /// messages can only be delayed or lost independently.
+    #[inline]
+    pub(crate) fn is_plain(&self) -> bool {
+        self.is_plain
+    }
+
+    /// What happens to a message while the network is plain. The result depends only on the link
+    /// and the message, so it does not change if other messages are added or removed.
+    #[inline(always)]
+    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey, bytes: u64) -> Delivery {
+        let (entity, index) = (link.stream_id(), message_key.stream_index());
+        let is_lost = if bytes <= self.mtu {
+            self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index))
+        } else {
+            // Most draws are above the simple bound, which saves counting the packets.
+            let bound = self.most_loss_per_byte * f64::from(bytes as u32);
+            exceeds_datagram(bytes)
+                || bound > 0.0
+                    && self.loss.at(entity, index).fraction() < bound
+                    && self.loses_fragment(entity, index, bytes)
+        };
+        if is_lost {
+            return Delivery::Lost;
+        }
+        Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))
+    }
+
+    #[inline(never)]
+    fn loses_fragment(&self, entity: u64, index: u64, bytes: u64) -> bool {
+        let packets = packet_count(bytes, self.network.mtu);
+        loses_any(self.network.default_link.loss, packets, self.loss.at(entity, index))
+    }
+
+    /// What happens to a message on any network. The result is the same as on a plain one, unless
+    /// an extra feature affects the link.
+    pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
+        let link_model = self.link(attempt.ends, attempt.channel);
+        let quality = self.quality(attempt.ends, attempt.channel);
+        let (entity, index) = (attempt.stream_id(), message_key.stream_index());
+        let (mut loss, mut bursts) = (quality.loss(link_model.loss), link_model.bursts);
+        if attempt.bytes > self.mtu {
+            let transport = link_model.transport;
+            if transport == Transport::Udp && exceeds_datagram(attempt.bytes) {
+                return Delivery::Lost;
+            }
+            let packets = packet_count(attempt.bytes, self.network.mtu);
+            loss = transport.message_loss(loss, packets);
+            bursts = bursts.map(|bursts| bursts.of_messages(transport, packets));
+        }
+
+        // The state of the link must advance with every message, even if another loss applies.
+        let channel_id = attempt.channel_stream_id();
+        let lost_in_burst = bursts.is_some_and(|bursts| {
+            self.extras.burst_states.loses(&bursts, channel_id, entity, index)
+        });
+        if lost_in_burst || loss > 0.0 && self.loss.at(entity, index).chance(loss) {
+            return Delivery::Lost;
+        }
+
+        let mut random = self.latency.at(entity, index);
+        let latency = quality.latency(link_model.latency.sample(&mut random));
+        if attempt.bytes > self.mtu && link_model.transport != Transport::Udp {
+            let before_last = packet_count(attempt.bytes, self.network.mtu) - 1;
+            if loses_any(quality.loss(link_model.loss), before_last, random) {
+                // The receiver reports the gap, and the sender fills it.
+                return Delivery::Arrives(latency + latency.times(2));
+            }
+        }
+        Delivery::Arrives(latency)
+    }
+
+    /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both
+    /// losses, so that the fast path needs no second one.
+    pub(crate) fn loses_acknowledgement(
+        &self,
+        attempt: SendAttempt,
+        message_key: MessageKey,
+    ) -> bool {
+        let loss = self.round_trip_loss(attempt.ends, attempt.channel, attempt.bytes);
+        loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
+    }
+
+    /// The probability that a message or its acknowledgement is lost, without bursts.
+    fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8, bytes: u64) -> f64 {
+        let loss = |ends| self.quality(ends, channel).loss(self.link(ends, channel).loss);
+        let mut outward = loss([from, to]);
+        if bytes > self.mtu {
+            let packets = packet_count(bytes, self.network.mtu);
+            outward = self.transport([from, to], channel).message_loss(outward, packets);
+        }
+        outward + (1.0 - outward) * loss([to, from])
+    }
+
+    /// The link for single packets of this kind and position, if it is stable.
+    pub(crate) fn stable_link(
+        &self,
+        ends: [NodeId; 2],
+        link: Link,
+        kind: usize,
+        position: u32,
+    ) -> Option<StableLink<'a>> {
+        let link_model = self.link(ends, 0);
+        let quality = self.quality(ends, 0);
+        let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
+        link_model.is_stable().then(|| StableLink {
+            sampler: link_model.latency.sampler(),
+            latency_random: self.latency.by_time(link.stream_id(), index_bits),
+            quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
+            loss: Bernoulli::new(match link_model.transport {
+                Transport::Udp => quality.loss(link_model.loss),
+                Transport::Tcp { .. } => self.round_trip_loss(ends, 0, 0),
+            }),
+            loss_random: self.loss.by_time(link.stream_id(), index_bits),
+        })
+    }
+
+    /// How many channels each message is sent over.
+    pub(crate) fn channels(&self) -> u8 {
+        self.network.channel_count()
+    }
+
+    /// The transport of a link.
+    #[inline]
+    pub(crate) fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
+        self.link(ends, channel).transport
+    }
+
+    /// Whether a link leads from one region to another. A plain network has none.
+    pub(crate) fn is_between_regions(&self, [from, to]: [NodeId; 2]) -> bool {
+        self.extras.regions.get(from.index()) != self.extras.regions.get(to.index())
+    }
+
+    /// A degradation starts. Without named links it affects all links of the `affected` node.
+    pub(crate) fn start_degradation(
+        &mut self,
+        fault_id: FaultId,
+        degradation: &Arc<Degradation>,
+        affected: Option<NodeId>,
+    ) {
+        for (channel, degradations) in (0..).zip(&mut self.extras.degradations) {
+            if degradation.channel.is_none_or(|only| only == channel) {
+                degradations.start(fault_id, degradation, affected);
+            }
+        }
+        self.update_is_plain();
+    }
+
+    /// A degradation ends.
+    pub(crate) fn end_degradation(&mut self, fault_id: FaultId, affected: Option<NodeId>) {
+        for degradations in &mut self.extras.degradations {
+            degradations.end(fault_id, affected);
+        }
+        self.update_is_plain();
+    }
+
+    fn update_is_plain(&mut self) {
+        let Network { default_link, overrides, channels, regions, .. } = self.network;
+        let is_uniform = overrides.is_empty() && channels.is_empty() && regions.is_empty();
+        self.is_plain =
+            default_link.is_plain() && is_uniform && self.extras.degradations[0].is_empty();
+    }
+
+    /// What degradations do to a link.
+    #[inline]
+    fn quality(&self, ends: [NodeId; 2], channel: u8) -> LinkQuality {
+        self.extras.degradations[usize::from(channel)].link_quality(ends)
+    }
+
+    /// The model of a link.
+    #[inline]
+    fn link(&self, [from, to]: [NodeId; 2], channel: u8) -> &'a LinkModel<'a> {
+        let network = self.network;
+        if let Some(link_model) = network.channels.get(usize::from(channel)) {
+            return link_model;
+        }
+        match self.extras.overrides.last(from, to) {
+            Some(number) => &network.overrides[number].link,
+            None => &network.default_link,
+        }
+    }
+}
+
+fn regions_by_node(regions: &[Region]) -> Vec<u32> {
+    let nodes = regions.iter().flat_map(|region| &region.machines).map(|range| range.len()).sum();
+    let mut by_node = vec![0; nodes];
+    for (number, region) in (0..).zip(regions) {
+        for node in region.machines.iter().cloned().flatten() {
+            by_node[node as usize] = number;
+        }
+    }
+    by_node
+}
+
+impl SendAttempt {
+    /// The id of the random streams of this channel.
+    fn channel_stream_id(&self) -> u64 {
+        derived_id(self.link.stream_id(), u64::from(self.channel))
+    }
+
+    /// The id of the random streams of this attempt. For the first attempt on the first channel, it
+    /// is the id of the link.
+    fn stream_id(&self) -> u64 {
+        derived_id(self.channel_stream_id(), u64::from(self.previous_attempts) << 8)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,84 @@
+//! Assigns consecutive numbers to keys, such as links or nodes, in the order of their first use.
+//!
+//! Data per key can then be stored in vectors. The hash table is never iterated, so its order
+//! cannot affect results.
+
+use crate::protocol::rng::STEP;
+
+/// Maps keys to consecutive numbers.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeyNumbers {
+    /// An open-addressing hash table of keys and numbers. Its size is a power of two.
+    slots: Vec<(u64, u32)>,
+    count: u32,
+}
+
+/// Marks a free slot.
+const FREE: u32 = u32::MAX;
+
+impl KeyNumbers {
+    /// The number of `key`, and whether it is new.
+    pub(crate) fn number(&mut self, key: u64) -> (usize, bool) {
+        // At most seven eighths of the slots are in use.
+        if self.slots.len() * 7 <= self.count as usize * 8 {
+            self.grow();
+        }
+        let position = self.slot(key);
+        let (_, number) = self.slots[position];
+        if number != FREE {
+            return (number as usize, false);
+        }
+        self.slots[position] = (key, self.count);
+        self.count += 1;
+        (self.count as usize - 1, true)
+    }
+
+    /// The number of `key`, if it has one.
+    #[inline]
+    pub(crate) fn get(&self, key: u64) -> Option<usize> {
+        if self.slots.is_empty() {
+            return None;
+        }
+        let (_, number) = self.slots[self.slot(key)];
+        (number != FREE).then_some(number as usize)
+    }
+
+    /// The slot of `key`, or the free slot for it.
+    #[inline]
+    fn slot(&self, key: u64) -> usize {
+        let mask = self.slots.len() - 1;
+        // Fibonacci hashing: the highest bits of the product.
+        let mut position =
+            ((u128::from(key.wrapping_mul(STEP)) * self.slots.len() as u128) >> 64) as usize;
+        while self.slots[position].1 != FREE && self.slots[position].0 != key {
+            position = (position + 1) & mask;
+        }
+        position
+    }
+
+    fn grow(&mut self) {
+        let size = (self.slots.len() * 2).max(16);
+        let old_slots = std::mem::replace(&mut self.slots, vec![(0, FREE); size]);
+        for (key, number) in old_slots.into_iter().filter(|(_, number)| *number != FREE) {
+            let position = self.slot(key);
+            self.slots[position] = (key, number);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::KeyNumbers;
+
+    #[test]
+    fn a_key_keeps_its_number() {
+        let mut numbers = KeyNumbers::default();
+        let key = |link: u64| ((link % 7) << 32) + link / 7;
+        for link in 0..10_000 {
+            assert_eq!(numbers.get(key(link)), None);
+            assert_eq!(numbers.number(key(link)), (link as usize, true));
+            assert_eq!(numbers.get(key(link)), Some(link as usize));
+            assert_eq!(numbers.number(key(link / 2)), (link as usize / 2, false));
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! A message that is larger than the MTU travels in several packets, and each can be lost.
+//!
+//! One random number decides about all of them, so a large message costs no more than a small one.
+//! They leave within microseconds. So they have the same latency, and meet the same state of a link
+//! with bursts. Sizes include the headers of IP and UDP.
+
+use super::Transport;
+use crate::protocol::Random;
+
+/// Each packet of a message repeats the header of IP.
+const IP_HEADER_BYTES: u32 = 20;
+/// The headers of IP and UDP.
+pub const HEADER_BYTES: u32 = IP_HEADER_BYTES + 8;
+/// IP has 16 bits for the length of a datagram.
+pub const MAX_DATAGRAM_BYTES: u32 = 65_535;
+/// IP counts the position of a fragment in units of this size.
+const FRAGMENT_UNIT_BYTES: u32 = 8;
+/// That of Ethernet.
+pub const USUAL_MTU: u32 = 1500;
+/// Every host must accept packets of this size (RFC 791).
+pub const SMALLEST_MTU: u32 = 576;
+
+/// In how many packets a message travels.
+#[inline]
+pub fn packet_count(bytes: u64, mtu: u32) -> u64 {
+    if bytes <= u64::from(mtu) {
+        return 1;
+    }
+    let in_each = (mtu - IP_HEADER_BYTES) / FRAGMENT_UNIT_BYTES * FRAGMENT_UNIT_BYTES;
+    (bytes - u64::from(IP_HEADER_BYTES)).div_ceil(in_each.into())
+}
+
+/// An upper limit for a message of several packets. The worst is one byte more than fits into the
+/// first.
+pub(super) fn most_packets_per_byte(mtu: u32) -> f64 {
+    2.0 / f64::from(mtu - IP_HEADER_BYTES - FRAGMENT_UNIT_BYTES)
+}
+
+/// Whether a message of this size is too large for UDP.
+#[inline]
+pub fn exceeds_datagram(bytes: u64) -> bool {
+    bytes > u64::from(MAX_DATAGRAM_BYTES)
+}
+
+/// The probability that at least one of so many packets is lost.
+fn loss_of_any(loss: f64, packets: u64) -> f64 {
+    if packets == 1 { loss } else { -libm::expm1(packets as f64 * libm::log1p(-loss)) }
+}
+
+/// Whether at least one of so many packets is lost.
+#[inline]
+pub(super) fn loses_any(loss: f64, packets: u64, mut random: Random) -> bool {
+    // Most draws are above the simple bound, which saves the logarithm.
+    let draw = random.fraction();
+    draw < loss * packets as f64 && draw < loss_of_any(loss, packets)
+}
+
+impl Transport {
+    /// The probability that a message does not arrive with its first attempt.
+    ///
+    /// With TCP, later packets reveal a gap, which is then filled after a round trip. So the sender
+    /// only needs its timer if the last packet is lost, or another one twice.
+    #[inline]
+    pub fn message_loss(self, loss: f64, packets: u64) -> f64 {
+        match self {
+            _ if packets == 1 || loss == 0.0 => loss,
+            Transport::Udp => loss_of_any(loss, packets),
+            Transport::Tcp { .. } => loss + (1.0 - loss) * loss_of_any(loss * loss, packets - 1),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_has_as_many_packets_as_ip_makes_of_it() {
+        for (bytes, mtu, packets) in [
+            (64, 1500, 1),
+            (1500, 1500, 1),
+            (1501, 1500, 2),
+            (2980, 1500, 2),
+            (2981, 1500, 3),
+            (8064, 1500, 6),
+            (65_535, 1500, 45),
+            (9001, 9001, 1),
+            (17_972, 9001, 2),
+            (17_973, 9001, 3),
+        ] {
+            assert_eq!(packet_count(bytes, mtu), packets, "{bytes} bytes, MTU {mtu}");
+            assert!(packets == 1 || packets as f64 <= bytes as f64 * most_packets_per_byte(mtu));
+        }
+    }
+}

@@ -1,0 +1,301 @@
+//! Network partitions: which nodes cannot reach which.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use hbsim_base::units::Time;
+
+use crate::protocol::{BlockedDirection, Cluster, FaultId, NetworkPartition, NodeId};
+
+/// The active partitions, and those that ended recently.
+#[derive(Default)]
+pub struct Partitions {
+    of_all_channels: Blocks,
+    of_one_channel: BTreeMap<u8, Blocks>,
+}
+
+/// The partitions that block the same channels.
+#[derive(Default)]
+struct Blocks {
+    /// Partitions between groups of nodes.
+    active: Vec<ActivePartition>,
+    /// The last few partitions of `active` that ended, and when.
+    recent: VecDeque<(ActivePartition, Time)>,
+    /// Partitions that isolate a single node, by fault id.
+    isolated: BTreeMap<FaultId, (NodeId, BlockedDirection)>,
+    /// The state of each node. Empty until a node is isolated.
+    isolations: Vec<NodeIsolation>,
+}
+
+/// A partition between groups of nodes.
+struct ActivePartition {
+    fault_id: FaultId,
+    direction: BlockedDirection,
+    /// For each node, the index of its side, or [`NO_SIDE`].
+    sides: Vec<u32>,
+}
+
+/// The partitions that isolate one node.
+#[derive(Clone, Copy, Default)]
+struct NodeIsolation {
+    /// How many partitions block messages to it.
+    inward: u32,
+    /// How many partitions block messages from it.
+    outward: u32,
+    /// When the last partition ended.
+    ended: Option<Time>,
+}
+
+/// The node can reach all others.
+const NO_SIDE: u32 = u32::MAX;
+
+/// How many ended partitions are remembered.
+const REMEMBERED_PARTITIONS: usize = 8;
+
+impl Partitions {
+    /// Whether no partition is active.
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.of_all_channels.is_empty() && self.of_one_channel.values().all(Blocks::is_empty)
+    }
+
+    /// A partition starts. If it names no nodes, it isolates `node`.
+    pub fn start(
+        &mut self,
+        fault_id: FaultId,
+        partition: &NetworkPartition,
+        cluster: Cluster,
+        node: Option<NodeId>,
+    ) {
+        let blocks = match partition.channel {
+            Some(channel) => self.of_one_channel.entry(channel).or_default(),
+            None => &mut self.of_all_channels,
+        };
+        blocks.start(fault_id, partition, cluster, node);
+    }
+
+    /// A partition ends.
+    pub(crate) fn end(&mut self, fault_id: FaultId, now: Time) {
+        for blocks in self.of_one_channel.values_mut().chain([&mut self.of_all_channels]) {
+            blocks.end(fault_id, now);
+        }
+    }
+
+    /// Whether a partition of all channels blocks the messages between two nodes.
+    pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+        self.of_all_channels.blocks(from, to)
+    }
+
+    /// Whether any partition blocks their messages on this channel.
+    pub fn blocks_channel(&self, channel: u8, from: NodeId, to: NodeId) -> bool {
+        self.blocks(from, to)
+            || self.of_one_channel.get(&channel).is_some_and(|blocks| blocks.blocks(from, to))
+    }
+
+    /// Whether messages between two nodes, in either direction and on any channel, are blocked now
+    /// or were at some time after `since`.
+    pub(crate) fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
+        let mut all = self.of_one_channel.values().chain([&self.of_all_channels]);
+        all.any(|blocks| blocks.blocked_since(one, other, since))
+    }
+}
+
+impl Blocks {
+    #[inline]
+    fn is_empty(&self) -> bool {
+        self.active.is_empty() && self.isolated.is_empty()
+    }
+
+    fn start(
+        &mut self,
+        fault_id: FaultId,
+        partition: &NetworkPartition,
+        cluster: Cluster,
+        node: Option<NodeId>,
+    ) {
+        let direction = partition.direction;
+        if let (true, Some(node)) = (partition.sides.is_empty(), node) {
+            self.isolations.resize(cluster.nodes() as usize, NodeIsolation::default());
+            self.isolations[node.index()].update(direction, |count| *count += 1);
+            self.isolated.insert(fault_id, (node, direction));
+            return;
+        }
+        let default_side = if partition.sides.len() == 1 { 1 } else { NO_SIDE };
+        let mut sides = vec![default_side; cluster.nodes() as usize];
+        for (side, ranges) in partition.sides.iter().enumerate() {
+            ranges.iter().cloned().flatten().for_each(|node| sides[node as usize] = side as u32);
+        }
+        self.active.push(ActivePartition { fault_id, direction, sides });
+    }
+
+    fn end(&mut self, fault_id: FaultId, now: Time) {
+        if let Some((node, direction)) = self.isolated.remove(&fault_id) {
+            let isolation = &mut self.isolations[node.index()];
+            isolation.update(direction, |count| *count -= 1);
+            isolation.ended = Some(now);
+        }
+        if let Some(position) =
+            self.active.iter().position(|partition| partition.fault_id == fault_id)
+        {
+            self.recent.push_back((self.active.remove(position), now));
+            if self.recent.len() > REMEMBERED_PARTITIONS {
+                self.recent.pop_front();
+            }
+        }
+    }
+
+    fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+        let isolation =
+            |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
+        from != to && (isolation(from).outward > 0 || isolation(to).inward > 0)
+            || self.active.iter().any(|partition| partition.blocks(from, to))
+    }
+
+    fn blocked_since(&self, one: NodeId, other: NodeId, since: Time) -> bool {
+        let directions = [(one, other), (other, one)];
+        let isolation_ended =
+            |node: NodeId| self.isolations.get(node.index()).and_then(|isolation| isolation.ended);
+        let is_recent = |ended: Time| ended >= since;
+        directions.into_iter().any(|(from, to)| self.blocks(from, to))
+            || [one, other].into_iter().filter_map(isolation_ended).any(is_recent)
+            || self.recent.iter().any(|(partition, ended)| {
+                is_recent(*ended)
+                    && directions.into_iter().any(|(from, to)| partition.blocks(from, to))
+            })
+    }
+}
+
+impl ActivePartition {
+    fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+        let (from, to) = (self.sides[from.index()], self.sides[to.index()]);
+        let are_separated = from != to && from != NO_SIDE && to != NO_SIDE;
+        are_separated
+            && match self.direction {
+                BlockedDirection::Both => true,
+                BlockedDirection::In => to == 0,
+                BlockedDirection::Out => from == 0,
+            }
+    }
+}
+
+impl NodeIsolation {
+    fn update(&mut self, direction: BlockedDirection, change: impl Fn(&mut u32)) {
+        if direction != BlockedDirection::Out {
+            change(&mut self.inward);
+        }
+        if direction != BlockedDirection::In {
+            change(&mut self.outward);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    /// The blocked links among five nodes, as pairs of sender and receiver.
+    fn blocked_pairs(
+        sides: &[(u32, u32)],
+        direction: BlockedDirection,
+        node: Option<u32>,
+    ) -> Vec<(u32, u32)> {
+        let sides =
+            sides.iter().map(|(first, end)| std::iter::once(*first..*end).collect()).collect();
+        let mut partitions = Partitions::default();
+        let cluster = Cluster::monitored(4, 1);
+        partitions.start(
+            FaultId::Planned(1),
+            &Arc::new(NetworkPartition { sides, direction, channel: None }),
+            cluster,
+            node.map(NodeId),
+        );
+        all_blocked_pairs(&partitions)
+    }
+
+    fn all_blocked_pairs(partitions: &Partitions) -> Vec<(u32, u32)> {
+        let pairs = (0..5).flat_map(|from| (0..5).map(move |to| (from, to)));
+        pairs.filter(|(from, to)| partitions.blocks(NodeId(*from), NodeId(*to))).collect()
+    }
+
+    #[test]
+    fn sides_cannot_reach_each_other_and_nodes_on_no_side_reach_all() {
+        let both = blocked_pairs(&[(0, 1), (2, 4)], BlockedDirection::Both, None);
+        assert_eq!(both, [(0, 2), (0, 3), (2, 0), (3, 0)], "n1 and the monitor are on no side");
+        assert_eq!(blocked_pairs(&[(0, 1), (2, 4)], BlockedDirection::Out, None), [(0, 2), (0, 3)]);
+        assert_eq!(blocked_pairs(&[(0, 1), (2, 4)], BlockedDirection::In, None), [(2, 0), (3, 0)]);
+        assert_eq!(blocked_pairs(&[(0, 1), (1, 2), (2, 3)], BlockedDirection::Both, None).len(), 6);
+    }
+
+    #[test]
+    fn a_single_side_is_separated_from_all_other_nodes() {
+        let expected = [(0, 3), (0, 4), (1, 3), (1, 4), (2, 3), (2, 4)];
+        assert_eq!(blocked_pairs(&[(0, 3)], BlockedDirection::Out, None), expected);
+        let n1 = blocked_pairs(&[], BlockedDirection::Both, Some(1));
+        assert_eq!(n1, [(0, 1), (1, 0), (1, 2), (1, 3), (1, 4), (2, 1), (3, 1), (4, 1)]);
+    }
+
+    #[test]
+    fn a_link_is_blocked_until_the_last_partition_ends() {
+        let mut partitions = Partitions::default();
+        let partition = |node: u32| {
+            Arc::new(NetworkPartition {
+                sides: vec![vec![node..node + 1]],
+                direction: BlockedDirection::Out,
+                channel: None,
+            })
+        };
+        for (fault_id, node) in [(1, 0), (2, 1), (3, 0)] {
+            partitions.start(
+                FaultId::Planned(fault_id),
+                &partition(node),
+                Cluster::monitored(4, 1),
+                None,
+            );
+        }
+        assert_eq!(all_blocked_pairs(&partitions).len(), 8);
+        partitions.end(FaultId::Planned(1), Time::from_nanos(1));
+        assert_eq!(all_blocked_pairs(&partitions).len(), 8, "another partition still isolates n0");
+        partitions.end(FaultId::Planned(3), Time::from_nanos(3));
+        assert_eq!(all_blocked_pairs(&partitions), [(1, 0), (1, 2), (1, 3), (1, 4)]);
+        partitions.end(FaultId::Planned(2), Time::from_nanos(2));
+        assert!(partitions.is_empty());
+    }
+
+    #[test]
+    fn a_partition_that_ended_is_remembered_for_the_pairs_that_it_blocked() {
+        let at = Time::from_nanos;
+        let mut partitions = Partitions::default();
+        let one_side = Arc::new(NetworkPartition {
+            sides: vec![std::iter::once(0..2).collect()],
+            direction: BlockedDirection::Out,
+            channel: None,
+        });
+        let isolation = Arc::new(NetworkPartition {
+            sides: Vec::new(),
+            direction: BlockedDirection::Both,
+            channel: None,
+        });
+        partitions.start(FaultId::Planned(1), &one_side, Cluster::monitored(4, 1), None);
+        partitions.start(
+            FaultId::Planned(2),
+            &isolation,
+            Cluster::monitored(4, 1),
+            Some(NodeId(3)),
+        );
+        let blocked_since = |partitions: &Partitions, since| {
+            let pairs = (0..5).flat_map(|one| (one + 1..5).map(move |other| (one, other)));
+            let blocked_since = pairs.filter(|(one, other)| {
+                partitions.blocked_since(NodeId(*one), NodeId(*other), at(since))
+            });
+            blocked_since.collect::<Vec<(u32, u32)>>()
+        };
+        assert_eq!(blocked_since(&partitions, 0).len(), 8, "all but n0 and n1, n2 and the monitor");
+        partitions.end(FaultId::Planned(1), at(10));
+        partitions.end(FaultId::Planned(2), at(20));
+        assert!(partitions.is_empty() && all_blocked_pairs(&partitions).is_empty());
+        assert_eq!(blocked_since(&partitions, 10).len(), 8);
+        assert_eq!(blocked_since(&partitions, 11), [(0, 3), (1, 3), (2, 3), (3, 4)]);
+        assert_eq!(blocked_since(&partitions, 21), []);
+    }
+}

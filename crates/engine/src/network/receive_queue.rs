@@ -1,0 +1,179 @@
+//! The receive queue of a node that needs time to handle each message.
+
+use std::collections::VecDeque;
+
+use hbsim_base::units::{Span, Time};
+
+use crate::protocol::Capacity;
+
+/// The receive queue of one node. `M` is a message.
+pub(crate) struct ReceiveQueue<M> {
+    capacity: Capacity,
+    /// The message that is being handled, then those that wait, each with its arrival time.
+    queue: VecDeque<(Time, M)>,
+    /// How long messages have waited so far.
+    pub wait_times: WaitTimes,
+}
+
+/// How long messages waited.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct WaitTimes {
+    /// Messages that were handled, or are being handled.
+    pub handled: u64,
+    /// How many of them had to wait.
+    pub waited: u64,
+    /// The sum of their waiting times.
+    pub total_nanos: u128,
+    /// The longest waiting time.
+    pub longest: Span,
+}
+
+/// What happens to a message that arrives at a receive queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Admission {
+    /// The node handles it at once, and is done at this time.
+    Handling(Time),
+    /// It waits until the messages before it have been handled.
+    Queued,
+    /// The queue is full.
+    Dropped,
+}
+
+/// The capacity of a node that handles messages in no time.
+pub(crate) const UNLIMITED_CAPACITY: Capacity =
+    Capacity { per_message: Span::ZERO, queue: u32::MAX };
+
+impl<M> ReceiveQueue<M> {
+    pub(crate) fn new(capacity: Capacity) -> ReceiveQueue<M> {
+        ReceiveQueue { capacity, queue: VecDeque::new(), wait_times: WaitTimes::default() }
+    }
+
+    /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
+    /// `extra_delay` longer than the capacity says. Only messages that arrive after `count_from`
+    /// count in the waiting times.
+    pub(crate) fn admit(
+        &mut self,
+        (arrived, now): (Time, Time),
+        count_from: Time,
+        extra_delay: Span,
+        message: M,
+    ) -> Admission {
+        if self.queue.len() >= self.capacity.queue as usize {
+            return Admission::Dropped;
+        }
+        self.queue.push_back((arrived, message));
+        if self.queue.len() > 1 {
+            return Admission::Queued;
+        }
+        self.wait_times.record((arrived, now), count_from);
+        Admission::Handling(now + self.capacity.per_message + extra_delay)
+    }
+
+    /// The node has handled a message. Returns the message and the time at which the node will have
+    /// handled the next one, if there is one. The next one takes `extra_delay` longer than the
+    /// capacity says.
+    pub(crate) fn finish(
+        &mut self,
+        now: Time,
+        count_from: Time,
+        extra_delay: Span,
+    ) -> Option<(M, Option<Time>)> {
+        let (_, handled) = self.queue.pop_front()?;
+        let next = self.queue.front().map(|(arrived, _)| {
+            self.wait_times.record((*arrived, now), count_from);
+            now + self.capacity.per_message + extra_delay
+        });
+        Some((handled, next))
+    }
+
+    /// Whether the queue is empty and can be removed, because the node handles messages in no time.
+    pub(crate) fn is_removable(&self) -> bool {
+        self.queue.is_empty() && self.capacity == UNLIMITED_CAPACITY
+    }
+
+    /// Empties the queue, because the node crashed.
+    pub(crate) fn clear(&mut self) -> impl Iterator<Item = M> {
+        self.queue.drain(..).map(|(_, message)| message)
+    }
+}
+
+impl WaitTimes {
+    /// Counts a message that the node begins to handle now.
+    fn record(&mut self, (arrived, now): (Time, Time), count_from: Time) {
+        if arrived >= count_from {
+            let wait = now - arrived;
+            self.handled += 1;
+            self.waited += u64::from(wait > Span::ZERO);
+            self.total_nanos += u128::from(wait.nanos());
+            self.longest = self.longest.max(wait);
+        }
+    }
+
+    /// Adds the waiting times of another queue.
+    pub(crate) fn add(&mut self, other: WaitTimes) {
+        self.handled += other.handled;
+        self.waited += other.waited;
+        self.total_nanos += other.total_nanos;
+        self.longest = self.longest.max(other.longest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(nanos: u64) -> Time {
+        Time::from_nanos(nanos)
+    }
+
+    #[test]
+    fn messages_are_handled_in_order_and_a_full_queue_drops_them() {
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 2 });
+        assert_eq!(
+            receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a'),
+            Admission::Handling(at(10))
+        );
+        assert_eq!(receive_queue.admit((at(4), at(4)), at(0), Span::ZERO, 'b'), Admission::Queued);
+        assert_eq!(receive_queue.admit((at(5), at(5)), at(0), Span::ZERO, 'c'), Admission::Dropped);
+        assert_eq!(receive_queue.finish(at(10), at(0), Span::ZERO), Some(('a', Some(at(20)))));
+        assert_eq!(
+            receive_queue.admit((at(10), at(10)), at(0), Span::ZERO, 'd'),
+            Admission::Queued,
+            "there is room again"
+        );
+        assert_eq!(receive_queue.finish(at(20), at(0), Span::ZERO), Some(('b', Some(at(30)))));
+        assert_eq!(receive_queue.finish(at(30), at(0), Span::ZERO), Some(('d', None)));
+        let wait_times =
+            WaitTimes { handled: 3, waited: 2, total_nanos: 6 + 10, longest: Span::from_nanos(10) };
+        assert_eq!(receive_queue.wait_times, wait_times);
+    }
+
+    #[test]
+    fn the_waiting_time_counts_from_the_arrival_at_the_host() {
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
+        receive_queue.admit((at(3), at(20)), at(0), Span::ZERO, 'a');
+        receive_queue.admit((at(1), at(20)), at(2), Span::ZERO, 'b');
+        assert_eq!(receive_queue.finish(at(30), at(2), Span::ZERO), Some(('a', Some(at(40)))));
+        let wait_times =
+            WaitTimes { handled: 1, waited: 1, total_nanos: 17, longest: Span::from_nanos(17) };
+        assert_eq!(
+            receive_queue.wait_times, wait_times,
+            "arrivals before the warm-up ended do not count"
+        );
+    }
+
+    #[test]
+    fn a_crash_empties_the_queue() {
+        let mut receive_queue =
+            ReceiveQueue::new(Capacity { per_message: Span::from_nanos(10), queue: 5 });
+        receive_queue.admit((at(0), at(0)), at(0), Span::ZERO, 'a');
+        receive_queue.admit((at(1), at(1)), at(0), Span::ZERO, 'b');
+        assert_eq!(receive_queue.clear().collect::<String>(), "ab");
+        assert_eq!(
+            receive_queue.admit((at(2), at(2)), at(0), Span::ZERO, 'c'),
+            Admission::Handling(at(12))
+        );
+    }
+}

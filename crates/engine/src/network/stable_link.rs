@@ -1,0 +1,59 @@
+//! A link whose latency and packet loss depend only on the send time.
+
+use hbsim_base::units::Time;
+
+use super::degradation::LinkQuality;
+use crate::protocol::rng::{Bernoulli, RandomByTime};
+use crate::protocol::{Random, Sampler};
+
+/// What will happen to the messages of one kind on one link, until a fault changes the link. The
+/// results are those of [`NetworkState::attempt`](super::NetworkState::attempt).
+#[derive(Clone, Copy)]
+pub(crate) struct StableLink<'a> {
+    pub(super) sampler: &'a dyn Sampler,
+    pub(super) latency_random: RandomByTime,
+    /// Set while a fault degrades the link.
+    pub(super) quality: Option<LinkQuality>,
+    /// With TCP, this includes the loss of the acknowledgement.
+    pub(super) loss: Bernoulli,
+    pub(super) loss_random: RandomByTime,
+}
+
+impl StableLink<'_> {
+    /// When the message that is sent at this time arrives; `None` if it is lost.
+    #[inline(always)]
+    pub(crate) fn deliver(&self, sent: Time) -> Option<Time> {
+        let [latency, loss] = self.latency_random.both_at(self.loss_random, sent);
+        if self.loss.is_possible() && self.loss.occurs(loss) {
+            return None;
+        }
+        Some(self.add_latency(sent, latency))
+    }
+
+    /// The same for a message that is not lost.
+    #[inline]
+    pub(crate) fn arrival(&self, sent: Time) -> Time {
+        self.add_latency(sent, self.latency_random.at(sent))
+    }
+
+    #[inline(always)]
+    fn add_latency(&self, sent: Time, random: Random) -> Time {
+        let latency = self.sampler.latency(random);
+        sent + self.quality.map_or(latency, |quality| quality.latency(latency))
+    }
+
+    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may
+    /// be an upper bound within the same second.
+    pub(crate) fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+        let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
+        let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
+        let sent = &sent[..first_lost.unwrap_or(sent.len())];
+        arrived.clear();
+        arrived.extend_from_slice(sent);
+        match self.quality {
+            Some(_) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
+            None if is_exact => self.sampler.add_latencies(arrived, self.latency_random),
+            None => self.sampler.add_upper_bounds(arrived, self.latency_random),
+        }
+    }
+}

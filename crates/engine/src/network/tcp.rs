@@ -1,0 +1,350 @@
+//! TCP connections: what is in transit, what was lost, and what must wait.
+//!
+//! A client opens a connection for its heartbeats or probes, and the replies return on it. Its
+//! other messages to the same server share a second connection. A connection with nothing to
+//! deliver has no state, so the fast path can skip it.
+//!
+//! This module has no events: `simulation/tcp.rs` sends the packets and sets the timers.
+//! The timeouts are those of Linux. `docs/reference/validation.md` compares them with a packet
+//! capture.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use hbsim_base::units::{MinMax, Span, Time};
+
+use super::DropReason;
+use crate::node_order::NodeIndex;
+use crate::protocol::{DisconnectPolicy, RandomPurpose, RandomStreams};
+
+/// How nodes use their connections.
+#[derive(Clone, Copy, Debug)]
+pub struct ConnectionPolicy {
+    /// Whether each heartbeat or probe opens a new connection.
+    pub is_per_request: bool,
+    /// The client closes a connection on which a message is stuck for this long.
+    pub reconnect_after: Span,
+    /// How long it waits before it opens the next one.
+    pub reconnect_delay: MinMax<Span>,
+    /// It gives up a handshake after this time.
+    pub connect_timeout: Span,
+    /// What it does when the other end closes the connection.
+    pub on_disconnect: DisconnectPolicy,
+}
+
+impl ConnectionPolicy {
+    /// Only the kernel gives up: after `tcp_retries2` and `tcp_syn_retries` retransmissions.
+    pub const KERNEL: ConnectionPolicy = ConnectionPolicy {
+        is_per_request: false,
+        reconnect_after: Span::from_secs(925),
+        reconnect_delay: MinMax { min: Span::ZERO, max: Span::ZERO },
+        connect_timeout: Span::from_secs(131),
+        on_disconnect: DisconnectPolicy::Ignore,
+    };
+}
+
+/// The kind of packets without a message, which selects their random numbers. Their position is the
+/// [`Direction`].
+pub(crate) const CONTROL_KIND: usize = 6;
+/// Losses shrink the congestion window to this many packets. Further messages wait for an
+/// acknowledgement.
+const SMALLEST_WINDOW: u8 = 2;
+
+/// The shortest retransmission timeout of Linux, with the lateness of its timers.
+pub const USUAL_RTO: Span = Span::from_millis(208);
+
+/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which
+/// doubles nothing.
+pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
+    const LONGEST: Span = Span::from_secs(120);
+    rto.times(1 << retransmissions.saturating_sub(1).min(40)).min(LONGEST.max(rto))
+}
+
+/// The same during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then twice
+/// as long each time.
+pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
+    retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
+}
+
+/// The coarse levels of the timer wheel of Linux, with 250 ticks per second: from which length on
+/// a timer is in each, and the distance of its slots. Shorter timers are late by a few
+/// milliseconds, which the default `rto` includes.
+const TIMER_WHEEL: [(Span, Span); 3] = [
+    (Span::from_millis(129_024), Span::from_millis(16_384)),
+    (Span::from_millis(16_128), Span::from_millis(2_048)),
+    (Span::from_millis(2_016), Span::from_millis(256)),
+];
+
+/// When a timer expires that the kernel of a host sets now. A long one waits for the next slot of
+/// the timer wheel, so it is late by up to an eighth. The slots of each host have a random phase.
+pub(crate) fn expiry(now: Time, timeout: Span, host: u64, streams: RandomStreams) -> Time {
+    let due = now.saturating_add(timeout);
+    let Some((_, slot)) = TIMER_WHEEL.into_iter().find(|(shortest, _)| timeout >= *shortest) else {
+        return due;
+    };
+    let phase = streams.of(RandomPurpose::KernelClock).at(host, 0).bits() % slot.nanos();
+    Time::from_nanos((due.nanos() + phase).next_multiple_of(slot.nanos()) - phase)
+}
+
+/// Tells a connection from all others that exist at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ConnectionKey {
+    /// The client and the server, each with the number of its crashes.
+    pub ends: [(NodeIndex, u32); 2],
+    pub channel: u8,
+    pub carries_heartbeats: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Direction {
+    ToServer,
+    ToClient,
+}
+
+impl Direction {
+    pub(crate) const BOTH: [Direction; 2] = [Direction::ToServer, Direction::ToClient];
+
+    /// Turns client and server into sender and receiver, or back.
+    #[inline]
+    pub(crate) fn order<N>(self, [one, other]: [N; 2]) -> [N; 2] {
+        if self == Direction::ToServer { [one, other] } else { [other, one] }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ConnectionPhase {
+    /// The client waits before it connects again.
+    Closed,
+    Handshake,
+    Open,
+}
+
+/// A connection that has something to deliver. `M` is a message.
+#[derive(Debug)]
+pub(crate) struct Connection<M> {
+    pub key: ConnectionKey,
+    pub phase: ConnectionPhase,
+    /// When the client checks whether to give up.
+    pub give_up_at: Option<Time>,
+    streams: [Stream<M>; 2],
+    /// Changes when the connection is closed. Packets and timers of earlier epochs do nothing.
+    epoch: u32,
+}
+
+impl<M> Connection<M> {
+    #[inline]
+    pub(crate) fn stream(&mut self, direction: Direction) -> &mut Stream<M> {
+        &mut self.streams[direction as usize]
+    }
+
+    /// Since when the oldest message waits.
+    pub(crate) fn stuck_since(&self) -> Option<Time> {
+        self.streams
+            .iter()
+            .filter_map(|stream| stream.segments.front())
+            .map(|segment| segment.since)
+            .min()
+    }
+
+    /// The handshake is complete.
+    pub(crate) fn establish(&mut self, now: Time) {
+        (self.phase, self.give_up_at) = (ConnectionPhase::Open, None);
+        for stream in &mut self.streams {
+            stream.stall = None;
+            stream.segments.iter_mut().for_each(|segment| segment.since = now);
+        }
+    }
+}
+
+/// One direction of a connection.
+#[derive(Debug)]
+pub(crate) struct Stream<M> {
+    /// What has not been delivered, in order.
+    pub segments: VecDeque<Segment<M>>,
+    /// Set from a loss until the next acknowledgement.
+    pub stall: Option<Stall>,
+    last_packet: u16,
+}
+
+/// A sender misses an acknowledgement.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stall {
+    /// Why the last packet or its acknowledgement did not arrive.
+    pub reason: DropReason,
+    /// How many packets were not acknowledged.
+    pub failures: u8,
+    pub retransmissions: u8,
+    pub retransmit_at: Option<Time>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Segment<M> {
+    /// `None` is a step of the handshake.
+    pub message: Option<M>,
+    pub state: SegmentState,
+    /// How often it was sent.
+    pub attempts: u8,
+    /// A bit for each reason for which it was reported as missing.
+    reported: u8,
+    since: Time,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SegmentState {
+    Unsent,
+    /// In the packet with this number.
+    InTransit(u16),
+    Lost,
+    /// It waits at the receiver for earlier ones.
+    Arrived,
+}
+
+impl<M> Segment<M> {
+    pub(crate) fn new(message: Option<M>, now: Time) -> Segment<M> {
+        Segment { message, state: SegmentState::Unsent, attempts: 0, reported: 0, since: now }
+    }
+
+    /// Whether the sender must send it, for the first time or again.
+    #[inline]
+    pub(crate) fn is_waiting(&self) -> bool {
+        matches!(self.state, SegmentState::Unsent | SegmentState::Lost)
+    }
+
+    /// Returns true only the first time for each reason.
+    pub(crate) fn report(&mut self, reason: DropReason) -> bool {
+        let before = self.reported;
+        self.reported |= 1 << reason as u8;
+        self.reported != before
+    }
+}
+
+impl<M: Copy> Stream<M> {
+    /// Whether a new message may be sent at once.
+    pub(crate) fn has_room(&self) -> bool {
+        self.stall.is_none_or(|stall| stall.failures < SMALLEST_WINDOW)
+    }
+
+    /// Adds a message. Returns true if it joins a packet that is sent at this very moment, as in
+    /// one write to a socket.
+    #[inline]
+    pub(crate) fn push(&mut self, message: M, now: Time) -> bool {
+        let mut segment = Segment::new(Some(message), now);
+        if let Some(last @ Segment { message: Some(_), state: SegmentState::InTransit(_), .. }) =
+            self.segments.back()
+            && last.since == now
+        {
+            (segment.state, segment.attempts) = (last.state, 1);
+        }
+        self.segments.push_back(segment);
+        !segment.is_waiting()
+    }
+
+    /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number,
+    /// and the first segment as it was before.
+    pub(crate) fn pack(
+        &mut self,
+        is_chosen: impl Fn(&Segment<M>) -> bool,
+    ) -> (u16, Option<Segment<M>>) {
+        self.last_packet = self.last_packet.wrapping_add(1);
+        let mut first = None;
+        for segment in self.segments.iter_mut().filter(|segment| is_chosen(segment)) {
+            first.get_or_insert(*segment);
+            segment.state = SegmentState::InTransit(self.last_packet);
+            segment.attempts = segment.attempts.saturating_add(1);
+        }
+        (self.last_packet, first)
+    }
+
+    pub(crate) fn in_packet(&mut self, packet: u16) -> impl Iterator<Item = &mut Segment<M>> {
+        self.segments
+            .iter_mut()
+            .filter(move |segment| segment.state == SegmentState::InTransit(packet))
+    }
+
+    /// Takes the next segment if it has arrived.
+    #[inline]
+    pub(crate) fn next_in_order(&mut self) -> Option<Segment<M>> {
+        let has_arrived = self.segments.front()?.state == SegmentState::Arrived;
+        if has_arrived { self.segments.pop_front() } else { None }
+    }
+
+    /// Forgets everything, and returns the messages that were not delivered.
+    pub(crate) fn reset(&mut self) -> Vec<M> {
+        self.stall = None;
+        self.segments.drain(..).filter_map(|segment| segment.message).collect()
+    }
+}
+
+/// Identifies a connection until it is closed or has nothing to deliver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ConnectionId {
+    slot: u32,
+    epoch: u32,
+}
+
+/// All connections that have something to deliver.
+#[derive(Debug)]
+pub(crate) struct TcpConnections<M> {
+    slots_by_key: BTreeMap<ConnectionKey, u32>,
+    slots: Vec<Connection<M>>,
+    free_slots: Vec<u32>,
+}
+
+impl<M> TcpConnections<M> {
+    pub(crate) fn new() -> TcpConnections<M> {
+        TcpConnections { slots_by_key: BTreeMap::new(), slots: Vec::new(), free_slots: Vec::new() }
+    }
+
+    /// The connection with this key. If it had no state, it is open and healthy.
+    pub(crate) fn find(&mut self, key: ConnectionKey) -> ConnectionId {
+        let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
+            self.free_slots.pop().unwrap_or_else(|| {
+                let streams = Direction::BOTH.map(|_| Stream {
+                    segments: VecDeque::new(),
+                    stall: None,
+                    last_packet: 0,
+                });
+                self.slots.push(Connection {
+                    key,
+                    phase: ConnectionPhase::Open,
+                    give_up_at: None,
+                    streams,
+                    epoch: 0,
+                });
+                self.slots.len() as u32 - 1
+            })
+        });
+        let connection = &mut self.slots[slot as usize];
+        connection.key = key;
+        ConnectionId { slot, epoch: connection.epoch }
+    }
+
+    #[inline]
+    pub(crate) fn exists(&self, id: ConnectionId) -> bool {
+        self.slots[id.slot as usize].epoch == id.epoch
+    }
+
+    #[inline]
+    pub(crate) fn get(&mut self, id: ConnectionId) -> &mut Connection<M> {
+        debug_assert!(self.exists(id));
+        &mut self.slots[id.slot as usize]
+    }
+
+    /// Replaces a connection by a new one between the same nodes.
+    pub(crate) fn renew(&mut self, id: ConnectionId, phase: ConnectionPhase) -> ConnectionId {
+        let (connection, epoch) = (self.get(id), id.epoch.wrapping_add(1));
+        (connection.epoch, connection.phase, connection.give_up_at) = (epoch, phase, None);
+        ConnectionId { epoch, ..id }
+    }
+
+    /// Deletes the state of a connection on which everything is delivered and acknowledged.
+    pub(crate) fn release_if_idle(&mut self, id: ConnectionId) {
+        let Connection { key, streams, epoch, .. } = &self.slots[id.slot as usize];
+        if *epoch == id.epoch
+            && streams.iter().all(|stream| stream.segments.is_empty() && stream.stall.is_none())
+        {
+            self.slots_by_key.remove(key);
+            self.free_slots.push(id.slot);
+            self.renew(id, ConnectionPhase::Open);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! How the detection of a crash spread among the observers.
+
+use hbsim_base::units::Time;
+
+/// When enough observers had detected a crash. Opinions that were corrected later do not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Dissemination {
+    /// One observer.
+    pub(super) first: Option<Time>,
+    /// More than half of the observers that were up at that time.
+    pub(super) majority: Option<Time>,
+    /// All observers that were up at that time.
+    pub(super) all: Option<Time>,
+}
+
+impl Dissemination {
+    /// `start_times` says when each observer started, `declared` when those that detected the crash
+    /// did so. An observer that starts later does not delay `majority` and `all`.
+    pub(super) fn of(mut start_times: Vec<Time>, mut declared: Vec<Time>) -> Dissemination {
+        start_times.sort_unstable();
+        declared.sort_unstable();
+        let when = |enough: fn(usize, usize) -> bool| {
+            let alive =
+                |time: &Time| start_times.partition_point(|last_started| last_started <= time);
+            let found = declared.iter().zip(1..).find(|(time, count)| enough(*count, alive(time)));
+            found.map(|(time, _)| *time)
+        };
+        Dissemination {
+            first: declared.first().copied(),
+            majority: when(|count, alive| 2 * count > alive),
+            all: when(|count, alive| count == alive),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_observers_that_are_up_at_the_time_count() {
+        let at = |seconds: &u64| Time::from_nanos(*seconds);
+        for (start_times, declared, expected) in [
+            (&[0, 0, 0][..], &[17, 14, 21][..], [Some(14), Some(17), Some(21)]),
+            (&[0, 0, 0, 0], &[14, 17, 21], [Some(14), Some(21), None]),
+            (&[0, 0], &[14], [Some(14), None, None]),
+            (&[0], &[], [None; 3]),
+            (&[], &[], [None; 3]),
+            (&[0, 0, 0], &[14, 14, 14], [Some(14); 3]),
+            // One observer starts later.
+            (&[0, 0, 30], &[14, 17, 33], [Some(14), Some(17), Some(17)]),
+            (&[0, 0, 15], &[14, 17, 33], [Some(14), Some(17), Some(33)]),
+            (&[0, 0, 15], &[14, 17], [Some(14), Some(17), None]),
+        ] {
+            let dissemination = Dissemination::of(
+                start_times.iter().map(at).collect(),
+                declared.iter().map(at).collect(),
+            );
+            let [first, majority, all] = expected.map(|time| time.as_ref().map(at));
+            assert_eq!(
+                dissemination,
+                Dissemination { first, majority, all },
+                "{start_times:?} {declared:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! What happened to each node in a run, as periods of time. It has no messages, so it works with
+//! the fast path.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
+
+use hbsim_base::units::Time;
+use smallvec::SmallVec;
+
+use super::run_outcome::WrongOpinion;
+use crate::protocol::{
+    Degradation, FaultId, FollowedMembers, NetworkPartition, NodeId, PauseScope,
+};
+
+/// Something that is true of a node for a while.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// A partition separates it from the rest of the cluster.
+    CutOff,
+    /// This fault makes all of its links lose packets, or slows them down.
+    Degraded(FaultId),
+    /// The process or its application is paused.
+    Paused(PauseScope),
+    /// It does no work.
+    Hung,
+    /// The process is gone.
+    Crashed {
+        /// Whether the host answers "connection refused".
+        refuses_connections: bool,
+        /// Why it is gone.
+        reason: StopReason,
+    },
+    /// Its application is starting.
+    Starting,
+    /// The cluster has marked it down.
+    MarkedDown,
+    /// It considers itself the leader.
+    Leading,
+}
+
+/// Why a process does not run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StopReason {
+    /// It has crashed, or an action has ended it because it had failed.
+    Failure,
+    /// An action has ended it because of a false positive.
+    FalsePositive,
+    /// The node has left as planned.
+    Left,
+    /// The node is no member yet.
+    NotJoined,
+}
+
+/// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    nodes: BTreeMap<NodeId, NodeHistory>,
+    /// The same in the order of time, for those who follow the run while it lasts.
+    changes: Vec<StatusChange>,
+    /// All partitions, also those that only break some links.
+    partitions: BTreeMap<FaultId, PastPartition>,
+    /// All degradations, also those of single links, which give no node [`Status::Degraded`].
+    pub(crate) degradations: BTreeMap<FaultId, PastDegradation>,
+    /// When a node was marked down again by a majority that had only flickered.
+    pub flickers: BTreeSet<(NodeId, Time)>,
+    /// Only these members can be marked down.
+    pub followed: FollowedMembers,
+}
+
+/// A partition, and when it was active.
+#[derive(Clone, Debug)]
+pub(crate) struct PastPartition {
+    pub period: Range<Time>,
+    pub partition: Arc<NetworkPartition>,
+    /// The node that it isolates, if it names no sides.
+    pub node: Option<NodeId>,
+}
+
+/// A degradation, and when it was active.
+#[derive(Clone, Debug)]
+pub(crate) struct PastDegradation {
+    pub period: Range<Time>,
+    pub degradation: Arc<Degradation>,
+}
+
+/// All that is true of a node from a time on.
+#[derive(Clone, Debug)]
+pub(crate) struct StatusChange {
+    pub time: Time,
+    pub node: NodeId,
+    pub statuses: SmallVec<[Status; USUAL_STATUSES]>,
+}
+
+/// Few nodes have more at once.
+const USUAL_STATUSES: usize = 4;
+
+#[derive(Clone, Debug, Default)]
+struct NodeHistory {
+    /// In the order in which they began.
+    periods: Vec<(Status, Range<Time>)>,
+    /// The positions of those that have not ended.
+    open: Vec<usize>,
+    /// The number of partitions that cut the node off.
+    partitions: u32,
+}
+
+impl History {
+    pub(crate) fn new(followed: &FollowedMembers) -> History {
+        History { followed: followed.clone(), ..History::default() }
+    }
+
+    /// The nodes to which something happened, each with its periods.
+    pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &[(Status, Range<Time>)])> {
+        self.nodes.iter().map(|(node, history)| (*node, &history.periods[..]))
+    }
+
+    /// The periods of one node.
+    pub(crate) fn of(&self, node: NodeId) -> &[(Status, Range<Time>)] {
+        self.nodes.get(&node).map_or(&[], |history| &history.periods)
+    }
+
+    /// When the cluster had marked a node down.
+    pub fn marked_down(&self, node: NodeId) -> impl Iterator<Item = &Range<Time>> {
+        self.of(node)
+            .iter()
+            .filter(|(status, _)| *status == Status::MarkedDown)
+            .map(|(_, period)| period)
+    }
+
+    /// Whether the subject of a wrong opinion was marked down while it lasted.
+    pub fn agrees_with(&self, opinion: &WrongOpinion) -> bool {
+        self.marked_down(opinion.pair.subject)
+            .any(|period| period.start <= opinion.end && opinion.start <= period.end)
+    }
+
+    pub(crate) fn changes(&self) -> &[StatusChange] {
+        &self.changes
+    }
+
+    pub(crate) fn partitions(&self) -> impl Iterator<Item = &PastPartition> {
+        self.partitions.values()
+    }
+
+    /// A partition begins, or ends if it has begun before.
+    pub(crate) fn note_partition(
+        &mut self,
+        id: FaultId,
+        partition: &Arc<NetworkPartition>,
+        node: Option<NodeId>,
+        now: Time,
+    ) {
+        let begun =
+            PastPartition { period: now..Time::AFTER_ANY_RUN, partition: partition.clone(), node };
+        self.partitions.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
+    }
+
+    /// A degradation begins, or ends if it has begun before.
+    pub(crate) fn note_degradation(
+        &mut self,
+        id: FaultId,
+        degradation: &Arc<Degradation>,
+        now: Time,
+    ) {
+        let begun =
+            PastDegradation { period: now..Time::AFTER_ANY_RUN, degradation: degradation.clone() };
+        self.degradations.entry(id).and_modify(|past| past.period.end = now).or_insert(begun);
+    }
+
+    /// A status begins, unless the node has it already. A crash ends whatever was true of the
+    /// process.
+    pub(crate) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
+        let history = self.nodes.entry(node).or_default();
+        history.partitions += u32::from(status == Status::CutOff);
+        if let Status::Crashed { .. } = status {
+            history.end(
+                |other| !matches!(other, Status::CutOff | Status::Degraded(_) | Status::MarkedDown),
+                now,
+            );
+        }
+        if history.open.iter().all(|position| history.periods[*position].0 != status) {
+            history.open.push(history.periods.len());
+            history.periods.push((status, now..Time::AFTER_ANY_RUN));
+        }
+        self.changes.push(history.change(node, now));
+    }
+
+    /// A status ends, unless another partition still cuts the node off.
+    pub(crate) fn end(&mut self, node: NodeId, status: Status, now: Time) {
+        let Some(history) = self.nodes.get_mut(&node) else { return };
+        history.partitions -= u32::from(status == Status::CutOff);
+        match status {
+            Status::CutOff if history.partitions > 0 => (),
+            // Of several crashes, another one than the first can end last.
+            Status::Crashed { .. } => {
+                history.end(|other| matches!(other, Status::Crashed { .. }), now)
+            }
+            _ => history.end(|other| other == status, now),
+        }
+        self.changes.push(history.change(node, now));
+    }
+}
+
+impl NodeHistory {
+    fn change(&self, node: NodeId, time: Time) -> StatusChange {
+        StatusChange {
+            time,
+            node,
+            statuses: self.open.iter().map(|position| self.periods[*position].0).collect(),
+        }
+    }
+
+    fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
+        self.open.retain(|position| {
+            let (status, period) = &mut self.periods[*position];
+            period.end = if ends(*status) { now } else { period.end };
+            period.end != now
+        });
+    }
+}

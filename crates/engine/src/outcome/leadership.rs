@@ -1,0 +1,130 @@
+//! Which nodes lead, and for how long the cluster has none or several.
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::Time;
+
+use super::run_outcome::Leadership;
+use crate::protocol::{ElectionRole, NodeId};
+
+/// The nodes that consider themselves the leader.
+pub(crate) struct Leaders {
+    count_from: Time,
+    /// These nodes, and since when they lead.
+    leaders: BTreeMap<NodeId, Time>,
+    /// Those that led when they began to hang.
+    frozen: BTreeMap<NodeId, Time>,
+    had_leader: bool,
+    counted_until: Time,
+    outcome: Leadership,
+}
+
+impl Leaders {
+    pub(crate) fn new(count_from: Time) -> Leaders {
+        let (leaders, outcome) = (BTreeMap::new(), Leadership::default());
+        Leaders {
+            count_from,
+            leaders,
+            frozen: BTreeMap::new(),
+            had_leader: false,
+            counted_until: Time::ZERO,
+            outcome,
+        }
+    }
+
+    /// The node that became leader last.
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        self.leaders.iter().max_by_key(|(_, since)| **since).map(|(node, _)| *node)
+    }
+
+    pub(crate) fn set_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
+        if role == ElectionRole::Candidate && now >= self.count_from {
+            self.outcome.elections += 1;
+            self.outcome.unnecessary_elections += u64::from(!self.leaders.is_empty());
+        }
+        let leads = self.leaders.contains_key(&node);
+        match (leads, role == ElectionRole::Leader) {
+            (false, true) => {
+                self.count_time(now);
+                if !std::mem::replace(&mut self.had_leader, true) {
+                    self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
+                }
+                self.leaders.insert(node, now);
+            }
+            (true, false) => self.node_crashed(node, now),
+            _ => (),
+        }
+    }
+
+    pub(crate) fn node_crashed(&mut self, node: NodeId, now: Time) {
+        self.count_time(now);
+        self.leaders.remove(&node);
+        self.frozen.remove(&node);
+    }
+
+    /// A leader that hangs does not lead. Afterwards it does again, until it hears of its
+    /// successor.
+    pub(crate) fn set_frozen(&mut self, node: NodeId, is_frozen: bool, now: Time) {
+        self.count_time(now);
+        if is_frozen {
+            self.frozen.extend(self.leaders.remove_entry(&node));
+        } else {
+            self.leaders.extend(self.frozen.remove_entry(&node));
+        }
+    }
+
+    pub(crate) fn finish(mut self, end: Time) -> Leadership {
+        self.count_time(end);
+        self.outcome
+    }
+
+    fn count_time(&mut self, now: Time) {
+        let from = self.counted_until.max(self.count_from);
+        self.counted_until = now;
+        if now <= from {
+            return;
+        }
+        let nanos = u128::from((now - from).nanos());
+        match self.leaders.len() {
+            0 => self.outcome.leaderless_nanos += nanos,
+            1 => (),
+            _ => self.outcome.two_leaders_nanos += nanos,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hbsim_base::units::Span;
+
+    use super::*;
+
+    #[test]
+    fn leaders_and_elections_are_counted_after_the_warm_up() {
+        let at = |seconds| Time::ZERO + Span::from_secs(seconds);
+        let nanos = |seconds: u64| u128::from(Span::from_secs(seconds).nanos());
+        let mut leaders = Leaders::new(at(10));
+        let history = [
+            (1, 0, ElectionRole::Candidate), // During the warm-up.
+            (4, 0, ElectionRole::Leader),
+            (12, 1, ElectionRole::Candidate), // Unnecessary: n0 leads.
+            (13, 1, ElectionRole::Leader),
+            (15, 0, ElectionRole::Follower), // Two leaders for two seconds.
+        ];
+        for (time, node, role) in history {
+            leaders.set_role(NodeId(node), role, at(time));
+        }
+        assert_eq!(leaders.leader(), Some(NodeId(1)));
+        leaders.node_crashed(NodeId(1), at(20));
+        leaders.set_role(NodeId(2), ElectionRole::Candidate, at(23));
+        leaders.set_role(NodeId(2), ElectionRole::Leader, at(24));
+        let expected = Leadership {
+            leaderless_nanos: nanos(4),
+            first_election_nanos: 0,
+            two_leaders_nanos: nanos(2),
+            elections: 2,
+            unnecessary_elections: 1,
+        };
+        assert_eq!(leaders.finish(at(30)), expected);
+    }
+}

@@ -1,0 +1,30 @@
+//! The requests of clients, if probes wait behind them. They follow from the history of the run.
+
+use hbsim_base::units::Time;
+
+use super::history::History;
+use crate::protocol::NodeId;
+
+/// Clients whose requests can pile up at the nodes.
+pub trait Load {
+    /// The backlogs at the beginning of a run.
+    fn empty_backlogs(&self) -> Box<dyn Backlogs>;
+}
+
+/// The requests that wait at all nodes.
+///
+/// They follow from the history of the run, and have no events of their own. So the engine asks
+/// when it needs to know.
+pub trait Backlogs {
+    /// How far a node is with its work. `now` never goes back.
+    fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work;
+}
+
+/// Requests, measured in the seconds that a node needs for them.
+#[derive(Clone, Copy, Debug)]
+pub struct Work {
+    /// Those that wait.
+    pub waiting: f64,
+    /// Those that have left the backlog. Only the difference between two times has a meaning.
+    pub(crate) done: f64,
+}

@@ -1,0 +1,133 @@
+//! The last opinion of each observer about each subject that it has ever considered dead.
+
+use std::rc::Rc;
+
+use hbsim_base::units::Time;
+
+use super::FLAP_WITHIN;
+use crate::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
+
+/// Gossip has one for each of a million pairs, so it is packed into nine bytes.
+#[derive(Clone, Copy, Debug)]
+#[repr(Rust, packed)]
+pub(super) struct LastOpinion {
+    pub belief: Belief,
+    pub since: Time,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Belief {
+    Trusted,
+    /// The observer considers the subject dead, and that does not count as wrong, or no longer.
+    Dead,
+    /// The observer considers the subject dead, although it works.
+    WronglyDead,
+}
+
+impl LastOpinion {
+    #[inline]
+    pub(super) fn dead_since(self) -> Option<Time> {
+        (self.belief != Belief::Trusted).then_some(self.since)
+    }
+
+    /// Whether it is a flap if an observer that trusts a subject declares it dead now.
+    #[inline]
+    pub(super) fn is_recent(self, now: Time) -> bool {
+        now - self.since <= FLAP_WITHIN
+    }
+}
+
+/// The opinions of all pairs. Those that change together are stored in the same row, so that they
+/// are in the processor's cache together.
+pub(super) struct Opinions {
+    rows: NodeMap<Box<NodeMap<LastOpinion>>>,
+    row_of: RowOf,
+}
+
+/// Whose opinions a row has.
+pub(super) enum RowOf {
+    /// Those of all observers about one subject, as when it crashes.
+    Subject,
+    /// Those of one observer about all subjects, as when it receives a table of heartbeats.
+    /// The columns are the entries of that table, so that those of a sample are close together.
+    Observer(Rc<FollowedMembers>),
+}
+
+impl Opinions {
+    pub(super) fn new(row_of: RowOf) -> Opinions {
+        Opinions { rows: NodeMap::table(), row_of }
+    }
+
+    /// The row and the column of a pair. A subject that is not followed has none.
+    #[inline]
+    fn place_of(&self, Pair { observer, subject }: Pair) -> Option<(NodeId, NodeId)> {
+        Some(match &self.row_of {
+            RowOf::Subject => (subject, observer),
+            RowOf::Observer(followed) => (observer, column_of(followed.entry_of(subject)?)),
+        })
+    }
+
+    #[inline]
+    pub(super) fn get(&self, pair: Pair) -> Option<LastOpinion> {
+        let (row, column) = self.place_of(pair)?;
+        self.rows.get(row)?.get(column).copied()
+    }
+
+    #[inline(always)]
+    pub(super) fn get_mut(&mut self, pair: Pair) -> Option<&mut LastOpinion> {
+        let (row, column) = self.place_of(pair)?;
+        self.rows.get_mut(row)?.get_mut(column)
+    }
+
+    /// The opinions of one observer, by [`column_of`] their entry. They must be stored in its row.
+    #[inline]
+    pub(super) fn of_observer(&mut self, observer: NodeId) -> &mut NodeMap<LastOpinion> {
+        assert!(matches!(self.row_of, RowOf::Observer(_)));
+        self.rows.get_or_default(observer)
+    }
+
+    pub(super) fn insert(&mut self, pair: Pair, opinion: LastOpinion) {
+        let Some((row, column)) = self.place_of(pair) else { return };
+        self.rows.get_or_default(row).insert(column, opinion);
+    }
+
+    pub(super) fn remove(&mut self, pair: Pair) {
+        let Some((row, column)) = self.place_of(pair) else { return };
+        if let Some(row) = self.rows.get_mut(row) {
+            row.remove(column);
+        }
+    }
+
+    /// The observers that have an opinion of a subject, in the order of their numbers.
+    pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
+        match self.row_of {
+            RowOf::Subject => self.rows.get(subject).map_or(Vec::new(), |row| row.nodes()),
+            RowOf::Observer(_) => {
+                let mut observers = self.rows.nodes();
+                observers.retain(|&observer| self.get(Pair { observer, subject }).is_some());
+                observers
+            }
+        }
+    }
+
+    /// The pairs whose observer has a wrong opinion now.
+    pub(super) fn wrong_pairs(&self) -> Vec<Pair> {
+        let mut pairs = Vec::new();
+        for (row, opinions) in self.rows.iter() {
+            let wrong = opinions.iter().filter(|(_, last)| last.belief == Belief::WronglyDead);
+            pairs.extend(wrong.map(|(column, _)| match &self.row_of {
+                RowOf::Subject => Pair { observer: column, subject: row },
+                RowOf::Observer(followed) => {
+                    Pair { observer: row, subject: followed.member_at(column.index()) }
+                }
+            }));
+        }
+        pairs
+    }
+}
+
+/// The key of an entry in the row of an observer.
+#[inline]
+pub(super) fn column_of(entry: usize) -> NodeId {
+    NodeId(entry as u32)
+}

@@ -1,0 +1,145 @@
+//! Why the heartbeats of a member have not spread, where members pass them on in tables.
+//!
+//! Elsewhere, the cause of a silence follows from the messages that went missing between two nodes.
+//! In gossip, a heartbeat takes many paths, and some message is always missing on one of them. So
+//! the cause is a fault that was serious enough to hold up all paths, and so recent that news from
+//! after it may not have spread yet. Without such a fault, the timeout is too short for gossip.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use hbsim_base::units::{Span, Time};
+
+use super::run_outcome::Cause;
+use crate::network::partitions::Partitions;
+use crate::protocol::{Cluster, NodeId, Pair, Properties};
+
+/// A pause counts from this share of an interval. Shorter ones happen all the time, and delay a
+/// heartbeat less than the choice of partners does.
+const SHORTEST_PAUSE: f64 = 0.5;
+
+/// What has happened to each member lately.
+pub(crate) struct RecentFaults {
+    /// Shared with the event loop.
+    pub partitions: Rc<RefCell<Partitions>>,
+    members: Vec<FaultsOfMember>,
+    /// By member. It is apart from the rest, because large tables are lost very often.
+    losses: Vec<LossyRounds>,
+    interval: Span,
+    rounds_to_spread: u32,
+}
+
+#[derive(Clone, Default)]
+struct FaultsOfMember {
+    /// Pauses of the process, of its application and of its I/O can overlap.
+    open_pauses: u32,
+    paused_since: Option<Time>,
+    /// The end of the last pause that counts.
+    resumed: Option<Time>,
+    /// When a message was sent that had to wait in its receive queue.
+    last_queued: Option<Time>,
+}
+
+/// The rounds in which a message from or to a member was lost.
+#[derive(Clone, Copy, Default)]
+struct LossyRounds {
+    /// The number of the last such round.
+    last: u64,
+    /// The lowest bit stands for that round, the next for the one before, and so on.
+    bits: u64,
+}
+
+impl LossyRounds {
+    /// The bits if the lowest stands for this round, which is not before the last.
+    #[inline]
+    fn bits_at(self, round: u64) -> u64 {
+        self.bits.unbounded_shl((round - self.last).min(u64::BITS.into()) as u32)
+    }
+}
+
+impl RecentFaults {
+    pub(super) fn new(cluster: Cluster, properties: &Properties) -> RecentFaults {
+        RecentFaults {
+            partitions: Rc::default(),
+            members: vec![FaultsOfMember::default(); cluster.nodes() as usize],
+            losses: vec![LossyRounds::default(); cluster.nodes() as usize],
+            interval: properties.heartbeats.interval,
+            rounds_to_spread: cluster.rounds_to_spread(),
+        }
+    }
+
+    /// A pause begins or ends.
+    pub(crate) fn set_paused(&mut self, node: NodeId, is_paused: bool, now: Time) {
+        let member = &mut self.members[node.index()];
+        if is_paused {
+            member.open_pauses += 1;
+            member.paused_since.get_or_insert(now);
+        } else if member.open_pauses > 1 {
+            member.open_pauses -= 1;
+        } else {
+            self.end_all_pauses(node, now);
+        }
+    }
+
+    /// The last pause of a member ends, or it crashes.
+    pub(super) fn end_all_pauses(&mut self, node: NodeId, now: Time) {
+        let shortest = self.interval.fraction(SHORTEST_PAUSE);
+        let member = &mut self.members[node.index()];
+        member.open_pauses = 0;
+        if member.paused_since.take().is_some_and(|since| now - since >= shortest) {
+            member.resumed = Some(now);
+        }
+    }
+
+    pub(crate) fn message_queued(&mut self, receiver: NodeId, sent: Time) {
+        self.members[receiver.index()].last_queued = Some(sent);
+    }
+
+    /// The network has lost a message between these two.
+    pub(crate) fn message_lost(&mut self, ends: [NodeId; 2], sent: Time) {
+        let round = self.round_at(sent);
+        for node in ends {
+            let losses = &mut self.losses[node.index()];
+            let last = round.max(losses.last);
+            *losses = LossyRounds { last, bits: losses.bits_at(last) | 1 };
+        }
+    }
+
+    fn round_at(&self, time: Time) -> u64 {
+        time.nanos() / self.interval.nanos().max(1)
+    }
+
+    /// Whether a member has lost messages in most of the rounds that are still spreading.
+    fn has_lost_many(&self, node: NodeId, now: Time) -> bool {
+        // The present round has only begun, so it comes in addition.
+        let recent_rounds = !u64::MAX.unbounded_shl(self.rounds_to_spread + 1);
+        let lossy = self.losses[node.index()].bits_at(self.round_at(now)) & recent_rounds;
+        2 * lossy.count_ones() > self.rounds_to_spread
+    }
+
+    /// The fault since `from` that has kept the heartbeats of a subject from an observer, if any.
+    pub(super) fn cause(&self, pair: Pair, from: Time, now: Time) -> Option<Cause> {
+        let [observer, subject] =
+            [pair.observer, pair.subject].map(|node| &self.members[node.index()]);
+        let shortest = self.interval.fraction(SHORTEST_PAUSE);
+        let was_paused = |member: &FaultsOfMember| {
+            member.resumed >= Some(from)
+                || member.paused_since.is_some_and(|since| now - since >= shortest)
+        };
+        let was_overloaded = |member: &FaultsOfMember| member.last_queued >= Some(from);
+
+        if self.partitions.borrow().blocked_since(pair.observer, pair.subject, from) {
+            Some(Cause::Partition)
+        } else if was_paused(subject) {
+            Some(Cause::Pause)
+        } else if was_paused(observer) {
+            Some(Cause::ObserverPause)
+        } else if was_overloaded(observer) || was_overloaded(subject) {
+            Some(Cause::Overload)
+        } else if self.has_lost_many(pair.subject, now) || self.has_lost_many(pair.observer, now) {
+            Some(Cause::Loss)
+        } else {
+            None
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The verdicts that lead to a restart, and what the restarts cost.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hbsim_base::units::Time;
+
+use super::run_outcome::Restarts;
+use super::uptime::counted_span;
+use crate::protocol::NodeId;
+
+/// The verdicts and restarts of a run.
+pub(crate) struct RestartLog {
+    /// `None` if no action restarts nodes.
+    counts: Option<Restarts>,
+    count_from: Time,
+    /// The nodes that have been marked down and wait for their restart to be scheduled.
+    new_verdicts: Vec<NodeId>,
+    /// The nodes that an action has killed, and since when they are down.
+    killed: BTreeMap<NodeId, Time>,
+    /// Whether the last verdict that has killed a node was a false positive.
+    false_verdicts: BTreeMap<NodeId, bool>,
+    /// Those for whose start an observer has waited in vain, until an action kills them.
+    too_slow: BTreeSet<NodeId>,
+}
+
+impl RestartLog {
+    pub(super) fn new(count_from: Time) -> RestartLog {
+        RestartLog {
+            counts: None,
+            count_from,
+            new_verdicts: Vec::new(),
+            killed: BTreeMap::new(),
+            false_verdicts: BTreeMap::new(),
+            too_slow: BTreeSet::new(),
+        }
+    }
+
+    /// From now on, it keeps new verdicts until they are taken.
+    pub(crate) fn enable(&mut self) {
+        self.counts = Some(Restarts::default());
+    }
+
+    pub(super) fn add_verdict(&mut self, node: NodeId, is_starting: bool) {
+        if self.counts.is_some() {
+            self.new_verdicts.push(node);
+            if is_starting {
+                // The start may be over when the node is killed, but it is still the reason.
+                self.too_slow.insert(node);
+            }
+        }
+    }
+
+    /// Says whether the next restart of this node is part of a loop of slow starts.
+    pub(crate) fn set_too_slow(&mut self, node: NodeId, is_too_slow: bool) {
+        if is_too_slow {
+            self.too_slow.insert(node);
+        } else {
+            self.too_slow.remove(&node);
+        }
+    }
+
+    /// Whether a node is down because an action has killed it.
+    pub(super) fn is_killed(&self, node: NodeId) -> bool {
+        self.killed.contains_key(&node)
+    }
+
+    /// Whether a node has been marked down since the last call of [`Self::take_verdicts`].
+    #[inline]
+    pub(crate) fn has_new_verdicts(&self) -> bool {
+        !self.new_verdicts.is_empty()
+    }
+
+    /// These nodes.
+    pub(crate) fn take_verdicts(&mut self) -> Vec<NodeId> {
+        std::mem::take(&mut self.new_verdicts)
+    }
+
+    /// An action is about to kill a node. That is no crash which observers have to detect.
+    pub(super) fn node_killed(
+        &mut self,
+        node: NodeId,
+        is_repeated: bool,
+        has_failed: bool,
+        now: Time,
+    ) {
+        let is_repeated = self.too_slow.remove(&node) || is_repeated;
+        // The first restart of a loop decides what its reason is. A loop can also begin with a slow
+        // start.
+        if !is_repeated {
+            self.false_verdicts.insert(node, !has_failed);
+        }
+        let is_unnecessary = !is_repeated && !has_failed;
+        self.killed.entry(node).or_insert(now);
+        if let Some(restarts) = self.counts.as_mut().filter(|_| now >= self.count_from) {
+            restarts.count += 1;
+            restarts.unnecessary += u64::from(is_unnecessary);
+            restarts.repeated += u64::from(is_repeated);
+        }
+    }
+
+    /// Whether an action is killing a node because of a false positive.
+    pub(crate) fn is_killed_by_mistake(&self, node: NodeId) -> bool {
+        self.is_killed(node) && self.false_verdicts.get(&node).is_none_or(|is_false| *is_false)
+    }
+
+    /// A node runs again.
+    pub(super) fn node_runs(&mut self, node: NodeId, now: Time) {
+        if let Some(since) = self.killed.remove(&node)
+            && let Some(counts) = &mut self.counts
+        {
+            counts.downtime_nanos += u128::from(counted_span(self.count_from, since, now).nanos());
+        }
+    }
+
+    /// The run ends.
+    pub(super) fn finish(&mut self, end: Time) -> Option<Restarts> {
+        while let Some(&node) = self.killed.keys().next() {
+            self.node_runs(node, end);
+        }
+        self.counts
+    }
+}

@@ -1,0 +1,471 @@
+//! The results of a run: crashes, wrong opinions with their causes, and times.
+
+use hbsim_base::units::{Span, Time};
+
+use super::digest::Digest;
+use crate::protocol::{NodeId, Pair};
+
+/// Why an observer suspected a living node or considered it dead, or why the cluster marked it
+/// down.
+///
+/// If several causes apply, the first one in this list counts. "Missing" means that it would have
+/// arrived after the last heartbeat. In gossip, only serious faults count: see `recent_faults`.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
+pub enum Cause {
+    /// Another node reported it.
+    ReportedByOther,
+    /// A partition blocked a missing message.
+    Partition,
+    /// The subject was paused when it should have sent a message.
+    Pause,
+    /// The observer was paused: it did not read a message, had no room for it, or did not send a
+    /// request.
+    ObserverPause,
+    /// A missing message waits in a receive queue, or was dropped because the queue was full.
+    Overload,
+    /// The network lost a missing message.
+    Loss,
+    /// No message is missing, but the observer has not received a heartbeat yet since the subject
+    /// started or the observer began to watch.
+    StartUp,
+    /// No message is missing. The next heartbeat only came too late.
+    Latency,
+}
+
+impl Cause {
+    /// All causes, in the same order.
+    pub const ALL: [Cause; 8] = [
+        Cause::ReportedByOther,
+        Cause::Partition,
+        Cause::Pause,
+        Cause::ObserverPause,
+        Cause::Overload,
+        Cause::Loss,
+        Cause::StartUp,
+        Cause::Latency,
+    ];
+
+    /// The name in tables.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Cause::ReportedByOther => "relay",
+            Cause::Partition => "partition",
+            Cause::Pause => "pause",
+            Cause::ObserverPause => "observer-pause",
+            Cause::Overload => "overload",
+            Cause::Loss => "loss",
+            Cause::StartUp => "start-up",
+            Cause::Latency => "latency",
+        }
+    }
+}
+
+/// What happened to the messages that could have shown that a node is alive, since the last
+/// heartbeat.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct MissingCounts {
+    /// Messages that the network lost.
+    pub lost: u32,
+    /// Messages that a partition blocked.
+    pub blocked: u32,
+    /// Messages that wait in a receive queue or were dropped because it was full.
+    pub queued: u32,
+    /// Messages that wait for a paused observer.
+    pub receiver_paused: u32,
+    /// Messages that the subject did not send because it was paused.
+    pub not_sent: u32,
+    /// Whether the observer was paused when it should have received a message or sent a request.
+    pub(crate) observer_paused: bool,
+}
+
+impl MissingCounts {
+    /// No message is missing.
+    pub(crate) const NONE: MissingCounts = MissingCounts {
+        lost: 0,
+        blocked: 0,
+        queued: 0,
+        receiver_paused: 0,
+        not_sent: 0,
+        observer_paused: false,
+    };
+
+    /// Messages that reached the observer but were not read.
+    pub fn waiting(&self) -> u32 {
+        self.queued + self.receiver_paused
+    }
+
+    /// The cause that comes first in [`Cause::ALL`].
+    pub fn cause(&self) -> Option<Cause> {
+        [
+            (self.blocked > 0, Cause::Partition),
+            (self.not_sent > 0, Cause::Pause),
+            (self.observer_paused, Cause::ObserverPause),
+            (self.queued > 0, Cause::Overload),
+            (self.lost > 0, Cause::Loss),
+        ]
+        .into_iter()
+        .find_map(|(happened, cause)| happened.then_some(cause))
+    }
+}
+
+/// How a wrong opinion ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum WrongOpinionEnd {
+    /// The observer trusted the node again.
+    Corrected,
+    /// The subject crashed, so the opinion is no longer wrong.
+    SubjectCrashed,
+    /// The observer crashed. The full duration is unknown.
+    ObserverCrashed,
+    /// The run ended. The full duration is unknown.
+    RunEnded,
+}
+
+impl WrongOpinionEnd {
+    /// The name in tables.
+    pub const fn name(self) -> &'static str {
+        match self {
+            WrongOpinionEnd::Corrected => "corrected",
+            WrongOpinionEnd::SubjectCrashed => "subject-crashed",
+            WrongOpinionEnd::ObserverCrashed => "observer-crashed",
+            WrongOpinionEnd::RunEnded => "run-ended",
+        }
+    }
+
+    /// Whether the full duration is known.
+    pub const fn is_known(self) -> bool {
+        matches!(self, WrongOpinionEnd::Corrected | WrongOpinionEnd::SubjectCrashed)
+    }
+}
+
+/// An observer considered a living node dead.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct WrongOpinion {
+    /// The observer and the subject.
+    pub pair: Pair,
+    /// When the observer declared the node dead.
+    pub start: Time,
+    /// When it ended.
+    pub end: Time,
+    /// How it ended.
+    pub ending: WrongOpinionEnd,
+    /// Why it happened.
+    pub cause: Cause,
+    /// When the last heartbeat that the observer had received was sent.
+    pub last_heartbeat: Option<Time>,
+    /// What happened to later messages.
+    pub missing: MissingCounts,
+    /// How much too late the first heartbeat came that was sent before the verdict. `None` if no
+    /// such heartbeat came while the opinion lasted.
+    pub late: Option<Span>,
+}
+
+/// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct CrashRecord {
+    /// The node that crashed.
+    pub node: NodeId,
+    /// When it crashed.
+    pub at: Time,
+    /// When it restarted, if it did.
+    pub restarted: Option<Time>,
+    /// Whether the cluster had already marked it down, and has not marked it up again. Then there
+    /// was nothing to detect.
+    pub already_declared: bool,
+    /// When the first observer detected it.
+    pub first_detected: Option<Time>,
+    /// When the majority of the observers that were up had detected it.
+    pub majority_detected: Option<Time>,
+    /// When all observers that were up had detected it.
+    pub all_detected: Option<Time>,
+    /// When the cluster marked the node down.
+    pub declared: Option<Time>,
+}
+
+/// How a crash ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CrashOutcome {
+    /// It was detected.
+    Detected,
+    /// The node was already marked down.
+    AlreadyDead,
+    /// The node restarted before.
+    Missed,
+    /// The run ended before.
+    Pending,
+}
+
+impl CrashRecord {
+    /// The result for those who detected the crash at `declared`: the first observer, the majority,
+    /// all or the cluster.
+    pub fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
+        match (declared, self.restarted) {
+            _ if self.already_declared => CrashOutcome::AlreadyDead,
+            (Some(_), _) => CrashOutcome::Detected,
+            (None, Some(_)) => CrashOutcome::Missed,
+            (None, None) => CrashOutcome::Pending,
+        }
+    }
+
+    /// The detection time for those who detected the crash at `declared`.
+    pub fn detection(&self, declared: Option<Time>) -> Option<Span> {
+        declared.map(|time| time - self.at)
+    }
+
+    /// Adds the crash to a digest.
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
+        digest.add(u64::from(self.node.0) << 1 | u64::from(self.already_declared));
+        for time in [
+            Some(self.at),
+            self.restarted,
+            self.first_detected,
+            self.majority_detected,
+            self.all_detected,
+            self.declared,
+        ] {
+            digest.add_time(time);
+        }
+    }
+}
+
+/// The maximum number of wrong opinions that a run records in detail. All others are only counted.
+pub const MAX_WRONG_OPINIONS: usize = 100_000;
+
+/// The results of one run. Times are in nanoseconds.
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct Outcome {
+    /// When the run ended.
+    pub end: Time,
+    /// All crashes after the warm-up, in the order in which they happened.
+    pub crashes: Vec<CrashRecord>,
+    /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended. Empty
+    /// unless they were asked for.
+    pub wrong_opinions: Vec<WrongOpinion>,
+    /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
+    pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of those in gossip, which are too many to find their causes.
+    pub wrong_opinions_without_cause: u64,
+    /// How often the cluster marked a living node down.
+    pub false_positives: u64,
+    /// The same by cause, in the order of [`Cause::ALL`].
+    pub false_positives_by_cause: [u64; Cause::ALL.len()],
+    /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
+    pub false_positives_at_start: u64,
+    /// The same for wrong opinions.
+    pub wrong_opinions_at_start: u64,
+    /// Living nodes that were marked down from the first half of the measured time until its end.
+    pub stuck_down: u64,
+    /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
+    pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
+    /// The number of those in gossip.
+    pub false_suspicions_without_cause: u64,
+    /// Wrong opinions that began after the warm-up and whose duration is known.
+    pub wrong_opinions_ended: u64,
+    /// The sum of these durations.
+    pub ended_wrong_opinion_nanos: u128,
+    /// The time during which observers had wrong opinions, summed over all pairs. Includes opinions
+    /// from the warm-up.
+    pub wrong_opinion_nanos: u128,
+    /// Wrong opinions whose end is known, including those from the warm-up.
+    pub wrong_opinion_ends: u64,
+    /// The time during which both nodes of a pair were up, summed over all pairs.
+    pub pair_nanos: u128,
+    /// The time during which nodes were up, summed over all nodes whose crashes count.
+    pub node_nanos: u128,
+    /// The part of this time in which no observer watched the node.
+    pub unwatched_node_nanos: u128,
+    /// The time during which a crashed node was not marked down, summed over all crashes.
+    pub undetected_downtime_nanos: u128,
+    /// The time during which living nodes were marked down, summed over all nodes.
+    pub false_downtime_nanos: u128,
+    /// The time during which two living nodes had marked each other down; `None` if members do not
+    /// watch each other.
+    pub split_brain_nanos: Option<u128>,
+    /// How often an observer declared a node dead again soon after it had trusted it.
+    pub flaps: u64,
+    /// The time during which nodes had no observer that was up, summed over all nodes; `None` if
+    /// the topology does not use detectors.
+    pub unmonitored_nanos: Option<u128>,
+    /// Results about leaders; `None` if nodes do not elect one.
+    pub leadership: Option<Leadership>,
+    /// `None` if no action restarts nodes.
+    pub restarts: Option<Restarts>,
+    /// `None` if no node leaves or joins as planned.
+    pub leaves_and_joins: Option<LeavesAndJoins>,
+    /// How long regions had been silent when a global monitor noticed it; `None` without one.
+    pub silent_regions: Option<Durations>,
+    /// Set if the counts and times of living nodes are estimates from a sample of them.
+    pub sample: Option<SampleOfMembers>,
+    /// A hash of all results, including wrong opinions that are not recorded in detail.
+    pub digest: Digest,
+}
+
+/// The members that stood for all others in one run.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct SampleOfMembers {
+    /// Their number, including all that crashed.
+    pub followed: u32,
+    /// The most members for which one of them stood.
+    pub largest_weight: u32,
+    /// The variance that the choice of members adds to the number of false positives.
+    pub false_positive_variance: f64,
+    /// The same for the number of wrong opinions.
+    pub wrong_opinion_variance: f64,
+}
+
+/// Results about the leaders in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Leadership {
+    /// The time without a leader, in nanoseconds.
+    pub leaderless_nanos: u128,
+    /// The part of it before the first leader. It is zero if there never was one.
+    pub first_election_nanos: u128,
+    /// The time with several leaders, in nanoseconds.
+    pub two_leaders_nanos: u128,
+    /// How many elections were started.
+    pub elections: u64,
+    /// How many of them were started although a leader was up.
+    pub unnecessary_elections: u64,
+}
+
+/// The restarts that verdicts have caused in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Restarts {
+    /// Their number.
+    pub count: u64,
+    /// Those of nodes that worked.
+    pub unnecessary: u64,
+    /// Those of nodes that had not returned from the previous one.
+    pub repeated: u64,
+    /// The time that they took, in nanoseconds.
+    pub downtime_nanos: u128,
+}
+
+/// The planned leaves and joins in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct LeavesAndJoins {
+    /// The number of leaves.
+    pub leaves: u64,
+    /// The times from a leave until the node was marked down, if it was.
+    pub known: Durations,
+    /// The same until all observers considered it dead.
+    pub known_to_all: Durations,
+    /// The times from a join until the node was marked up, if it was.
+    pub joins: Durations,
+}
+
+/// Enough of some durations for their mean.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Durations {
+    /// Their number.
+    pub count: u64,
+    /// Their sum.
+    pub(crate) nanos: u128,
+}
+
+impl Extend<Span> for Durations {
+    fn extend<I: IntoIterator<Item = Span>>(&mut self, durations: I) {
+        for duration in durations {
+            self.count += 1;
+            self.nanos += u128::from(duration.nanos());
+        }
+    }
+}
+
+impl Durations {
+    /// Their sum in seconds, and their number.
+    pub fn seconds_and_count(self) -> (f64, f64) {
+        (self.nanos as f64 / 1e9, self.count as f64)
+    }
+}
+
+impl WrongOpinion {
+    /// Adds the wrong opinion to a digest.
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
+        digest.add(u64::from(self.pair.observer.0) << 32 | u64::from(self.pair.subject.0));
+        digest.add_time(Some(self.start));
+        digest.add_time(Some(self.end));
+        digest.add((self.cause as u64) << 8 | self.ending as u64);
+        digest.add_time(self.last_heartbeat);
+        let MissingCounts { lost, blocked, queued, receiver_paused, not_sent, observer_paused } =
+            self.missing;
+        digest.add(u64::from(lost) << 32 | u64::from(blocked));
+        digest.add(u64::from(queued) << 32 | u64::from(receiver_paused));
+        digest.add(u64::from(not_sent) << 1 | u64::from(observer_paused));
+        digest.add_time(self.late.map(|late| Time::ZERO + late));
+    }
+}
+
+impl Outcome {
+    /// The number of all wrong opinions.
+    pub fn wrong_opinions_total(&self) -> u64 {
+        self.wrong_opinions_by_cause.iter().sum::<u64>() + self.wrong_opinions_without_cause
+    }
+
+    /// The number of all wrong suspicions.
+    pub fn false_suspicions_total(&self) -> u64 {
+        self.false_suspicions_by_cause.iter().sum::<u64>() + self.false_suspicions_without_cause
+    }
+
+    /// Adds wrong opinions that began after the warm-up, and have lasted this long together.
+    #[inline]
+    pub(super) fn add_wrong_opinions(&mut self, count: u64, nanos: u128, ending: WrongOpinionEnd) {
+        self.wrong_opinion_nanos += nanos;
+        if ending.is_known() {
+            self.wrong_opinion_ends += count;
+            self.wrong_opinions_ended += count;
+            self.ended_wrong_opinion_nanos += nanos;
+        }
+    }
+
+    /// Completes the digest at the end of the run.
+    pub(crate) fn finish_digest(&mut self) {
+        let mut digest = self.digest;
+        self.crashes.iter().for_each(|crash| crash.add_to(&mut digest));
+        for counts in [self.wrong_opinions_by_cause, self.false_suspicions_by_cause] {
+            counts.into_iter().for_each(|count| digest.add(count));
+        }
+        for count in [self.wrong_opinions_without_cause, self.false_suspicions_without_cause] {
+            if count > 0 {
+                digest.add(count);
+            }
+        }
+        for count in [self.false_positives, self.wrong_opinions_ended, self.flaps] {
+            digest.add(count);
+        }
+        for nanos in [
+            self.ended_wrong_opinion_nanos,
+            self.wrong_opinion_nanos,
+            self.pair_nanos,
+            self.node_nanos,
+            self.undetected_downtime_nanos,
+            self.false_downtime_nanos,
+        ] {
+            digest.add_wide(nanos);
+        }
+        [self.unmonitored_nanos, self.split_brain_nanos]
+            .into_iter()
+            .flatten()
+            .for_each(|nanos| digest.add_wide(nanos));
+        if let Some(leadership) = self.leadership {
+            digest.add_wide(leadership.leaderless_nanos);
+            digest.add_wide(leadership.two_leaders_nanos);
+            digest.add(leadership.elections);
+            digest.add(leadership.unnecessary_elections);
+        }
+        if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
+            [count, unnecessary, repeated].into_iter().for_each(|count| digest.add(count));
+            digest.add_wide(downtime_nanos);
+        }
+        if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {
+            digest.add(leaves);
+            for Durations { count, nanos } in [known, known_to_all, joins] {
+                digest.add(count);
+                digest.add_wide(nanos);
+            }
+        }
+        self.digest = digest;
+    }
+}

@@ -1,0 +1,166 @@
+//! Which observers have declared which subjects dead for the cluster.
+//!
+//! Unless the protocol has the [`Authority`](crate::protocol::Authority), each opinion that
+//! a subject is dead is such a vote.
+
+use std::ops::Range;
+use std::rc::Rc;
+
+use crate::protocol::entry_set::{ENTRIES_PER_WORD, SetBits, bit_of};
+use crate::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
+
+/// The votes against all subjects.
+pub(super) enum Votes {
+    /// The voters against each subject that has had any.
+    Sparse(NodeMap<Box<NodeMap<Vote>>>),
+    /// Where tables cause millions of votes, these must fit into the processor's cache.
+    Dense(VoteMatrix),
+}
+
+/// Whether a vote has stood since the subject was marked down for the present event.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Vote {
+    Recent,
+    OfLastMajority,
+}
+
+/// The same for 64 observers.
+#[derive(Clone, Copy, Default)]
+struct VoteBits {
+    all: u64,
+    of_last_majority: u64,
+}
+
+/// A row of bits for each followed member, with one bit for each observer.
+pub(super) struct VoteMatrix {
+    followed: Rc<FollowedMembers>,
+    /// The number of bits in each row that are set.
+    counts: Vec<u32>,
+    words: Vec<VoteBits>,
+    words_per_row: usize,
+}
+
+impl Votes {
+    pub(super) fn sparse() -> Votes {
+        Votes::Sparse(NodeMap::table())
+    }
+
+    pub(super) fn dense(followed: Rc<FollowedMembers>, members: u32) -> Votes {
+        let (rows, words_per_row) =
+            (followed.count(members), (members as usize).div_ceil(ENTRIES_PER_WORD));
+        let (counts, words) = (vec![0; rows], vec![VoteBits::default(); rows * words_per_row]);
+        Votes::Dense(VoteMatrix { followed, counts, words, words_per_row })
+    }
+
+    #[inline(always)]
+    pub(super) fn contains(&self, pair: Pair) -> bool {
+        match self {
+            Votes::Sparse(voters) => {
+                voters.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
+            }
+            Votes::Dense(matrix) => matrix.place_of(pair).is_some_and(|(_, word)| {
+                matrix.words[word].all & bit_of(pair.observer.index()) != 0
+            }),
+        }
+    }
+
+    /// Returns whether the vote is new.
+    #[inline(always)]
+    pub(super) fn insert(&mut self, pair: Pair) -> bool {
+        match self {
+            Votes::Sparse(voters) => {
+                let voters = voters.get_or_default(pair.subject);
+                !voters.contains(pair.observer)
+                    && voters.insert(pair.observer, Vote::Recent).is_none()
+            }
+            Votes::Dense(matrix) => {
+                let Some((row, word)) = matrix.place_of(pair) else { return false };
+                let is_new = matrix.words[word].all & bit_of(pair.observer.index()) == 0;
+                matrix.words[word].all |= bit_of(pair.observer.index());
+                matrix.counts[row] += u32::from(is_new);
+                is_new
+            }
+        }
+    }
+
+    /// Returns whether there was such a vote.
+    #[inline(always)]
+    pub(super) fn remove(&mut self, pair: Pair) -> bool {
+        match self {
+            Votes::Sparse(voters) => voters
+                .get_mut(pair.subject)
+                .is_some_and(|voters| voters.remove(pair.observer).is_some()),
+            Votes::Dense(matrix) => {
+                let Some((row, word)) = matrix.place_of(pair) else { return false };
+                let had_voted = matrix.words[word].all & bit_of(pair.observer.index()) != 0;
+                matrix.words[word].all &= !bit_of(pair.observer.index());
+                matrix.words[word].of_last_majority &= !bit_of(pair.observer.index());
+                matrix.counts[row] -= u32::from(had_voted);
+                had_voted
+            }
+        }
+    }
+
+    /// The number of votes against a subject.
+    #[inline(always)]
+    pub(super) fn count(&self, subject: NodeId) -> u32 {
+        match self {
+            Votes::Sparse(voters) => voters.get(subject).map_or(0, |voters| voters.len() as u32),
+            Votes::Dense(matrix) => {
+                matrix.followed.entry_of(subject).map_or(0, |row| matrix.counts[row])
+            }
+        }
+    }
+
+    /// The observers that vote against a subject, in the order of their numbers.
+    pub(super) fn voters(&self, subject: NodeId) -> Vec<NodeId> {
+        match self {
+            Votes::Sparse(voters) => voters.get(subject).map_or(Vec::new(), |all| all.nodes()),
+            Votes::Dense(matrix) => {
+                let row = matrix.words[matrix.row_of(subject)].iter();
+                let words = Vec::from_iter(row.map(|bits| bits.all));
+                SetBits::of(&words).map(|number| NodeId(number as u32)).collect()
+            }
+        }
+    }
+
+    /// The present votes against a subject have formed a majority.
+    pub(super) fn note_majority(&mut self, subject: NodeId) {
+        match self {
+            Votes::Sparse(voters) => {
+                voters.get_or_default(subject).for_each_value(|vote| *vote = Vote::OfLastMajority)
+            }
+            Votes::Dense(matrix) => {
+                let row = matrix.row_of(subject);
+                matrix.words[row].iter_mut().for_each(|bits| bits.of_last_majority = bits.all);
+            }
+        }
+    }
+
+    /// Whether one of those votes has stood ever since.
+    pub(super) fn last_majority_lingers(&self, subject: NodeId) -> bool {
+        match self {
+            Votes::Sparse(voters) => voters
+                .get(subject)
+                .is_some_and(|all| all.iter().any(|(_, vote)| *vote == Vote::OfLastMajority)),
+            Votes::Dense(matrix) => {
+                matrix.words[matrix.row_of(subject)].iter().any(|bits| bits.of_last_majority != 0)
+            }
+        }
+    }
+}
+
+impl VoteMatrix {
+    /// The positions of the words of a subject. It has none unless it is followed.
+    fn row_of(&self, subject: NodeId) -> Range<usize> {
+        let Some(row) = self.followed.entry_of(subject) else { return 0..0 };
+        row * self.words_per_row..(row + 1) * self.words_per_row
+    }
+
+    /// The row and the word with the bit of a pair, if its subject is followed.
+    #[inline(always)]
+    fn place_of(&self, Pair { observer, subject }: Pair) -> Option<(usize, usize)> {
+        let row = self.followed.entry_of(subject)?;
+        Some((row, row * self.words_per_row + observer.index() / ENTRIES_PER_WORD))
+    }
+}

@@ -1,0 +1,327 @@
+//! What faults do to nodes and to the network.
+
+use std::borrow::Cow;
+use std::ops::Range;
+use std::sync::Arc;
+
+use hbsim_base::units::Span;
+use serde::Serialize;
+
+use super::Latency;
+use super::cluster::NodeId;
+
+/// A fault starts or ends.
+#[derive(Clone, Debug)]
+pub enum FaultEvent {
+    /// A fault starts.
+    Begin {
+        /// Identifies the fault. No two have the same number.
+        fault_id: u64,
+        /// What it affects.
+        target: FaultTarget,
+        /// What it does.
+        effect: FaultEffect,
+    },
+    /// A fault ends.
+    End {
+        /// The number with which it started.
+        fault_id: u64,
+    },
+}
+
+impl FaultEvent {
+    /// Whether links begin to lose some of their packets, but not all.
+    pub fn begins_chance_loss(&self) -> bool {
+        matches!(self, FaultEvent::Begin { effect: FaultEffect::Degradation(links), .. }
+            if links.loss > 0.0 && links.loss < 1.0)
+    }
+}
+
+/// Identifies an active fault. Besides those of the plan, the engine starts faults of its own.
+///
+/// If a restart ends several crashes of a node, they end in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FaultId {
+    /// A fault of the plan, with its number.
+    Planned(u64),
+    /// The crash that keeps a node down after it has left, or before it joins.
+    Stop(NodeId),
+    /// The hang while the application of a node starts.
+    Startup(NodeId),
+    /// The pause by which a stall stops the heartbeats of a node.
+    Silence(NodeId),
+    /// The crash by which an action restarts or fences a node.
+    Action(NodeId),
+}
+
+/// What a fault affects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultTarget {
+    /// One node.
+    Node(NodeId),
+    /// The node that leads at that moment. If there is no leader, the fault does nothing.
+    Leader,
+    /// The member that comes after the leader and this many others. It needs a leader, too.
+    Follower(u32),
+    /// The network. The effect says which part of it.
+    Network,
+}
+
+/// What a fault does while it lasts. Each variant says what happens if several affect the same
+/// node.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "fault", rename_all = "kebab-case")]
+pub enum FaultEffect {
+    /// The process is gone. It restarts with empty memory when no crash fault is active at the
+    /// node.
+    Crash {
+        /// Whether the host still answers "connection refused".
+        refuses_connections: bool,
+    },
+    /// The application does no work, which is a failure of the node. Several hangs end with the
+    /// last one, or with a crash.
+    Hang,
+    /// The node says that it leaves, and stops later. It joins again when no such fault is active
+    /// at the node.
+    Leave {
+        /// How long it still works.
+        #[serde(skip)]
+        drain: Span,
+    },
+    /// The node is no member yet, and all others know that. It joins as after a leave.
+    NotJoined,
+    /// The process is paused. It resumes when no pause fault is active at the node. A crash ends
+    /// all pauses, and a process that is down cannot be paused.
+    Pause(PauseEffect),
+    /// Handling a message takes this much longer. Several faults add up, and they continue after a
+    /// crash.
+    #[serde(rename = "slow")]
+    SlowProcessing(#[serde(skip)] Arc<dyn Latency>),
+    /// Some nodes cannot reach others. A message is blocked if any active partition blocks it.
+    Partition(Arc<NetworkPartition>),
+    /// Some links lose more messages or are slower. The losses of several faults are independent,
+    /// their latency factors multiply.
+    #[serde(rename = "degrade")]
+    Degradation(Arc<Degradation>),
+    /// The clock of the node runs too fast, or too slow if negative. Several faults add up.
+    #[serde(rename = "clock")]
+    ClockDrift {
+        /// In parts per million.
+        #[serde(rename = "drift_ppm")]
+        ppm: f64,
+    },
+}
+
+impl FaultEffect {
+    /// An ordinary pause.
+    pub const fn pause(scope: PauseScope) -> FaultEffect {
+        FaultEffect::Pause(PauseEffect { scope, on_resume: None })
+    }
+
+    /// Whether the node is away as planned.
+    pub(crate) fn is_planned_absence(&self) -> bool {
+        matches!(self, FaultEffect::Leave { .. } | FaultEffect::NotJoined)
+    }
+
+    /// Whether the application does no work, while the rest of the process runs.
+    pub fn stalls_application(&self) -> bool {
+        matches!(
+            self,
+            FaultEffect::Hang
+                | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
+        )
+    }
+
+    /// The only channel that it affects, if it leaves the others alone.
+    pub fn channel(&self) -> Option<u8> {
+        match self {
+            FaultEffect::Partition(partition) => partition.channel,
+            FaultEffect::Degradation(degradation) => degradation.channel,
+            _ => None,
+        }
+    }
+
+    /// The same effect, now that its node is known. The plan cannot name the side of a leader.
+    pub(crate) fn with_node(&self, node: Option<NodeId>, members: u32) -> Cow<'_, FaultEffect> {
+        match (self, node) {
+            (FaultEffect::Partition(partition), Some(node)) if !partition.sides.is_empty() => {
+                Cow::Owned(FaultEffect::Partition(Arc::new(partition.with_leader(node, members))))
+            }
+            _ => Cow::Borrowed(self),
+        }
+    }
+
+    /// A node is cut off from all others.
+    pub fn outage() -> FaultEffect {
+        FaultEffect::Partition(Arc::new(NetworkPartition {
+            sides: Vec::new(),
+            direction: BlockedDirection::Both,
+            channel: None,
+        }))
+    }
+}
+
+/// How a process is paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct PauseEffect {
+    /// Which part of the process is paused.
+    pub scope: PauseScope,
+    /// What the process does first when it resumes, unless the topology decides. Of several pauses,
+    /// the first counts.
+    #[serde(skip)]
+    pub(crate) on_resume: Option<ResumeOrder>,
+}
+
+/// Which part of a process is paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PauseScope {
+    /// The whole process.
+    Process,
+    /// All threads except the one that sends and receives heartbeats.
+    Application,
+    /// Sending and receiving block, while timers and checks go on.
+    Io,
+}
+
+/// What a process does first when it resumes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
+pub(crate) enum ResumeOrder {
+    /// It checks the deadlines of the nodes that it watches, which seem to have been silent during
+    /// the whole pause. Its expired timers follow, and only then the messages that would have been
+    /// in time.
+    #[default]
+    #[serde(rename = "timers")]
+    TimersFirst,
+    /// It reads the messages that have arrived, and checks deadlines after that.
+    #[serde(rename = "messages")]
+    MessagesFirst,
+}
+
+/// Which nodes cannot reach each other.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct NetworkPartition {
+    /// The nodes on each side. With several sides, a node on none of them reaches all nodes. With
+    /// one side, all other nodes form the other side. With no side, the affected node is isolated.
+    /// An empty side is that of the leader.
+    #[serde(skip)]
+    pub sides: Vec<Vec<Range<u32>>>,
+    /// What is blocked, seen from the first side.
+    pub(crate) direction: BlockedDirection,
+    /// The only channel that is blocked. `None` stands for all.
+    #[serde(skip)]
+    pub channel: Option<u8>,
+}
+
+impl NetworkPartition {
+    /// Puts the leader on its side. Where another side names it, a member of no side takes its
+    /// place. So "the leader and n0" is one broken link, also if n0 leads.
+    fn with_leader(&self, leader: NodeId, members: u32) -> NetworkPartition {
+        let only = |NodeId(node): NodeId| node..node + 1;
+        let substitute =
+            (0..members).map(NodeId).find(|node| *node != leader && self.side_of(*node).is_none());
+
+        let mut sides = self.sides.clone();
+        for side in &mut sides {
+            if side.is_empty() {
+                side.push(only(leader));
+            } else if let Some(position) = side.iter().position(|nodes| nodes.contains(&leader.0)) {
+                let Range { start, end } = side.remove(position);
+                side.extend([start..leader.0, leader.0 + 1..end]);
+                side.extend(substitute.map(only));
+                side.retain(|nodes| !nodes.is_empty());
+            }
+        }
+        NetworkPartition { sides, ..*self }
+    }
+
+    fn side_of(&self, NodeId(node): NodeId) -> Option<usize> {
+        self.sides.iter().position(|side| side.iter().any(|nodes| nodes.contains(&node)))
+    }
+
+    /// Whether it blocks the messages between two nodes in at least one direction.
+    pub(crate) fn separates(&self, affected: Option<NodeId>, one: NodeId, other: NodeId) -> bool {
+        let sides = [one, other].map(|node| self.side_of(node));
+        match self.sides.len() {
+            0 => (Some(one) == affected) != (Some(other) == affected),
+            1 => sides[0] != sides[1],
+            _ => sides[0] != sides[1] && !sides.contains(&None),
+        }
+    }
+
+    /// Whether some nodes are on no side, and so reach all others. Then only some links are broken.
+    pub(crate) fn is_partial(&self, nodes: u32) -> bool {
+        let on_sides: usize = self.sides.iter().flatten().map(ExactSizeIterator::len).sum();
+        self.sides.len() > 1 && on_sides < nodes as usize
+    }
+
+    /// The nodes that it separates from the rest: those that are isolated, or those outside the
+    /// largest side.
+    pub fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+        // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
+        let rank = |side: &usize| {
+            let ranges = self.sides[*side].iter();
+            (
+                ranges.clone().map(ExactSizeIterator::len).sum::<usize>(),
+                ranges.map(|range| range.end).max(),
+            )
+        };
+        let largest = (0..self.sides.len()).max_by_key(rank).filter(|_| self.sides.len() > 1);
+        let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
+        let nodes = others.flat_map(|(_, ranges)| ranges.iter().cloned().flatten()).map(NodeId);
+        nodes.chain(affected.filter(|_| self.sides.is_empty())).collect()
+    }
+}
+
+/// Which direction is blocked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum BlockedDirection {
+    /// Both directions.
+    Both,
+    /// Messages to the first side.
+    In,
+    /// Messages from the first side.
+    Out,
+}
+
+/// A degradation of the network.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Degradation {
+    /// The affected links.
+    #[serde(skip)]
+    pub links: DegradedLinks,
+    /// The probability that a message is lost on such a link, in addition to other losses.
+    pub loss: f64,
+    /// The factor by which messages take longer.
+    pub latency_factor: f64,
+    /// The time that is added to their latency.
+    #[serde(skip)]
+    pub added_latency: Span,
+    /// The only channel that is affected. `None` stands for all.
+    #[serde(skip)]
+    pub(crate) channel: Option<u8>,
+}
+
+impl Degradation {
+    /// The nodes of which it affects all links, also those to clients.
+    pub(crate) fn nodes(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+        match &self.links {
+            DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => Vec::from_iter(affected),
+            DegradedLinks::ToAndFrom(nodes) => {
+                nodes.iter().cloned().flatten().map(NodeId).collect()
+            }
+            DegradedLinks::Between(..) => Vec::new(),
+        }
+    }
+}
+
+/// A selection of links.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DegradedLinks {
+    /// All links from and to these nodes. If the list is empty, all links from and to the affected
+    /// node.
+    ToAndFrom(Vec<Range<u32>>),
+    /// All links from the first nodes to the second ones.
+    Between(Vec<Range<u32>>, Vec<Range<u32>>),
+}

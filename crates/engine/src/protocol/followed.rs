@@ -1,0 +1,278 @@
+//! The members whose heartbeat counters are simulated, where all members watch each other.
+//!
+//! Tables of all members make the cost quadratic. But the counter of one member spreads
+//! independently of the others. So all nodes and all messages are simulated, while tables only have
+//! the members that crash, and a sample of the rest.
+//!
+//! The rest is sorted by its faults, and divided into groups. One random member stands for each
+//! group. Groups with the longest faults are small, so that a rare long pause is not missed.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use hbsim_base::units::{Span, Time};
+use smallvec::SmallVec;
+
+use super::cluster::NodeId;
+use super::rng::{RandomPurpose, RandomStreams};
+use super::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
+
+/// A group has at most this share of all members, and of the members that are cut off or disturbed
+/// in the same way.
+const GROUPS_OF_ALL: usize = 32;
+const GROUPS_OF_STRATUM: usize = 8;
+/// Where faults differ, a group is at most a third as large as all groups with longer faults
+/// together.
+const GROWTH: usize = 3;
+
+/// A sample for thousands of nodes has up to about this many entries.
+const USUAL_ENTRIES: usize = 112;
+
+/// A word for each entry. Those of a usual sample need no allocation, so they are loaded together
+/// with their node.
+pub(crate) type Entries = SmallVec<[u16; USUAL_ENTRIES]>;
+
+/// The followed members. Each has an entry in the tables.
+#[derive(Clone, Debug, Default)]
+pub struct FollowedMembers {
+    /// For each entry, the members that it stands for. The followed one comes first. Empty if all
+    /// are followed.
+    groups: Vec<Vec<NodeId>>,
+    /// By member.
+    entries: Vec<Option<u32>>,
+}
+
+/// What the faults of a run do to a member.
+#[derive(Clone, Copy, Default, PartialEq)]
+struct Exposure {
+    crashes: bool,
+    /// Its longest partition, and its side in it.
+    cut_off: (Span, usize),
+    /// Its longest pause. A mild fault that lasts much longer must not hide it.
+    paused: Span,
+    /// Its longest other fault.
+    disturbed: Span,
+}
+
+impl FollowedMembers {
+    /// All members. The entry of each is its number.
+    pub(crate) const ALL: FollowedMembers =
+        FollowedMembers { groups: Vec::new(), entries: Vec::new() };
+
+    /// About how many members a sample has, besides those that crash.
+    pub fn expected_sample(members: f64, kinds_of_faults: usize) -> f64 {
+        let largest_group = (members / GROUPS_OF_ALL as f64).max(1.0);
+        let growing_groups = libm::log(largest_group) / libm::log(1.0 + 1.0 / GROWTH as f64);
+        (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
+    }
+
+    /// Chooses a sample for a run with these faults. A member only stands for others with the same
+    /// kind of links. The sample does not depend on the detector.
+    pub(crate) fn sample<Links: Ord>(
+        members: u32,
+        links_of: impl Fn(NodeId) -> Links,
+        faults: &[(Time, FaultEvent)],
+        end: Time,
+        streams: RandomStreams,
+    ) -> FollowedMembers {
+        // Each crash needs its own detection time. The other members are sorted by what disturbs
+        // them.
+        let exposures = exposures(members, faults, end);
+        let mut strata: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
+        let mut groups = Vec::new();
+        for (member, exposure) in (0..members).map(NodeId).zip(&exposures) {
+            let (length, side) = exposure.cut_off;
+            let is_disturbed = exposure.disturbed > Span::ZERO;
+            if exposure.crashes {
+                groups.push(vec![member]);
+            } else {
+                strata
+                    .entry((
+                        Reverse(length.nanos().checked_ilog2()),
+                        side,
+                        is_disturbed,
+                        links_of(member),
+                    ))
+                    .or_default()
+                    .push(member);
+            }
+        }
+
+        // Each stratum is cut into groups, beginning with its worst faults, and one member of each
+        // is drawn.
+        let severity = |member: &NodeId| {
+            let exposure = exposures[member.index()];
+            (exposure.paused, exposure.cut_off.0, exposure.disturbed)
+        };
+        let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
+        for mut stratum in strata.into_values() {
+            stratum.sort_by_key(|member| Reverse(severity(member)));
+            let largest = (members as usize)
+                .div_ceil(GROUPS_OF_ALL)
+                .min(stratum.len().div_ceil(GROUPS_OF_STRATUM));
+            let mut start = 0;
+            while start < stratum.len() {
+                let next = &stratum[start..stratum.len().min(start + largest)];
+                let are_alike = severity(&next[0]) == severity(&next[next.len() - 1]);
+                let size =
+                    if are_alike { next.len() } else { (start / GROWTH).clamp(1, next.len()) };
+                let mut group = next[..size].to_vec();
+                group.swap(0, random.below(size as u32) as usize);
+                groups.push(group);
+                start += size;
+            }
+        }
+
+        let mut entries = vec![None; members as usize];
+        (0..).zip(&groups).for_each(|(entry, group)| entries[group[0].index()] = Some(entry));
+        FollowedMembers { groups, entries }
+    }
+
+    /// Whether some members stand for others.
+    #[inline]
+    pub(crate) fn is_sample(&self) -> bool {
+        !self.groups.is_empty()
+    }
+
+    /// The number of entries in a cluster of this size.
+    pub(crate) fn count(&self, members: u32) -> usize {
+        if self.is_sample() { self.groups.len() } else { members as usize }
+    }
+
+    /// The entry of a member, if it is followed.
+    #[inline]
+    pub(crate) fn entry_of(&self, member: NodeId) -> Option<usize> {
+        match self.entries.get(member.index()) {
+            Some(entry) => entry.map(|entry| entry as usize),
+            None => Some(member.index()),
+        }
+    }
+
+    /// The member that has this entry.
+    #[inline]
+    pub(crate) fn member_at(&self, entry: usize) -> NodeId {
+        self.groups.get(entry).map_or(NodeId(entry as u32), |group| group[0])
+    }
+
+    /// For how many members an entry stands.
+    #[inline]
+    pub(crate) fn weight_at(&self, entry: usize) -> u64 {
+        self.groups.get(entry).map_or(1, |group| group.len() as u64)
+    }
+
+    /// For how many members a followed one stands, including itself.
+    #[inline]
+    pub(crate) fn weight_of(&self, member: NodeId) -> u64 {
+        self.entry_of(member).map_or(0, |entry| self.weight_at(entry))
+    }
+
+    /// These members.
+    pub fn group_of(&self, member: NodeId) -> impl Iterator<Item = NodeId> {
+        let group = self.entry_of(member).and_then(|entry| self.groups.get(entry));
+        [member].into_iter().chain(group.into_iter().flat_map(|group| group[1..].iter().copied()))
+    }
+}
+
+/// By member.
+fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
+    let ended = |(time, event): &(Time, FaultEvent)| match event {
+        FaultEvent::End { fault_id } => Some((*fault_id, *time)),
+        FaultEvent::Begin { .. } => None,
+    };
+    let ends: BTreeMap<u64, Time> = faults.iter().filter_map(ended).collect();
+    let mut exposures = vec![Exposure::default(); members as usize];
+    for (start, event) in faults.iter().filter(|(start, _)| *start <= end) {
+        let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
+        let length = ends.get(fault_id).map_or(end, |time| end.min(*time)) - *start;
+        for (side, member) in affected(*target, effect) {
+            let Some(exposure) = exposures.get_mut(member as usize) else { continue };
+            match effect {
+                FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.crashes = true,
+                FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.crashes = true,
+                FaultEffect::Partition(_) => {
+                    exposure.cut_off = exposure.cut_off.max((length, side))
+                }
+                FaultEffect::Pause(_) => exposure.paused = exposure.paused.max(length),
+                _ => exposure.disturbed = exposure.disturbed.max(length),
+            }
+        }
+    }
+    exposures
+}
+
+/// The nodes that a fault names, each with its side.
+fn affected(target: FaultTarget, effect: &FaultEffect) -> Vec<(usize, u32)> {
+    let sides = match (target, effect) {
+        (FaultTarget::Node(node), _) => return vec![(0, node.0)],
+        (_, FaultEffect::Partition(partition)) => partition.sides.iter().collect(),
+        (_, FaultEffect::Degradation(degradation)) => match &degradation.links {
+            DegradedLinks::ToAndFrom(nodes) | DegradedLinks::Between(nodes, _) => vec![nodes],
+        },
+        _ => Vec::new(),
+    };
+    let numbered = sides.into_iter().enumerate();
+    numbered
+        .flat_map(|(side, nodes)| nodes.iter().cloned().flatten().map(move |node| (side, node)))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MEMBERS: u32 = 5000;
+
+    /// Member 7 crashes, members from 4500 are cut off, and member `n` pauses for `n % 4000`
+    /// milliseconds. All clocks drift.
+    fn sample(run: u64) -> FollowedMembers {
+        let crash = (7, FaultEffect::Crash { refuses_connections: false }, 1);
+        let outages = (4500..MEMBERS).map(|member| (member, FaultEffect::outage(), 30_000));
+        let pauses = (0..MEMBERS).map(|member| {
+            (member, FaultEffect::pause(crate::protocol::PauseScope::Process), member % 4000)
+        });
+        let drifts =
+            (0..MEMBERS).map(|member| (member, FaultEffect::ClockDrift { ppm: 1.0 }, 60_000));
+        let mut faults = Vec::new();
+        for (fault_id, (member, effect, millis)) in
+            (0..).zip(outages.chain(pauses).chain(drifts).chain([crash]))
+        {
+            let target = FaultTarget::Node(NodeId(member));
+            faults.push((Time::ZERO, FaultEvent::Begin { fault_id, target, effect }));
+            faults.push((
+                Time::ZERO + Span::from_millis(millis.into()),
+                FaultEvent::End { fault_id },
+            ));
+        }
+        FollowedMembers::sample(
+            MEMBERS,
+            |_| (),
+            &faults,
+            Time::ZERO + Span::from_secs(60),
+            RandomStreams::new(1, run),
+        )
+    }
+
+    #[test]
+    fn crashes_and_the_longest_pauses_are_always_followed_and_each_member_is_counted_once() {
+        for followed in (0..10).map(sample) {
+            let weight = |member| followed.weight_of(NodeId(member));
+            assert_eq!([7, 3999, 3998, 3997].map(weight), [1; 4]);
+            assert_eq!(
+                [(0..4500).map(weight).sum::<u64>(), (4500..MEMBERS).map(weight).sum()],
+                [4500, 500]
+            );
+            let ratio = followed.count(MEMBERS) as f64
+                / FollowedMembers::expected_sample(MEMBERS.into(), 2);
+            assert!((0.8..1.25).contains(&ratio), "{ratio}");
+        }
+    }
+
+    #[test]
+    fn each_member_has_a_weight_of_one_on_average() {
+        let total: u64 = (0..300)
+            .map(sample)
+            .flat_map(|one| (0..50).map(move |n| one.weight_of(NodeId(n))))
+            .sum();
+        assert!((0.8..1.2).contains(&(total as f64 / (300.0 * 50.0))), "{total}");
+    }
+}

@@ -1,0 +1,65 @@
+//! Who watches whom, and whose opinions count in the results.
+
+use std::ops::Range;
+
+use super::cluster::NodeId;
+
+/// Which nodes can watch which others.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Watches {
+    /// No node watches another. The protocol detects failures itself, without a detector.
+    #[default]
+    Nobody,
+    /// Each member watches at most this many others, which the protocol chooses.
+    Some(u32),
+    /// In each group, all observers watch all subjects. A node is observer in one group at most.
+    /// The groups are in the order of their subjects.
+    Groups(Vec<ObserverGroup>),
+    /// All members watch each other. Their heartbeats mostly arrive many at a time, in tables.
+    AllMembers,
+}
+
+/// Observers that watch the same subjects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObserverGroup {
+    /// The numbers of the observers.
+    pub observers: Range<u32>,
+    /// The numbers of the nodes that they watch.
+    pub subjects: Range<u32>,
+}
+
+/// Who can declare a node dead for the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Authority {
+    /// The first observer that considers it dead.
+    #[default]
+    FirstObserver,
+    /// More than half of the other living members. Only the results know that: the members send no
+    /// votes.
+    Majority,
+    /// The node that the protocol appoints; it calls `Context::declare_dead`.
+    Protocol,
+}
+
+impl Authority {
+    /// Whether each opinion that a node is dead counts, without a step of the protocol.
+    pub fn counts_opinions(self) -> bool {
+        self != Authority::Protocol
+    }
+}
+
+impl Watches {
+    /// One group of observers.
+    pub(crate) fn group(observers: Range<u32>, subjects: Range<u32>) -> Watches {
+        Watches::Groups(vec![ObserverGroup { observers, subjects }])
+    }
+
+    /// The nodes that `observer` can watch, if it belongs to a group.
+    pub(crate) fn subjects_in_group(&self, observer: NodeId) -> Range<u32> {
+        let Watches::Groups(groups) = self else { return 0..0 };
+        groups
+            .iter()
+            .find(|group| group.observers.contains(&observer.0))
+            .map_or(0..0, |group| group.subjects.clone())
+    }
+}

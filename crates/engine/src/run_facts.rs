@@ -1,0 +1,48 @@
+//! What is true of a run, whichever detector looks at it.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use hbsim_base::units::Time;
+
+use super::event_log::{Event, EventLog};
+use super::network::partitions::Partitions;
+use super::node_order::NodeOrder;
+use super::protocol::FollowedMembers;
+
+/// What both the event loop and the detectors need. It exists once in a run: all clones share it.
+///
+/// Detectors need it rarely, but deep in their calls. As an argument, it would have to pass through
+/// nearly all of their methods.
+#[derive(Clone)]
+pub(crate) struct RunFacts {
+    /// Where the data of each node is stored.
+    pub node_order: NodeOrder,
+    /// The members that have an entry in tables of heartbeats.
+    pub followed: Rc<FollowedMembers>,
+    /// Only the event loop changes them.
+    pub partitions: Rc<RefCell<Partitions>>,
+    /// Records events for traces and explanations, if requested.
+    pub event_log: Option<Rc<RefCell<EventLog>>>,
+}
+
+impl RunFacts {
+    /// A run without partitions and without an event log, in which all members are followed.
+    pub(crate) fn new(node_order: NodeOrder) -> RunFacts {
+        RunFacts { node_order, followed: Rc::default(), partitions: Rc::default(), event_log: None }
+    }
+
+    /// Whether this run records events.
+    #[inline]
+    pub(crate) fn records_events(&self) -> bool {
+        self.event_log.is_some()
+    }
+
+    /// Records an event, if this run records events.
+    #[inline]
+    pub(crate) fn log(&self, now: Time, event: Event) {
+        if let Some(event_log) = &self.event_log {
+            event_log.borrow_mut().log(now, event);
+        }
+    }
+}

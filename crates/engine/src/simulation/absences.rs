@@ -1,0 +1,69 @@
+//! The nodes that are away as planned, or about to go.
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::{Span, Time};
+
+use crate::protocol::properties::Process;
+use crate::protocol::{FaultEffect, NodeId};
+
+/// A node is away as planned, or about to go.
+#[derive(Clone, Copy)]
+pub(super) struct Absence {
+    /// How many faults keep it away.
+    faults: u32,
+    /// When its process ends.
+    pub(super) stops_at: Time,
+    /// False if it has never been a member.
+    pub(super) has_left: bool,
+}
+
+/// The absences, by node.
+#[derive(Default)]
+pub(super) struct Absences(BTreeMap<NodeId, Absence>);
+
+impl Absences {
+    pub(super) fn of(&self, node: NodeId) -> Option<Absence> {
+        self.0.get(&node).copied()
+    }
+
+    pub(super) fn contains(&self, node: NodeId) -> bool {
+        self.0.contains_key(&node)
+    }
+
+    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.0.keys().copied()
+    }
+
+    /// Counts a fault that keeps a node away. Returns whether it is the first.
+    pub(super) fn add_fault(
+        &mut self,
+        node: NodeId,
+        effect: &FaultEffect,
+        process: &Process,
+        now: Time,
+    ) -> bool {
+        let (has_left, stays) = match effect {
+            FaultEffect::Leave { drain } => {
+                (true, process.leave_takes.unwrap_or_default().max(*drain))
+            }
+            _ => (false, Span::ZERO),
+        };
+        let first = Absence { faults: 0, stops_at: now + stays, has_left };
+        let absence = self.0.entry(node).or_insert(first);
+        absence.faults += 1;
+        absence.faults == 1
+    }
+
+    /// Such a fault ends. Returns whether it was the last.
+    pub(super) fn remove_fault(&mut self, node: NodeId) -> bool {
+        let absence = self.0.get_mut(&node).expect("the fault has begun");
+        absence.faults -= 1;
+        absence.faults == 0
+    }
+
+    /// The node is back.
+    pub(super) fn end(&mut self, node: NodeId) {
+        self.0.remove(&node);
+    }
+}

@@ -1,0 +1,170 @@
+//! What will happen, and in which order.
+//!
+//! Events have three sources: the plan of the faults, the ring of periodic timers, and the queue.
+//! The first two are in order already, so they bypass the queue.
+
+use std::collections::VecDeque;
+
+use hbsim_base::units::Time;
+
+use super::event_queue::Queue;
+use super::events::{EventOf, ScheduledEvent};
+use super::periodic_timers::PeriodicTimers;
+use crate::node_order::{NodeIndex, NodeOrder};
+use crate::protocol::{FaultEvent, FullTopology, NodeId};
+
+/// All events that are still to come.
+pub(super) struct Agenda<'a, T: FullTopology> {
+    planned_faults: &'a [(Time, FaultEvent)],
+    pub(super) periodic_timers: PeriodicTimers<T::Timer>,
+    /// When the next fault or timer in the ring is due. Events from the queue never change that.
+    pub(super) next_planned: Time,
+    pub(super) queue: Queue<EventOf<T>>,
+    /// Events that are due now and have left the queue, with and without a rank.
+    ranked: VecDeque<(Rank, EventOf<T>)>,
+    unranked: VecDeque<EventOf<T>>,
+    /// Whether there are any. It is stored, because the loop asks before each event.
+    pub(super) has_simultaneous: bool,
+}
+
+/// An event, by its source. With a tag of its own, the compiler jumps straight from where the event
+/// is found to where it is handled.
+#[repr(u8)]
+pub(super) enum NextEvent<'a, T: FullTopology> {
+    Fault(&'a FaultEvent),
+    RingTimer(NodeIndex, T::Timer),
+    Scheduled(EventOf<T>),
+}
+
+/// Orders the checks and timers that are due at the same time; a lower rank comes first.
+///
+/// The order in which they were scheduled would not do, because it depends on earlier checks and on
+/// the fast path. Events without a rank follow in that order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    PeriodicTimer(u32),
+    TableCheck { observer: NodeId },
+    Check { observer: NodeId, subject: NodeId },
+    Timer { node: NodeId, rank: u64 },
+}
+
+impl<'a, T: FullTopology> Agenda<'a, T> {
+    pub(super) fn new(planned_faults: &'a [(Time, FaultEvent)]) -> Self {
+        Agenda {
+            planned_faults,
+            periodic_timers: PeriodicTimers::new(),
+            next_planned: Time::ZERO,
+            queue: Queue::new(),
+            ranked: VecDeque::new(),
+            unranked: VecDeque::new(),
+            has_simultaneous: false,
+        }
+    }
+
+    /// All nodes have set their first timers.
+    pub(super) fn start(&mut self) {
+        self.periodic_timers.start();
+        self.find_next_planned();
+    }
+
+    #[inline(always)]
+    fn find_next_planned(&mut self) {
+        let next_fault = self.planned_faults.first().map_or(Time::NEVER, |(time, _)| *time);
+        self.next_planned = next_fault.min(self.periodic_timers.next_time());
+    }
+
+    /// Takes what is due at `next_planned`. Returns `None` for the timer of a node that has
+    /// crashed.
+    #[inline(always)]
+    pub(super) fn take_planned(&mut self) -> Option<NextEvent<'a, T>> {
+        let event = match self.planned_faults {
+            // A fault wins a tie, so a node that crashes now sends no further heartbeat.
+            [(time, fault_event), later @ ..] if *time == self.next_planned => {
+                self.planned_faults = later;
+                Some(NextEvent::Fault(fault_event))
+            }
+            _ => self
+                .periodic_timers
+                .next_timer()
+                .map(|(node_index, timer)| NextEvent::RingTimer(node_index, timer)),
+        };
+        self.find_next_planned();
+        event
+    }
+
+    /// Takes all events from the queue that are due `now`, together with `first`, and sorts them.
+    #[inline(never)]
+    pub(super) fn collect_simultaneous(
+        &mut self,
+        now: Time,
+        first: EventOf<T>,
+        rank_of: impl Fn(&EventOf<T>) -> Option<Rank>,
+    ) {
+        let mut next = Some(first);
+        while let Some(event) = next {
+            match rank_of(&event) {
+                Some(rank) => self.ranked.push_back((rank, event)),
+                None => self.unranked.push_back(event),
+            }
+            next = self.pop_due(now);
+        }
+        // Unlike `sort_by_key`, this shares most of its code between topologies, which shortens the
+        // build.
+        self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
+    }
+
+    /// Removes the first of these events. Those that were just scheduled for `now` compete with
+    /// them.
+    #[inline(never)]
+    pub(super) fn next_simultaneous(
+        &mut self,
+        now: Time,
+        rank_of: impl Fn(&EventOf<T>) -> Option<Rank>,
+    ) -> EventOf<T> {
+        while let Some(event) = self.pop_due(now) {
+            match rank_of(&event) {
+                Some(rank) => {
+                    let position = self.ranked.partition_point(|(other, _)| *other <= rank);
+                    self.ranked.insert(position, (rank, event));
+                }
+                None => self.unranked.push_back(event),
+            }
+        }
+
+        let event = match self.ranked.pop_front() {
+            Some((_, event)) => event,
+            None => self.unranked.pop_front().expect("an event is due"),
+        };
+        self.has_simultaneous = !self.ranked.is_empty() || !self.unranked.is_empty();
+        event
+    }
+
+    fn pop_due(&mut self, now: Time) -> Option<EventOf<T>> {
+        self.queue.pop_before(now.just_after(), |_| ()).map(|(_, event)| event)
+    }
+}
+
+impl Rank {
+    pub(super) fn of<T: FullTopology>(
+        event: &EventOf<T>,
+        node_order: &NodeOrder,
+        has_exchanges: bool,
+    ) -> Option<Rank> {
+        let id = |node_index| node_order.node_at(node_index);
+        match *event {
+            ScheduledEvent::CheckTable(_, observer) => {
+                Some(Rank::TableCheck { observer: id(observer) })
+            }
+            ScheduledEvent::CheckDeadline(_, pair) => {
+                Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
+            }
+            ScheduledEvent::PeriodicTimer(number) if has_exchanges => {
+                Some(Rank::PeriodicTimer(number))
+            }
+            ScheduledEvent::Timer { node_index, timer, .. } if has_exchanges => {
+                Some(Rank::Timer { node: id(node_index), rank: T::timer_rank(&timer) })
+            }
+            _ => None,
+        }
+    }
+}

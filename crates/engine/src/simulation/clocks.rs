@@ -1,0 +1,45 @@
+//! Clocks that run too fast or too slow.
+
+use std::collections::BTreeMap;
+
+use crate::node_order::NodeIndex;
+use crate::protocol::FaultId;
+
+/// In parts per million. A clock never stops, however many faults slow it down.
+const SLOWEST_CLOCK: f64 = -990_000.0;
+
+/// The speed of all clocks.
+#[derive(Default)]
+pub(super) struct DriftingClocks {
+    /// How fast the clocks of nodes drift, in parts per million, by fault.
+    drifts: BTreeMap<NodeIndex, Vec<(FaultId, f64)>>,
+    /// The resulting speed of each clock; 1 is exact. Empty until a clock drifts.
+    rates: Vec<f64>,
+}
+
+impl DriftingClocks {
+    #[inline]
+    pub(super) fn rate(&self, node_index: NodeIndex) -> f64 {
+        self.rates.get(node_index.as_usize()).copied().unwrap_or(1.0)
+    }
+
+    /// A fault begins to change a clock by `ppm`, or ends if that is `None`. Returns whether any
+    /// fault is left.
+    pub(super) fn set_drift(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        ppm: Option<f64>,
+    ) -> bool {
+        let drifts = self.drifts.entry(node_index).or_default();
+        match ppm {
+            Some(ppm) => drifts.push((fault_id, ppm)),
+            None => drifts.retain(|(id, _)| *id != fault_id),
+        }
+
+        let sum = drifts.iter().map(|(_, ppm)| ppm).sum::<f64>();
+        self.rates.resize(self.rates.len().max(node_index.as_usize() + 1), 1.0);
+        self.rates[node_index] = 1.0 + sum.max(SLOWEST_CLOCK) / 1e6;
+        !drifts.is_empty()
+    }
+}

@@ -1,0 +1,481 @@
+//! The event queue.
+//!
+//! Simultaneous events are delivered in the order in which they were scheduled. The event loop then
+//! reorders checks and timers: see `agenda`.
+//!
+//! The queue is a lazy radix sort on the integer time, most significant byte first: eight levels of
+//! 256 slots. An event is stored at the level of the highest byte in which its time differs from
+//! the current time. A slot is opened only when the current time reaches it. A small slot is then
+//! sorted and delivered; a large one is distributed over the level below. So each event is moved
+//! two or three times, always sequentially, while a binary heap would access log₂ n scattered
+//! places. All slots share one arena of chunks, so memory is proportional to the number of waiting
+//! events.
+
+use std::ops::Range;
+
+use hbsim_base::units::Time;
+
+/// Events, ordered by time.
+pub(crate) struct Queue<E> {
+    /// The start of the open slot.
+    base: u64,
+    /// The end of the open slot, exclusive.
+    opened_until: u64,
+    /// The events of the open slot, in the order in which they were scheduled.
+    opened: Vec<QueueEntry<E>>,
+    /// The events of `opened` in delivery order. The high bits are the time since `base`, the low
+    /// bits the index in `opened`. Entries before `cursor` are already delivered.
+    order: Vec<u64>,
+    cursor: usize,
+    /// How many events at the end of `opened` are not in `order` yet.
+    unordered: usize,
+    /// How many low bits of an entry of `order` hold the index.
+    index_bits: u32,
+    /// `LEVELS × SLOTS` slots, lowest level first.
+    slots: Vec<QueueSlot>,
+    /// One bit for each slot, set if it contains events.
+    occupied: [[u64; SLOTS / 64]; LEVELS],
+    arena: ChunkArena<E>,
+}
+
+/// One level for each byte of a time.
+const LEVELS: usize = 8;
+/// One slot for each value of a byte.
+const SLOTS: usize = 256;
+/// How many bits the index of an event in the open slot needs; see [`sortable`].
+const INDEX_BITS: u32 = 12;
+
+/// How many events a slot of this level can have to be sorted as a whole. Larger slots are
+/// distributed.
+///
+/// Sorting thousands of events is faster than distributing them. But events that are scheduled into
+/// an open slot must be inserted in order, so slots that cover a long time are opened only with few
+/// events. In the longest ones, the time and the index do not fit into 64 bits.
+const fn sortable(level: usize) -> usize {
+    match level {
+        0..=3 => 1 << INDEX_BITS,
+        4..=6 => 1 << 8,
+        _ => 0,
+    }
+}
+
+/// Up to this many new events are always inserted one by one.
+const MAX_INSERTED: usize = 4;
+
+/// Events in a chunk of the arena.
+const CHUNK: usize = 64;
+
+#[derive(Clone, Copy)]
+struct QueueEntry<E> {
+    time: u64,
+    event: E,
+}
+
+/// A linked list of chunks with the events of one slot, in the order in which they were scheduled.
+#[derive(Clone, Copy, Default)]
+struct QueueSlot {
+    /// The first chunk.
+    first: u32,
+    /// The cell for the next event. At a multiple of [`CHUNK`], a new chunk is needed first.
+    end: u32,
+    len: u32,
+}
+
+impl<E: Copy> Queue<E> {
+    /// Bytes for each waiting event.
+    pub(crate) const BYTES_PER_EVENT: usize = size_of::<QueueEntry<E>>();
+
+    /// An empty queue at time zero.
+    pub(crate) fn new() -> Queue<E> {
+        Queue {
+            base: 0,
+            opened_until: 0,
+            opened: Vec::new(),
+            order: Vec::new(),
+            cursor: 0,
+            unordered: 0,
+            index_bits: INDEX_BITS,
+            slots: vec![QueueSlot::default(); LEVELS * SLOTS],
+            occupied: [[0; SLOTS / 64]; LEVELS],
+            arena: ChunkArena { cells: Vec::new(), next: Vec::new(), free: NO_CHUNK },
+        }
+    }
+
+    /// Schedules `event` at `time`, which must not be before the last event that was removed.
+    #[inline(always)]
+    pub(crate) fn push(&mut self, time: Time, event: E) {
+        let entry = QueueEntry { time: time.nanos(), event };
+        if entry.time < self.opened_until {
+            self.opened.push(entry);
+            self.unordered += 1;
+        } else {
+            self.insert(entry);
+        }
+    }
+
+    /// Adds the new events of the open slot to `order`. Sorts again if there are many, and
+    /// otherwise inserts each one.
+    #[inline(never)]
+    fn order_new_events(&mut self) {
+        let (count, end) = (std::mem::take(&mut self.unordered), self.opened.len());
+        let new = end - count..end;
+        if end as u64 > 1 << self.index_bits {
+            self.close_slot(new);
+        } else if count > MAX_INSERTED && count > (self.order.len() - self.cursor) / 2 {
+            self.append_to_order(new.start);
+        } else {
+            for index in new {
+                self.insert_into_order(index);
+            }
+        }
+    }
+
+    /// Adds the events of `opened` from this index on, and sorts again.
+    fn append_to_order(&mut self, first: usize) {
+        let (base, bits, start) = (self.base, self.index_bits, self.order.len());
+        let new = &self.opened[first..];
+        self.order.resize(start + new.len(), 0);
+        let keys = &mut self.order[start..][..new.len()];
+        for (position, entry) in new.iter().enumerate() {
+            // The index in the low bits keeps simultaneous events in the order in which they were
+            // scheduled.
+            keys[position] = (entry.time - base) << bits | (first + position) as u64;
+        }
+        self.order[self.cursor..].sort_unstable();
+    }
+
+    fn insert_into_order(&mut self, index: usize) {
+        let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
+        // A message often arrives before anything else happens.
+        if self.cursor > 0 && self.order.get(self.cursor).is_none_or(|next| key < *next) {
+            self.cursor -= 1;
+            self.order[self.cursor] = key;
+            return;
+        }
+        let (Ok(earlier) | Err(earlier)) =
+            self.order[self.cursor..].binary_search_by_key(&key, |other| *other);
+        let position = self.cursor + earlier;
+        // Moves the earlier or the later events, whichever are fewer.
+        if self.cursor > 0 && earlier < self.order.len() - position {
+            self.order.copy_within(self.cursor..position, self.cursor - 1);
+            self.order[position - 1] = key;
+            self.cursor -= 1;
+        } else {
+            self.order.insert(position, key);
+        }
+    }
+
+    /// The open slot is full. Distributes its remaining events over the lower levels.
+    #[cold]
+    fn close_slot(&mut self, unordered: Range<usize>) {
+        self.opened_until = self.base;
+        while self.cursor < self.order.len() {
+            let entry = self.take_opened();
+            self.insert(entry);
+        }
+        unordered.for_each(|index| self.insert(self.opened[index]));
+    }
+
+    /// Removes the earliest event. Simultaneous events are removed in the order in which they were
+    /// scheduled.
+    #[cfg(test)]
+    fn pop(&mut self) -> Option<(Time, E)> {
+        self.pop_before(Time::NEVER, |_| ())
+    }
+
+    /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot
+    /// that is opened.
+    #[inline(always)]
+    pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
+        if self.unordered > 0 {
+            self.order_new_events();
+        }
+        if self.cursor >= self.order.len() {
+            if limit.nanos() <= self.opened_until || !self.open_next_slot(limit.nanos()) {
+                return None;
+            }
+            self.opened.iter().map(|entry| &entry.event).for_each(on_open);
+        }
+        let time = self.next_opened_time().filter(|time| *time < limit)?;
+        Some((time, self.take_opened().event))
+    }
+
+    /// Directly after an event was removed: whether another one has the same time. Ignores events
+    /// scheduled since then.
+    #[inline(always)]
+    pub(crate) fn has_more_at(&self, time: Time) -> bool {
+        self.next_opened_time() == Some(time)
+    }
+
+    /// The event that will probably be removed after so many others. Ignores events scheduled since
+    /// the last one was removed.
+    #[inline(always)]
+    pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
+        let index = self.order.get(self.cursor + after)? & !u64::MAX.wrapping_shl(self.index_bits);
+        Some(&self.opened[index as usize].event)
+    }
+
+    /// Whether no event is waiting.
+    #[cfg(test)]
+    fn is_empty(&self) -> bool {
+        self.cursor == self.order.len() && self.unordered == 0 && self.earliest_slot().is_none()
+    }
+
+    #[inline(always)]
+    fn next_opened_time(&self) -> Option<Time> {
+        self.order
+            .get(self.cursor)
+            .map(|key| Time::from_nanos(self.base | key.wrapping_shr(self.index_bits)))
+    }
+
+    /// Removes the next event of the open slot, which must not be empty.
+    #[inline(always)]
+    fn take_opened(&mut self) -> QueueEntry<E> {
+        let index = self.order[self.cursor] & !u64::MAX.wrapping_shl(self.index_bits);
+        self.cursor += 1;
+        self.opened[index as usize]
+    }
+
+    /// Stores an event at the level of the highest byte in which its time differs from the current
+    /// time.
+    #[inline]
+    fn insert(&mut self, entry: QueueEntry<E>) {
+        let differing = (entry.time ^ self.base) | 1;
+        let level = differing.ilog2() as usize / 8;
+        let index = (entry.time >> (8 * level)) as usize % SLOTS;
+        self.occupied[level][index / 64] |= 1 << (index % 64);
+        self.arena.append(&mut self.slots[level * SLOTS + index], entry);
+    }
+
+    /// Opens the earliest slot that contains events, unless it starts at `limit` or later. The
+    /// current time must not pass `limit`, because earlier events may still be scheduled.
+    #[inline(never)]
+    fn open_next_slot(&mut self, limit: u64) -> bool {
+        loop {
+            // All slots of a lower level are earlier than those of a higher one.
+            let Some((level, index)) = self.earliest_slot() else { return false };
+            let shift = 8 * level;
+            let above =
+                if level + 1 == LEVELS { 0 } else { self.base >> (shift + 8) << (shift + 8) };
+            let start = above | (index as u64) << shift;
+            if start >= limit {
+                return false;
+            }
+            self.base = start;
+            self.occupied[level][index / 64] &= !(1 << (index % 64));
+            let slot = std::mem::take(&mut self.slots[level * SLOTS + index]);
+            if level == 0 || slot.len as usize <= sortable(level) {
+                self.open(slot, level);
+                return true;
+            }
+            self.redistribute(slot);
+        }
+    }
+
+    fn earliest_slot(&self) -> Option<(usize, usize)> {
+        self.occupied.iter().enumerate().find_map(|(level, words)| {
+            let word = words.iter().position(|word| *word != 0)?;
+            Some((level, word * 64 + words[word].trailing_zeros() as usize))
+        })
+    }
+
+    /// Sorts the events of a slot for delivery.
+    fn open(&mut self, slot: QueueSlot, level: usize) {
+        self.opened_until = self.base + (1 << (8 * level));
+        self.opened.clear();
+        self.arena.drain(slot, &mut self.opened);
+        // On the lowest level, all events of a slot have the same time.
+        self.index_bits = if level == 0 { u32::BITS } else { INDEX_BITS };
+        self.cursor = 0;
+        self.order.clear();
+        self.append_to_order(0);
+    }
+
+    /// Inserts the events of a large slot again, now at lower levels.
+    fn redistribute(&mut self, slot: QueueSlot) {
+        let mut chunk = slot.first;
+        let mut remaining = slot.len as usize;
+        while remaining > 0 {
+            for position in 0..remaining.min(CHUNK) {
+                self.insert(self.arena.cells[chunk as usize * CHUNK + position]);
+            }
+            remaining -= remaining.min(CHUNK);
+            chunk = self.arena.release(chunk);
+        }
+    }
+}
+
+impl<E: Copy> Default for Queue<E> {
+    fn default() -> Self {
+        Queue::new()
+    }
+}
+
+/// The chunks of all slots, and a linked list of free ones.
+struct ChunkArena<E> {
+    cells: Vec<QueueEntry<E>>,
+    next: Vec<u32>,
+    free: u32,
+}
+
+const NO_CHUNK: u32 = u32::MAX;
+
+impl<E: Copy> ChunkArena<E> {
+    #[inline]
+    fn append(&mut self, slot: &mut QueueSlot, entry: QueueEntry<E>) {
+        if (slot.end as usize).is_multiple_of(CHUNK) {
+            self.add_chunk(slot, entry);
+        }
+        self.cells[slot.end as usize] = entry;
+        slot.end += 1;
+        slot.len += 1;
+    }
+
+    /// Adds a chunk to a slot whose chunks are full.
+    #[cold]
+    fn add_chunk(&mut self, slot: &mut QueueSlot, filler: QueueEntry<E>) {
+        let chunk = self.acquire(filler);
+        if slot.len == 0 {
+            slot.first = chunk;
+        } else {
+            self.next[slot.end as usize / CHUNK - 1] = chunk;
+        }
+        slot.end = chunk * CHUNK as u32;
+    }
+
+    /// Moves the events of a slot to `opened`, in the order in which they were scheduled, and frees
+    /// its chunks.
+    fn drain(&mut self, slot: QueueSlot, opened: &mut Vec<QueueEntry<E>>) {
+        let mut chunk = slot.first;
+        let mut remaining = slot.len as usize;
+        while remaining > 0 {
+            let count = remaining.min(CHUNK);
+            let start = chunk as usize * CHUNK;
+            opened.extend_from_slice(&self.cells[start..start + count]);
+            remaining -= count;
+            chunk = self.release(chunk);
+        }
+    }
+
+    fn acquire(&mut self, filler: QueueEntry<E>) -> u32 {
+        if self.free == NO_CHUNK {
+            self.cells.resize(self.cells.len() + CHUNK, filler);
+            self.next.push(NO_CHUNK);
+            return (self.next.len() - 1) as u32;
+        }
+        let chunk = self.free;
+        self.free = self.next[chunk as usize];
+        chunk
+    }
+
+    /// Frees a chunk and returns the next one of the list.
+    #[inline]
+    fn release(&mut self, chunk: u32) -> u32 {
+        let following = std::mem::replace(&mut self.next[chunk as usize], self.free);
+        self.free = chunk;
+        following
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::rng::{RandomPurpose, RandomStreams};
+
+    /// A simple list that is searched for the earliest event.
+    #[derive(Default)]
+    struct NaiveQueue(Vec<(u64, u32)>);
+
+    impl NaiveQueue {
+        fn pop(&mut self) -> Option<(u64, u32)> {
+            let earliest = self.0.iter().map(|(time, _)| *time).min()?;
+            let position = self.0.iter().position(|(time, _)| *time == earliest)?;
+            Some(self.0.remove(position))
+        }
+    }
+
+    /// Compares both queues for random operations. `spread` maps random bits to the delay of a new
+    /// event.
+    fn compare_with_naive_queue(seed: u64, steps: u32, spread: impl Fn(u64) -> u64) {
+        let mut random = RandomStreams::new(seed, 0).of(RandomPurpose::Phase).at(0, 0);
+        let (mut queue, mut naive) = (Queue::new(), NaiveQueue::default());
+        let mut now = 0;
+        for step in 0..steps {
+            if random.bits() % 5 < 3 {
+                let time = now + spread(random.bits());
+                queue.push(Time::from_nanos(time), step);
+                naive.0.push((time, step));
+            } else {
+                let expected = naive.pop();
+                assert_eq!(queue.pop().map(|(time, event)| (time.nanos(), event)), expected);
+                now = expected.map_or(now, |(time, _)| time);
+            }
+            assert_eq!(queue.is_empty(), naive.0.is_empty());
+        }
+        while let Some(expected) = naive.pop() {
+            assert_eq!(queue.pop().map(|(time, event)| (time.nanos(), event)), Some(expected));
+        }
+        assert!(queue.pop().is_none() && queue.is_empty());
+    }
+
+    #[test]
+    fn events_come_in_the_same_order_as_from_a_naive_queue() {
+        for seed in 0..60 {
+            compare_with_naive_queue(seed, 800, |bits| bits % 3); // many simultaneous events
+            compare_with_naive_queue(seed, 800, |bits| bits % 1_000);
+            compare_with_naive_queue(seed, 800, |bits| (bits % 4) * 256); // at the borders of slots
+            compare_with_naive_queue(seed, 800, |bits| bits % 5_000_000_000);
+            compare_with_naive_queue(seed, 800, |bits| (bits % 3) * 1_000_000_000); // whole seconds
+            compare_with_naive_queue(seed, 800, |bits| 1 << (bits % 60)); // all levels
+            compare_with_naive_queue(
+                seed,
+                800,
+                |bits| if bits % 7 == 0 { 1 << 58 } else { bits % 100 },
+            );
+        }
+    }
+
+    #[test]
+    fn events_keep_their_order_if_the_open_slot_becomes_full() {
+        let mut queue = Queue::new();
+        let start = 1 << 40;
+        queue.push(Time::from_nanos(start), 0);
+        queue.pop();
+        let mut events: Vec<(Time, u64)> = (0..10_000)
+            .map(|event| (Time::from_nanos(start + event * 7919 % 1000), event))
+            .collect();
+        events.iter().for_each(|(time, event)| queue.push(*time, *event));
+        events.sort_unstable();
+        assert!(std::iter::from_fn(|| queue.pop()).eq(events));
+    }
+
+    #[test]
+    fn simultaneous_events_keep_their_order_even_in_a_full_slot() {
+        let mut queue = Queue::new();
+        let many = (sortable(3) * 5) as u32;
+        for event in 0..many {
+            queue.push(Time::from_nanos(77_000_000_000), event);
+        }
+        for event in 0..many {
+            assert_eq!(queue.pop().map(|(_, event)| event), Some(event));
+            if event < 3 {
+                queue.push(Time::from_nanos(77_000_000_000), many + event);
+            }
+        }
+        assert_eq!(queue.pop().map(|(_, event)| event), Some(many));
+    }
+
+    #[test]
+    fn memory_is_proportional_to_the_number_of_waiting_events() {
+        let mut queue = Queue::new();
+        for round in 0..50u64 {
+            for event in 0..1_000u64 {
+                queue.push(Time::from_nanos(round * 1_000_000_000 + event * 1_000_003), event);
+            }
+            for _ in 0..1_000 {
+                queue.pop();
+            }
+        }
+        assert!(queue.arena.cells.len() <= 1_000 + SLOTS * CHUNK, "{}", queue.arena.cells.len());
+    }
+}

@@ -1,0 +1,112 @@
+//! Everything that can wait in the event queue.
+
+use hbsim_base::units::Time;
+
+use crate::monitoring::DetectorId;
+use crate::network::tcp::{ConnectionId, Direction};
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::protocol::{NodeId, Topology};
+
+/// An event in the queue. `M` is a message, `T` a timer of the topology.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ScheduledEvent<M, T> {
+    /// A message arrives. `channel` says on which of several parallel channels it was sent.
+    Arrival { channel: u8, in_flight: InFlight<M> },
+    /// A message leaves a process whose output was blocked.
+    Departure(InFlight<M>),
+    /// Something happens on a TCP connection.
+    Tcp(ConnectionId, TcpEvent),
+    /// The answer "connection refused" arrives at the sender of this message.
+    ConnectionRefused(InFlight<M>),
+    /// The host of a crashed process sends, or sends again, that a connection is closed.
+    CloseConnection(ConnectionClose),
+    /// The observer at the other end learns that the connection is closed.
+    ConnectionClosed(ConnectionClose),
+    /// A node has handled the first message in its receive queue.
+    MessageHandled { node_index: NodeIndex, generation: u32 },
+    /// A timer of a node expires.
+    Timer { node_index: NodeIndex, generation: u32, timer: T },
+    /// A periodic timer expires that is not in the ring.
+    PeriodicTimer(u32),
+    /// A detector checks the deadline of one pair.
+    CheckDeadline(DetectorId, IndexPair),
+    /// A detector checks the deadlines of all subjects in the table of an observer.
+    CheckTable(DetectorId, NodeIndex),
+    /// A detector declares deaths that it had to delay because of its rate limit.
+    DeclareDeaths(DetectorId, NodeIndex),
+    /// An action restarts a node.
+    Restart(NodeId, RestartStep),
+    /// A node leaves if its application is still stalled.
+    StallLimit(NodeIndex),
+    /// A node leaves or starts.
+    Membership(NodeId, MembershipStep),
+    /// A node may have served the requests before a waiting probe.
+    BacklogServed(NodeIndex),
+}
+
+/// A message on its way, with its sender and receiver.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct InFlight<M> {
+    pub sent: PackedTime,
+    pub from: NodeIndex,
+    pub to: NodeIndex,
+    pub message: M,
+}
+
+/// A `Time` that is aligned to 4 bytes, which makes [`InFlight`] smaller. Messages are most of what
+/// the queue holds.
+#[derive(Clone, Copy, Debug)]
+#[repr(Rust, packed(4))]
+pub(super) struct PackedTime(pub Time);
+
+/// A message and the channel on which it arrived.
+pub(super) type DeliveredOf<T> = (u8, InFlight<<T as Topology>::Message>);
+
+pub(super) type EventOf<T> = ScheduledEvent<<T as Topology>::Message, <T as Topology>::Timer>;
+
+/// What can happen on a connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum TcpEvent {
+    /// A packet reaches the host of its receiver.
+    Arrival { direction: Direction, packet: u16, loses_acknowledgement: bool },
+    /// A retransmission timeout expires.
+    Retransmit(Direction),
+    /// The client checks whether it has waited too long.
+    GiveUp,
+    /// The client connects again.
+    Connect,
+}
+
+/// The message that a connection was closed, on its way from the host of a crashed process to an
+/// observer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ConnectionClose {
+    pub pair: IndexPair,
+    /// When the process crashed.
+    pub crashed_at: PackedTime,
+    /// How often it was sent before.
+    pub previous_attempts: u8,
+    /// Whether it has reached the host of the observer, whose process is paused.
+    pub has_arrived: bool,
+}
+
+/// A step of a restart.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum RestartStep {
+    Kill,
+    Start,
+    KillAgain,
+}
+
+/// A step of a leave or of a start.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum MembershipStep {
+    Announce,
+    Stop,
+    /// The application has started.
+    Ready,
+    /// The initial delay of this detector is over.
+    FirstCheck(DetectorId),
+    /// The startup probes of the start at this time have failed.
+    TooSlow(Time),
+}

@@ -1,0 +1,439 @@
+//! The fast path: counts heartbeats that cannot change an opinion, instead of sending them through
+//! the event queue.
+//!
+//! Latency and packet loss depend only on the link and the send time, and all faults are planned
+//! before the run. So when a heartbeat timer expires, the next rounds of its [`Exchange`] can be
+//! calculated at once. A round is counted if:
+//!
+//! - no fault of its nodes or links starts or ends before it is over,
+//! - each of its messages is a single packet,
+//! - no other message of the exchange is in flight,
+//! - none of its messages is lost, and all arrive before any timeout expires.
+//!
+//! The timer is then set to the first round that was not counted. All results are the same as
+//! without the fast path: `crates/sim/tests/simulator/generated/shortcuts.rs` compares them.
+//!
+//! A formula for a whole quiet period would be faster still, but only right on average. Here each
+//! message has the latency that it would have had in the queue. So equal digests show that the
+//! shortcut is right, without any statistics.
+
+mod interference;
+mod stretch;
+
+use hbsim_base::units::{Span, Time};
+
+use super::EventLoop;
+use super::events::{EventOf, ScheduledEvent};
+use super::node_state::NodeFlag;
+use super::state::{InFlightUntil, SimulationState};
+use super::tcp::requests_need_handshake;
+use crate::monitoring::FailureDetector;
+use crate::network::tcp::{CONTROL_KIND, Direction};
+use crate::network::{StableLink, Transport};
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::protocol::exchange::{ReceiverTimes, ReplyMeaning, RoundDeadline};
+use crate::protocol::{
+    ClusterView, Detector, Exchange, FullTopology, NodeId, RandomPurpose, RoundTimes,
+};
+use interference::FaultTimes;
+use stretch::{QuietLink, RoundStart, Stretch};
+
+/// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns
+/// out to be short.
+const BATCH_GROWTH: usize = 16;
+/// The most rounds in a batch, summed over all receivers.
+const MAX_BATCH: usize = 1024;
+/// A stretch ends after this many batches, so that a run can report its progress.
+const MAX_BATCHES: usize = 32;
+/// After repeated failures, the fast path is tried only once in this many rounds. With a prime
+/// number, each monitor that probes a member gets its turn.
+const RETRY_EVERY: u8 = 17;
+
+/// The state of the fast path.
+pub(super) struct FastPath<'a> {
+    fault_times: FaultTimes,
+    /// By member: how many of its rounds in a row went through the event queue.
+    uncounted_rounds: Vec<u8>,
+    /// The shortest timeout, if all detectors have a fixed one.
+    fixed_timeout: Option<Span>,
+    /// No detector ignores a heartbeat that travels at most this long.
+    max_latency: Span,
+    // Buffers for the current stretch.
+    receivers: Vec<NodeId>,
+    links: Vec<QuietLink<'a>>,
+    rounds: RoundTimes,
+}
+
+/// If the event is a timer whose rounds can be counted, counts them, sets the timer again and
+/// returns true.
+#[inline(always)]
+pub(super) fn counts_instead<'a, T: FullTopology>(
+    fast_path: &mut Option<FastPath<'a>>,
+    run: &mut EventLoop<'a, T, impl Detector>,
+    event: &EventOf<T>,
+) -> bool {
+    matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
+        && fast_path.as_mut().is_some_and(|fast_path| fast_path.skip_timer(run, *event).is_some())
+}
+
+impl<'a> FastPath<'a> {
+    pub(super) const BYTES_PER_NODE: usize = size_of::<InFlightUntil>() + size_of::<u8>();
+
+    /// Returns `None` if all messages of this run must go through the event queue.
+    pub(super) fn new(
+        state: &SimulationState<'_, impl FullTopology, impl Detector>,
+    ) -> Option<Self> {
+        let SimulationState { setup, properties, node_order, detectors, savings, .. } = state;
+        let nodes = savings.in_flight.as_ref()?.len();
+        Some(FastPath {
+            fault_times: FaultTimes::new(setup.faults, node_order, properties),
+            uncounted_rounds: vec![0; nodes],
+            // `None` is less than any timeout.
+            fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
+            max_latency: detectors
+                .iter()
+                .map(FailureDetector::max_latency)
+                .fold(Span::LONGEST, Span::min),
+            receivers: Vec::new(),
+            links: Vec::new(),
+            rounds: RoundTimes::default(),
+        })
+    }
+
+    #[inline(never)]
+    fn skip_timer<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        mut event: EventOf<T>,
+    ) -> Option<()> {
+        let (sender, generation, timer) = match event {
+            ScheduledEvent::Timer { node_index, generation, timer } => {
+                (node_index, generation, timer)
+            }
+            ScheduledEvent::PeriodicTimer(number) => {
+                let periodic = run.state.agenda.periodic_timers.separate_timer(number);
+                (periodic.node_index, periodic.generation, periodic.timer)
+            }
+            _ => return None,
+        };
+
+        // The event loop knows what a fault does to a timer.
+        if run.state.generation_if_up(sender) != Some(generation)
+            || !is_unaffected_by_faults(&run.state, sender)
+        {
+            return None;
+        }
+        let mut exchange = self.exchange(run, sender, timer)?;
+
+        // A message of several packets has several chances to be lost.
+        let bytes = run.state.properties.heartbeats.bytes + exchange.extra_bytes;
+        if bytes > u64::from(run.state.setup.network.mtu) {
+            return None;
+        }
+        if let ScheduledEvent::PeriodicTimer(_) = event {
+            exchange.due = run.state.now;
+        }
+
+        let RoundStart { time, due } = self.count_with_backoff(run, sender, exchange)?;
+        if let ScheduledEvent::Timer { timer, .. } = &mut event {
+            *timer = run.topology.postpone(&mut run.nodes[sender], *timer, due);
+        }
+        run.state.schedule(time, event);
+        Some(())
+    }
+
+    /// Asks the topology which exchange a timer starts.
+    fn exchange<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        sender: NodeIndex,
+        timer: T::Timer,
+    ) -> Option<Exchange> {
+        let SimulationState { node_order, node_states, setup, now, .. } = &mut run.state;
+        let state_of = |node| {
+            let index = node_order.index_of(node).as_usize();
+            node_states[index].is_up().then(|| &run.nodes[index])
+        };
+        let (me, state) = (node_order.node_at(sender), &run.nodes[sender]);
+        let view =
+            ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
+        let receivers = &mut self.receivers;
+        receivers.clear();
+        run.topology.exchange(&view, timer, receivers)
+    }
+
+    /// Counts a stretch. Tries less often where that keeps failing, for example with high packet
+    /// loss.
+    fn count_with_backoff<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<RoundStart> {
+        let member = if run.state.node_order.is_member(sender) {
+            sender
+        } else {
+            run.state.node_order.index_of(exchange.jitter_of)
+        };
+        let uncounted = self.uncounted_rounds[member];
+        let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
+        let next = is_worth_trying.then(|| self.count_stretch(run, sender, exchange)).flatten();
+        let worthwhile = (run.state.now + exchange.period.interval.times(4))
+            .min(run.state.counters.peak_load.horizon(run.state.now));
+        let is_long = next.is_some_and(|next| next.time >= worthwhile);
+        self.uncounted_rounds[member] = if is_long { 0 } else { uncounted.wrapping_add(1) };
+        next
+    }
+
+    /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was
+    /// counted.
+    fn count_stretch<T: FullTopology>(
+        &mut self,
+        run: &mut EventLoop<'a, T, impl Detector>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<RoundStart> {
+        let mut stretch = self.find_stretch(&run.state, sender, exchange)?;
+        let FastPath { links, rounds, .. } = self;
+        let mut batch = 1;
+        for _ in 0..MAX_BATCHES {
+            batch = (batch * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
+            stretch.advance(batch, links, rounds, &mut run.state.detectors);
+            if rounds.sent.is_empty() {
+                break;
+            }
+
+            let messages = count_messages(&mut run.state, sender, &exchange, links, rounds);
+            run.state.counters.counted_messages += messages;
+            run.state.counters.events += messages;
+            let receivers =
+                links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
+            for node in receivers.map(|link| link.receiver).chain([sender]) {
+                run.act(node, |topology, node, context| {
+                    topology.on_rounds_counted(node, context, rounds)
+                });
+            }
+
+            if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
+                break;
+            }
+        }
+
+        // The pending checks still belong to the deadlines before this stretch.
+        let (detectors, mut scheduler) = run.state.detectors_and_scheduler();
+        for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
+            for detector in &mut *detectors {
+                scheduler.check_deadline(
+                    detector.id,
+                    quiet.pair,
+                    detector.check_after_counting(quiet, arrived),
+                );
+            }
+        }
+
+        let length = stretch.next.time - run.state.now;
+        run.state.counters.counted_link_seconds += length.seconds() * links.len() as f64;
+        (length > Span::ZERO).then_some(stretch.next)
+    }
+
+    /// The stretch that begins now, if all links of the exchange are quiet.
+    fn find_stretch(
+        &mut self,
+        state: &SimulationState<'a, impl FullTopology, impl Detector>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<Stretch> {
+        let now = state.now;
+
+        // A stretch lies wholly in the warm-up or wholly after it, and ends before the next fault.
+        let end = if state.is_measuring() {
+            state.setup.end.just_after()
+        } else {
+            state.setup.count_from
+        };
+        let mut until =
+            end.min(state.counters.peak_load.horizon(now)).min(self.fault_times.next(sender, now));
+        let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
+        let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
+        deadline.after_previous =
+            deadline.after_previous.min(self.fixed_timeout.unwrap_or(Span::LONGEST));
+
+        self.links.clear();
+        for (position, receiver) in (0..).zip(&self.receivers) {
+            let receiver = state.node_order.index_of(*receiver);
+            let link = self.quiet_link(state, [sender, receiver], &exchange, position)?;
+            until = until.min(self.fault_times.next(receiver, now));
+            if let Some(pair) = link.pair.filter(|_| link.is_up) {
+                let deadlines = state.detectors.iter().map(|detector| detector.deadline_of(pair));
+                deadline.first = deadlines.fold(deadline.first, Time::min);
+            }
+            self.links.push(link);
+        }
+
+        let (node, buffers) = (*self.receivers.first()?, &mut self.rounds.receivers);
+        buffers.resize_with(self.links.len(), || ReceiverTimes {
+            node,
+            arrived: Vec::new(),
+            replied: Vec::new(),
+        });
+        buffers.iter_mut().zip(&self.receivers).for_each(|(buffer, node)| buffer.node = *node);
+
+        let jitter_stream = state.setup.cluster.random_stream_id(exchange.jitter_of);
+        let timeout = exchange.reply.and_then(|reply| reply.timeout);
+        Some(Stretch {
+            exchange,
+            jitter: state.setup.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
+            next: RoundStart { time: now, due: exchange.due },
+            until,
+            max_duration: self.max_latency.min(timeout.unwrap_or(Span::LONGEST)),
+            deadline,
+            detectors_learn: self.fixed_timeout.is_none(),
+        })
+    }
+
+    /// The link to the receiver at this position, if it is quiet.
+    fn quiet_link(
+        &self,
+        state: &SimulationState<'a, impl FullTopology, impl Detector>,
+        [sender, receiver]: [NodeIndex; 2],
+        exchange: &Exchange,
+        position: u32,
+    ) -> Option<QuietLink<'a>> {
+        let receiver_state = &state.node_states[receiver];
+        let is_up = receiver_state.is_up();
+        if is_up && !is_unaffected_by_faults(state, receiver)
+            || receiver_state.has(NodeFlag::RefusesConnections)
+        {
+            return None;
+        }
+        let in_flight = state.savings.in_flight.as_deref()?;
+        let is_busy = |from: NodeIndex, to: NodeIndex| {
+            // A protocol with its own timeout can also be affected by messages to other nodes.
+            in_flight[from.as_usize()].sent >= state.now
+                && (in_flight[to.as_usize()].received >= state.now
+                    || exchange.protocol_timeout.is_some())
+        };
+        if is_busy(sender, receiver) || exchange.reply.is_some() && is_busy(receiver, sender) {
+            return None;
+        }
+        let sender_observes =
+            exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
+        let [observer, subject] =
+            if sender_observes { [sender, receiver] } else { [receiver, sender] };
+        let mut pair = None;
+        if is_up || sender_observes {
+            for detector in &state.detectors {
+                pair =
+                    Some(detector.quiet_pair(IndexPair { observer, subject }, is_up, state.now)?);
+            }
+        }
+        let outward = stable_link(state, sender, receiver, exchange.kind, position)?;
+        let back = match exchange.reply {
+            Some(reply) if is_up => Some(stable_link(state, receiver, sender, reply.kind, 0)?),
+            _ => None,
+        };
+        let mut link = QuietLink {
+            receiver,
+            is_up,
+            handshake: None,
+            outward,
+            back,
+            pair,
+            last_heartbeat: None,
+        };
+        if requests_need_handshake(state) && uses_tcp(state, sender, receiver) {
+            let [syn, syn_ack] = Direction::BOTH.map(|direction| {
+                let [from, to] = direction.order([sender, receiver]);
+                stable_link(state, from, to, CONTROL_KIND, direction as u32)
+            });
+            if is_up {
+                link.handshake = Some([syn?, syn_ack?]);
+            } else {
+                link.outward = syn?;
+            }
+        }
+        Some(link)
+    }
+}
+
+/// Whether no fault affects how a node sends and receives.
+fn is_unaffected_by_faults<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    node: NodeIndex,
+) -> bool {
+    let mut node_state = state.node_states[node];
+    if !state.properties.process.needs_application() {
+        node_state.set(NodeFlag::ApplicationPaused, false);
+    }
+    node_state.is_unimpaired()
+}
+
+fn uses_tcp<T: FullTopology>(
+    state: &SimulationState<'_, T, impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+) -> bool {
+    state.network.transport([from, to].map(|node| state.node_order.node_at(node)), 0)
+        != Transport::Udp
+}
+
+fn stable_link<'a, T: FullTopology>(
+    state: &SimulationState<'a, T, impl Detector>,
+    from: NodeIndex,
+    to: NodeIndex,
+    kind: usize,
+    position: u32,
+) -> Option<StableLink<'a>> {
+    let ends = [state.node_order.node_at(from), state.node_order.node_at(to)];
+    let blocks_acknowledgements =
+        state.partitions().blocks(ends[1], ends[0]) && uses_tcp(state, from, to);
+    if state.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
+        return None;
+    }
+    state.network.stable_link(ends, state.link(from, to), kind, position)
+}
+
+/// Adds the messages of these rounds to the statistics. Returns how many there are.
+fn count_messages<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    sender: NodeIndex,
+    exchange: &Exchange,
+    links: &[QuietLink<'_>],
+    rounds: &RoundTimes,
+) -> u64 {
+    let (count, bytes) = (rounds.sent.len() as u64, state.properties.heartbeats.bytes);
+    if state.is_measuring() {
+        state.count_load(
+            sender,
+            &rounds.sent,
+            links.len() as u32,
+            links.len() as u64 * exchange.extra_bytes,
+        );
+        for (link, times) in links.iter().zip(&rounds.receivers) {
+            state.counters.traffic.count_sent(
+                exchange.kind,
+                bytes + exchange.extra_bytes,
+                &rounds.sent,
+            );
+            state.count_between_regions(
+                [sender, link.receiver],
+                count,
+                bytes + exchange.extra_bytes,
+            );
+            if !link.is_up {
+                state.counters.traffic.lost[exchange.kind] += count;
+                continue;
+            }
+            state.counters.traffic.delivered[exchange.kind] += count;
+            let messages = 1 + u32::from(exchange.reply.is_some());
+            state.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
+            if let Some(reply) = exchange.reply {
+                state.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
+                state.count_between_regions([link.receiver, sender], count, bytes);
+                state.counters.traffic.delivered[reply.kind] += count;
+                state.count_load(sender, &times.replied, 1, 0);
+            }
+        }
+    }
+    rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum()
+}

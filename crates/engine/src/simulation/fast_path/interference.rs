@@ -1,0 +1,86 @@
+//! When planned faults can interfere with an exchange.
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::Time;
+
+use crate::node_order::{NodeIndex, NodeOrder};
+use crate::protocol::{
+    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties,
+};
+
+/// The times at which faults start or end.
+pub(super) struct FaultTimes {
+    /// Faults that affect only one node and its links, sorted.
+    of_nodes: Vec<(NodeIndex, Time)>,
+    /// All other faults, sorted.
+    of_cluster: Vec<Time>,
+}
+
+impl FaultTimes {
+    /// Pauses of the application are left out unless a message needs it, or they last until a node
+    /// leaves.
+    pub(super) fn new(
+        faults: &[(Time, FaultEvent)],
+        node_order: &NodeOrder,
+        properties: &Properties,
+    ) -> FaultTimes {
+        let needs_application = properties.process.needs_application();
+        let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
+        let mut active = BTreeMap::new();
+        for (time, event) in faults {
+            let fault = match event {
+                FaultEvent::Begin { fault_id, target, effect } => {
+                    Some(*active.entry(fault_id).or_insert((target, effect)))
+                }
+                FaultEvent::End { fault_id } => active.remove(fault_id),
+            };
+            if let FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. } = event
+                && let Some(limit) = properties.process.stall_limit
+                && effect.stalls_application()
+            {
+                // A heartbeat at that very time comes first, and must not begin a stretch either.
+                let leaves = [*time + limit, (*time + limit).just_after()];
+                times.of_nodes.extend(leaves.map(|time| (node_order.index_of(*node), time)));
+            }
+            match fault {
+                Some((_, FaultEffect::Pause(pause)))
+                    if pause.scope == PauseScope::Application && !needs_application => {}
+                Some((FaultTarget::Node(node), effect)) if !affects_other_nodes(effect) => {
+                    times.of_nodes.push((node_order.index_of(*node), *time));
+                }
+                _ => times.of_cluster.push(*time),
+            }
+        }
+        times.of_nodes.sort_unstable();
+        times
+    }
+
+    /// The first time after `now` at which a fault can affect this node.
+    pub(super) fn next(&self, node: NodeIndex, now: Time) -> Time {
+        let is_earlier = |&(affected, time): &(NodeIndex, Time)| {
+            affected < node || affected == node && time <= now
+        };
+        let own = self.of_nodes.get(self.of_nodes.partition_point(is_earlier));
+        let own =
+            own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
+        let other = self.of_cluster.get(self.of_cluster.partition_point(|time| *time <= now));
+        other.map_or(own, |other| own.min(*other))
+    }
+}
+
+fn affects_other_nodes(effect: &FaultEffect) -> bool {
+    match effect {
+        FaultEffect::Partition(partition) => !partition.sides.is_empty(),
+        FaultEffect::Degradation(degradation) => {
+            degradation.links != DegradedLinks::ToAndFrom(Vec::new())
+        }
+        FaultEffect::Crash { .. }
+        | FaultEffect::Hang
+        | FaultEffect::Leave { .. }
+        | FaultEffect::NotJoined
+        | FaultEffect::Pause(_)
+        | FaultEffect::SlowProcessing(_)
+        | FaultEffect::ClockDrift { .. } => false,
+    }
+}

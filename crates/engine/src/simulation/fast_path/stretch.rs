@@ -1,0 +1,365 @@
+//! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
+
+use hbsim_base::units::{Span, Time};
+
+use crate::monitoring::{FailureDetector, QuietPair};
+use crate::network::StableLink;
+use crate::node_order::NodeIndex;
+use crate::protocol::exchange::{IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline};
+use crate::protocol::rng::RandomByTime;
+use crate::protocol::{Detector, Exchange, HeartbeatArrival, MissedReply, RoundTimes};
+
+/// The link to one receiver.
+pub(super) struct QuietLink<'a> {
+    pub(super) receiver: NodeIndex,
+    /// Whether the receiver is up.
+    pub(super) is_up: bool,
+    /// Set if each round begins with a handshake, there and back.
+    pub(super) handshake: Option<[StableLink<'a>; 2]>,
+    pub(super) outward: StableLink<'a>,
+    /// Set if the receiver replies.
+    pub(super) back: Option<StableLink<'a>>,
+    /// `None` if the observer is down.
+    pub(super) pair: Option<QuietPair>,
+    /// When the last counted heartbeat arrives.
+    pub(super) last_heartbeat: Option<Time>,
+}
+
+impl QuietLink<'_> {
+    /// When the first message of a round arrives; `None` if a packet is lost.
+    #[inline(always)]
+    fn deliver(&self, start: Time) -> Option<Time> {
+        self.outward.deliver(match &self.handshake {
+            Some([there, back]) => back.deliver(there.deliver(start)?)?,
+            None => start,
+        })
+    }
+
+    /// The same for several rounds, as in [`StableLink::arrivals`].
+    fn arrivals(&self, starts: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+        if self.handshake.is_none() {
+            return self.outward.arrivals(starts, is_exact, arrived);
+        }
+        arrived.clear();
+        arrived.extend(starts.iter().map_while(|start| self.deliver(*start)));
+    }
+}
+
+/// The start of a round.
+#[derive(Clone, Copy)]
+pub(super) struct RoundStart {
+    pub(super) time: Time,
+    /// The same without jitter.
+    pub(super) due: Time,
+}
+
+/// A stretch of time in which nothing interferes with an exchange.
+pub(super) struct Stretch {
+    pub(super) exchange: Exchange,
+    pub(super) jitter: RandomByTime,
+    /// The first round that is not counted yet.
+    pub(super) next: RoundStart,
+    /// All messages and timers of a counted round come before this time.
+    pub(super) until: Time,
+    /// A counted round takes less time than this.
+    pub(super) max_duration: Span,
+    /// The earliest of the timeouts that are known in advance.
+    pub(super) deadline: RoundDeadline,
+    /// Whether a detector needs every heartbeat, and not only the last one.
+    pub(super) detectors_learn: bool,
+}
+
+impl Stretch {
+    /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first
+    /// round that may matter.
+    pub(super) fn advance<D: Detector>(
+        &mut self,
+        max: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &mut RoundTimes,
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        let mut count = self.calculate(max, links, rounds);
+        if self.detectors_learn {
+            count = (0..count)
+                .take_while(|round| self.report_if_in_time(*round, links, rounds, detectors))
+                .count();
+        } else if let Some(last) = count.checked_sub(1) {
+            make_exact(last, links, rounds);
+            self.report(last, links, rounds, detectors);
+        }
+        if count > 0 {
+            self.report_misses(links, &rounds.sent[..count], detectors);
+            self.deadline.first = rounds.sent[count - 1] + self.deadline.after_previous;
+            self.next = self.start_after(count, rounds);
+        }
+        rounds.sent.truncate(count);
+        for receiver in &mut rounds.receivers {
+            receiver.arrived.truncate(count);
+            receiver.replied.truncate(count);
+        }
+    }
+
+    /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time.
+    /// `rounds.sent` also contains the start of the round after them.
+    fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
+        rounds.sent.clear();
+        rounds.sent.push(self.next.time);
+        match self.exchange.interval_start {
+            IntervalStart::Reply | IntervalStart::Announcement => {
+                _ = match (links, &mut rounds.receivers[..]) {
+                    // The usual case is compiled separately, without the loop over the links.
+                    (links @ [_], receivers @ [_]) => {
+                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
+                    }
+                    (links, receivers) => {
+                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
+                    }
+                }
+            }
+            IntervalStart::Due | IntervalStart::AfterSending(_) => {
+                self.calculate_link_by_link(max, links, rounds)
+            }
+        }
+        let in_time = links.iter().zip(&rounds.receivers).map(|(link, receiver)| {
+            self.rounds_in_time(
+                &rounds.sent,
+                if link.back.is_some() { &receiver.replied } else { &receiver.arrived },
+            )
+        });
+        in_time.min().unwrap_or(0)
+    }
+
+    /// For a schedule that does not depend on replies.
+    fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
+        let (mut start, period) = (self.next, self.exchange.period);
+        let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
+        let max = (intervals_left + 1).min(max as u64) as usize;
+        rounds.sent.resize(max + 1, start.time);
+        if self.is_regular() {
+            let mut time = start.time.nanos();
+            for sent in &mut rounds.sent[1..] {
+                // Cannot overflow: it is at most one interval after the run. Without the check, the
+                // loop is vectorized.
+                time = time.wrapping_add(period.interval.nanos());
+                *sent = Time::from_nanos(time);
+            }
+        } else {
+            for sent in &mut rounds.sent[1..] {
+                start = self.following(start);
+                *sent = start.time;
+            }
+        }
+        let is_exact = self.detectors_learn || self.exchange.protocol_timeout.is_some();
+        let mut sent = &rounds.sent[..max];
+        for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+            // The latency of a reply depends on the exact time at which it is sent.
+            link.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
+            sent = &sent[..receiver.arrived.len()];
+            match &link.back {
+                Some(back) => back.arrivals(&receiver.arrived, is_exact, &mut receiver.replied),
+                None => receiver.replied.clear(),
+            }
+        }
+    }
+
+    /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that
+    /// does not arrive.
+    #[inline(always)]
+    fn calculate_round_by_round(
+        &self,
+        max: usize,
+        links: &[QuietLink<'_>],
+        receivers: &mut [ReceiverTimes],
+        starts: &mut Vec<Time>,
+    ) -> Option<()> {
+        for receiver in &mut *receivers {
+            receiver.arrived.clear();
+            receiver.replied.clear();
+        }
+        let Exchange { period, interval_start, .. } = self.exchange;
+        let mut sent = self.next.time;
+        while starts.len() <= max && sent < self.until {
+            let (mut arrived, mut first_reply) = (sent, Time::NEVER);
+            for (number, link) in links.iter().enumerate() {
+                let receiver = &mut receivers[number];
+                arrived = link.deliver(sent)?;
+                receiver.arrived.push(arrived);
+                if let Some(back) = &link.back {
+                    let replied = back.deliver(arrived)?;
+                    receiver.replied.push(replied);
+                    first_reply = first_reply.min(replied);
+                }
+            }
+            sent = if first_reply == Time::NEVER {
+                let timeout = sent + self.probe_timeout()?;
+                self.with_jitter(timeout + period.interval, timeout.just_after())
+            } else if interval_start == IntervalStart::Announcement {
+                first_reply + period.draw(self.jitter.at(arrived))
+            } else {
+                self.with_jitter(first_reply + period.interval, first_reply)
+            };
+            starts.push(sent);
+        }
+        Some(())
+    }
+
+    /// Whether rounds start exactly one interval apart.
+    fn is_regular(&self) -> bool {
+        let Exchange { period, interval_start, .. } = self.exchange;
+        interval_start == IntervalStart::Due
+            && period.jitter.is_none()
+            && self.next.time == self.next.due
+    }
+
+    /// The start of the next round, for a schedule that does not depend on replies.
+    #[inline(always)]
+    fn following(&self, start: RoundStart) -> RoundStart {
+        let period = &self.exchange.period;
+        let (due, now) = match self.exchange.interval_start {
+            IntervalStart::AfterSending(delay) => {
+                (start.time + delay + period.interval, start.time + delay)
+            }
+            _ => (period.next_due(start.due, start.time), start.time),
+        };
+        RoundStart { time: self.with_jitter(due, now), due }
+    }
+
+    #[inline(always)]
+    fn with_jitter(&self, due: Time, now: Time) -> Time {
+        self.exchange.period.with_jitter(due, now, || self.jitter.at(now))
+    }
+
+    /// The start of the round after the first `count`.
+    fn start_after(&self, count: usize, rounds: &RoundTimes) -> RoundStart {
+        let Exchange { period, interval_start, .. } = self.exchange;
+        let time = rounds.sent[count];
+        // Other schedules use the due time only to tell their timers apart.
+        if interval_start != IntervalStart::Due || self.is_regular() {
+            return RoundStart { time, due: time };
+        }
+        let due = rounds.sent[..count]
+            .iter()
+            .fold(self.next.due, |due, sent| period.next_due(due, *sent));
+        RoundStart { time, due }
+    }
+
+    /// How many rounds end before the next one starts, before a timeout expires, and before the
+    /// stretch ends.
+    fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
+        let RoundDeadline { first, after_previous } = self.deadline;
+        let first_late = if self.is_regular() && ends.first() <= Some(&first) {
+            // The same test as below, with one limit for all rounds.
+            let interval = self.exchange.period.interval;
+            let limit =
+                self.max_duration.min(interval).min(after_previous.max(interval) - interval);
+            sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
+        } else {
+            let mut next_deadline = first;
+            sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
+                let deadline = std::mem::replace(&mut next_deadline, *sent + after_previous);
+                end >= next_sent || *end > deadline || duration(*sent, *end) >= self.max_duration
+            })
+        };
+        let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
+        let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
+        let ends_in_stretch =
+            |round: &usize| ends[*round].max((sent[*round] + timeout).just_after()) < self.until;
+        (0..count).rfind(ends_in_stretch).map_or(0, |last| last + 1)
+    }
+
+    fn probe_timeout(&self) -> Option<Span> {
+        self.exchange.reply.filter(|reply| reply.meaning == ReplyMeaning::Reply)?.timeout
+    }
+
+    /// The heartbeat of a round on the link with this number.
+    #[inline(always)]
+    fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
+        let receiver = &rounds.receivers[link];
+        let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
+        let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning)
+        {
+            None | Some(ReplyMeaning::Acknowledgement) => (first_sent, first_sent, first_arrived),
+            Some(ReplyMeaning::Reply) => (first_sent, first_arrived, receiver.replied[round]),
+            Some(ReplyMeaning::Heartbeat) => {
+                (first_arrived, first_arrived, receiver.replied[round])
+            }
+        };
+        HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
+    }
+
+    /// Reports the heartbeats of a round if all of them are in time for all detectors.
+    fn report_if_in_time<D: Detector>(
+        &self,
+        round: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &RoundTimes,
+        detectors: &mut [FailureDetector<D>],
+    ) -> bool {
+        let is_in_time = links.iter().enumerate().all(|(number, link)| {
+            let Some(pair) = link.pair.filter(|_| link.is_up) else { return true };
+            let arrived = self.heartbeat(round, number, rounds).arrived;
+            detectors.iter().all(|detector| arrived <= detector.deadline_of(pair))
+        });
+        if is_in_time {
+            self.report(round, links, rounds, detectors);
+        }
+        is_in_time
+    }
+
+    #[inline]
+    fn report<D: Detector>(
+        &self,
+        round: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &RoundTimes,
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        for (number, link) in links.iter_mut().enumerate() {
+            let Some(pair) = link.pair.filter(|_| link.is_up) else { continue };
+            let heartbeat = self.heartbeat(round, number, rounds);
+            let announced = (self.exchange.interval_start == IntervalStart::Announcement)
+                .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
+            detectors
+                .iter_mut()
+                .for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
+            link.last_heartbeat = Some(heartbeat.arrived);
+        }
+    }
+
+    /// Reports the probes of nodes that are down.
+    fn report_misses<D: Detector>(
+        &self,
+        links: &[QuietLink<'_>],
+        sent: &[Time],
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        let Some(timeout) = self.probe_timeout() else { return };
+        for pair in links.iter().filter(|link| !link.is_up).filter_map(|link| link.pair) {
+            for detector in &mut *detectors {
+                detector.misses_counted(
+                    pair,
+                    sent.iter()
+                        .map(|&sent| MissedReply { requested_at: sent, since: sent + timeout }),
+                );
+            }
+        }
+    }
+}
+
+/// How long a round takes. No round ends before it starts, so this needs no overflow check.
+#[inline]
+fn duration(start: Time, end: Time) -> Span {
+    Span::from_nanos(end.nanos().wrapping_sub(start.nanos()))
+}
+
+/// Replaces the rough arrival time of the last message of a round.
+fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
+    for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+        match &link.back {
+            Some(back) => receiver.replied[round] = back.arrival(receiver.arrived[round]),
+            None if link.handshake.is_some() => (),
+            None => receiver.arrived[round] = link.outward.arrival(rounds.sent[round]),
+        }
+    }
+}

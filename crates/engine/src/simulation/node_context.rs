@@ -1,0 +1,347 @@
+//! The implementation of [`Context`].
+
+use hbsim_base::units::{Span, Time};
+
+use super::events::{InFlight, PackedTime, ScheduledEvent};
+use super::node_state::NodeFlag;
+use super::periodic_timers::PeriodicTimer;
+use super::sending;
+use super::state::{SimulationState, scorers};
+use super::tcp::Connections;
+use crate::event_log::Event;
+use crate::node_order::{IndexPair, NodeIndex};
+use crate::protocol::{
+    Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
+    MissedReply, MissedTimers, NodeId, Opinion, Pair, PayloadId, Random, RandomPurpose,
+    RandomStreams, Surroundings, SuspicionReason, Watching,
+};
+
+/// What a node can see and do while it handles an event.
+pub(super) struct NodeContext<'s, 'a, T: FullTopology, D: Detector> {
+    me: NodeId,
+    node_index: NodeIndex,
+    /// The node whose message is being handled. Its position is known, and most calls are about
+    /// this node.
+    pub(super) sender: (NodeId, NodeIndex),
+    /// The channel on which this message arrived.
+    pub(super) channel: u8,
+    /// How many messages the node has sent while handling this event.
+    sent_messages: u32,
+    state: &'s mut SimulationState<'a, T, D>,
+    tcp: &'s mut Connections<T>,
+}
+
+impl<'s, 'a, T: FullTopology, D: Detector> NodeContext<'s, 'a, T, D> {
+    #[inline]
+    pub(super) fn new(
+        state: &'s mut SimulationState<'a, T, D>,
+        tcp: &'s mut Connections<T>,
+        node_index: NodeIndex,
+    ) -> Self {
+        assert!(state.node_states[node_index].is_up(), "a node that is down acts");
+        let me = state.node_order.node_at(node_index);
+        NodeContext {
+            me,
+            node_index,
+            sender: (me, node_index),
+            channel: 0,
+            sent_messages: 0,
+            state,
+            tcp,
+        }
+    }
+
+    #[inline]
+    fn index_of(&self, node: NodeId) -> NodeIndex {
+        if node == self.sender.0 { self.sender.1 } else { self.state.node_order.index_of(node) }
+    }
+
+    #[inline]
+    fn index_pair(&self, subject: NodeId) -> IndexPair {
+        IndexPair { observer: self.node_index, subject: self.index_of(subject) }
+    }
+
+    #[inline(always)]
+    fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
+        let channel = self.channel;
+        self.state.tell_detectors(
+            self.index_pair(subject),
+            #[inline(always)]
+            |detector, pair, now| {
+                if is_late && !detector.counts_late_replies() {
+                    return None;
+                }
+                detector.heartbeat_received(pair, channel, times, now)
+            },
+        );
+    }
+
+    /// The true time at which the clock of this node will show `at`.
+    fn real_time_at(&self, at: Time) -> Time {
+        let now = self.state.now;
+        // Always later than now, so that a node that wakes too early and sets the timer again makes
+        // progress.
+        if at > now {
+            (now + self.state.real_duration(self.node_index, at - now)).max(now.just_after())
+        } else {
+            at
+        }
+    }
+
+    fn pair(&self, subject: NodeId) -> Pair {
+        Pair { observer: self.me, subject }
+    }
+
+    /// The protocol has found a subject silent by itself, or has heard so from others.
+    fn adopt_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: SuspicionReason) {
+        self.log_opinion(subject, opinion, Some(reason));
+        let (pair, now) = (self.index_pair(subject), self.state.now);
+        for detector in &mut self.state.detectors {
+            detector.opinion_of_protocol(pair, opinion, reason, now);
+        }
+    }
+
+    /// Records an opinion of the protocol, if this run records events.
+    fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: Option<SuspicionReason>) {
+        let is_report = reason == Some(SuspicionReason::ReportedByOther);
+        let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
+        for detector in &self.state.detectors {
+            detector.observers.log_opinion(
+                self.pair(subject),
+                opinion,
+                reported_by,
+                self.state.now,
+            );
+        }
+    }
+}
+
+impl<T: FullTopology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
+    #[inline(always)]
+    fn send(&mut self, to: NodeId, message: T::Message) {
+        let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
+        let position = self.sent_messages;
+        self.sent_messages += 1;
+        if self.state.savings.delivers_directly && self.state.network.is_plain() {
+            sending::send_plain(self.state, InFlight { sent, from, to, message }, position);
+        } else if self.sender.1 == from && self.state.node_states[from].has(NodeFlag::IoBlocked) {
+            // A blocked process handles no message. If it seems to, its host answers.
+            sending::hold_back(self.state, InFlight { sent, from, to, message });
+        } else {
+            sending::send_with_extras(
+                self.state,
+                self.tcp,
+                InFlight { sent, from, to, message },
+                position,
+            );
+        }
+    }
+
+    fn send_as(&mut self, position: u32, to: NodeId, message: T::Message) {
+        self.sent_messages = position;
+        self.send(to, message);
+    }
+
+    fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time {
+        let node_state = &self.state.node_states[self.node_index];
+        let (node_index, generation) = (self.node_index, node_state.generation());
+        let at = if node_state.has(NodeFlag::ClockDrifts) { self.real_time_at(at) } else { at };
+        // A node that was paused may ask for a time in the past.
+        let at = at.max(self.state.now);
+        self.state.schedule(at, ScheduledEvent::Timer { node_index, generation, timer });
+        at
+    }
+
+    fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer) {
+        let (node_index, generation) =
+            (self.node_index, self.state.node_states[self.node_index].generation());
+        let first = self.real_time_at(first);
+        if let Some(number) = self
+            .state
+            .agenda
+            .periodic_timers
+            .add(first, PeriodicTimer { node_index, generation, interval, missed, timer })
+        {
+            self.state.schedule(first, ScheduledEvent::PeriodicTimer(number));
+        }
+    }
+
+    fn disk(&mut self) -> &mut Vec<u8> {
+        self.state.disks.entry(self.me).or_default()
+    }
+
+    fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
+        self.state.payloads.store(items)
+    }
+
+    fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
+        self.state.payloads.get(payload_id)
+    }
+}
+
+impl<T: FullTopology, D: Detector> Surroundings for NodeContext<'_, '_, T, D> {
+    fn me(&self) -> NodeId {
+        self.me
+    }
+
+    fn cluster(&self) -> Cluster {
+        self.state.setup.cluster
+    }
+
+    fn now(&self) -> Time {
+        self.state.now
+    }
+
+    fn clock_rate(&self) -> f64 {
+        self.state.faults.clocks.rate(self.node_index)
+    }
+
+    fn is_leaving(&self) -> bool {
+        self.state.faults.absences.contains(self.me)
+    }
+
+    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
+        let generation = self.state.node_states[self.node_index].generation();
+        self.state
+            .setup
+            .random_streams
+            .of(purpose)
+            .at(self.state.setup.cluster.random_stream_id(about), u64::from(generation))
+    }
+
+    fn random_streams(&self) -> RandomStreams {
+        self.state.setup.random_streams
+    }
+}
+
+impl<T: FullTopology, D: Detector> Watching for NodeContext<'_, '_, T, D> {
+    fn watch(&mut self, subject: NodeId) {
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.watch(pair, now)
+        });
+    }
+
+    fn unwatch(&mut self, subject: NodeId) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        for detector in &mut self.state.detectors {
+            detector.unwatch(indices, now);
+        }
+    }
+
+    #[inline(always)]
+    fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
+        self.reply_received(subject, sent, sent);
+    }
+
+    fn subject_left(&mut self, subject: NodeId, sent: Time) {
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        if self.state.faults.absences.contains(subject) {
+            for detector in &mut self.state.detectors {
+                detector.subject_left(indices, now);
+            }
+        } else {
+            self.state.suspect_at_once(indices, sent);
+        }
+    }
+
+    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.next_heartbeat_announced(pair, (sent, period), now)
+        });
+    }
+
+    #[inline(always)]
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+        self.report_reply(subject, (requested_at, sent), false);
+    }
+
+    #[cold]
+    fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+        self.report_reply(subject, (requested_at, sent), true);
+    }
+
+    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
+        self.state.tell_detectors(self.index_pair(subject), |detector, pair, now| {
+            detector.reply_missed(pair, missed, now)
+        });
+    }
+
+    fn followed(&self) -> &FollowedMembers {
+        &self.state.facts.followed
+    }
+
+    fn watch_all(&mut self) {
+        let (node_index, now) = (self.node_index, self.state.now);
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors {
+            scheduler.check_table(
+                detector.id,
+                node_index,
+                detector.tables.watch_all(&mut detector.observers, node_index, now),
+            );
+        }
+    }
+
+    #[inline]
+    fn heartbeats_received(&mut self, entries: &EntrySet, sent: Time) {
+        let (node_index, now) = (self.node_index, self.state.now);
+        let (detectors, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors {
+            let check = detector.tables.heartbeats_received(
+                &mut detector.observers,
+                node_index,
+                entries,
+                (sent, now),
+            );
+            scheduler.check_table(detector.id, node_index, check);
+        }
+    }
+}
+
+impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
+    fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
+        self.adopt_opinion(subject, Opinion::Suspected, reason);
+    }
+
+    fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason) {
+        self.adopt_opinion(subject, Opinion::Dead, reason);
+    }
+
+    fn trust(&mut self, subject: NodeId) {
+        self.log_opinion(subject, Opinion::Trusted, None);
+        let pair = self.pair(subject);
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.trust(pair, self.state.now);
+        }
+    }
+
+    fn declare_dead(&mut self, subject: NodeId) {
+        let pair = self.pair(subject);
+        self.state.log(Event::DeclaredDead(pair));
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.declare_dead(pair, self.state.now);
+        }
+    }
+
+    fn declare_alive(&mut self, subject: NodeId) {
+        let pair = self.pair(subject);
+        self.state.log(Event::DeclaredAlive(pair));
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.declare_alive(pair, self.state.now);
+        }
+    }
+
+    fn acting_leader(&self) -> Option<NodeId> {
+        self.state.leaders.as_ref()?.leader()
+    }
+
+    fn set_election_role(&mut self, role: ElectionRole) {
+        self.state.log(Event::ElectionRoleChanged { node: self.me, role });
+        if let Some(leaders) = &mut self.state.leaders {
+            leaders.set_role(self.me, role, self.state.now);
+        }
+        for scorer in scorers(&mut self.state.detectors) {
+            scorer.set_election_role(self.me, role, self.state.now);
+        }
+    }
+}

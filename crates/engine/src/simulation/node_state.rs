@@ -1,0 +1,150 @@
+//! The true state of a node, which protocols cannot see: whether it is up, and which faults affect
+//! it.
+
+use crate::protocol::PauseScope;
+
+/// The true state of one node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct NodeState {
+    /// Messages sent and received since the warm-up.
+    pub message_count: u64,
+    /// The bytes that these messages have beyond the usual size. Most topologies have none, and so
+    /// no work for them.
+    pub extra_bytes: u64,
+    /// The generation in the upper half, the flags in the lower half. The usual case "same
+    /// generation and no flag set" is one comparison.
+    generation_and_flags: u64,
+    /// How many crash faults are active at this node.
+    active_crashes: u32,
+}
+
+/// A reason why a node does not act as usual.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u32)]
+pub(crate) enum NodeFlag {
+    /// The process is not running.
+    Down = 1,
+    /// The process is not running, and its host answers "connection refused".
+    RefusesConnections = 2,
+    /// The process is paused.
+    Paused = 4,
+    /// The application is paused. The thread that sends and receives heartbeats still runs.
+    ApplicationPaused = 8,
+    /// Messages wait in a queue, because it takes time to handle them.
+    QueuesMessages = 16,
+    /// The clock runs too fast or too slow.
+    ClockDrifts = 32,
+    /// The process can neither send nor receive. Its timers go on.
+    IoBlocked = 64,
+}
+
+impl From<PauseScope> for NodeFlag {
+    fn from(scope: PauseScope) -> NodeFlag {
+        match scope {
+            PauseScope::Process => NodeFlag::Paused,
+            PauseScope::Application => NodeFlag::ApplicationPaused,
+            PauseScope::Io => NodeFlag::IoBlocked,
+        }
+    }
+}
+
+impl NodeState {
+    /// How often the node has crashed. Timers of an earlier generation are void.
+    #[inline]
+    pub(crate) fn generation(&self) -> u32 {
+        (self.generation_and_flags >> 32) as u32
+    }
+
+    /// Whether the node is still in this generation and no flag is set.
+    #[inline]
+    pub(crate) fn is_unimpaired_in(&self, generation: u32) -> bool {
+        self.generation_and_flags == u64::from(generation) << 32
+    }
+
+    /// Whether no flag is set.
+    #[inline]
+    pub(crate) fn is_unimpaired(&self) -> bool {
+        self.generation_and_flags as u32 == 0
+    }
+
+    /// Whether `flag` is set.
+    #[inline]
+    pub(crate) fn has(&self, flag: NodeFlag) -> bool {
+        self.generation_and_flags & flag as u64 != 0
+    }
+
+    /// Sets or clears `flag`.
+    pub(crate) fn set(&mut self, flag: NodeFlag, value: bool) {
+        self.generation_and_flags &= !(flag as u64);
+        self.generation_and_flags |= u64::from(value) * flag as u64;
+    }
+
+    /// The pause that keeps the process from sending and receiving, if there is one.
+    pub(crate) fn stops_io(&self) -> Option<PauseScope> {
+        [PauseScope::Process, PauseScope::Io].into_iter().find(|scope| self.has((*scope).into()))
+    }
+
+    /// Whether the process is running.
+    #[inline]
+    pub(crate) fn is_up(&self) -> bool {
+        !self.has(NodeFlag::Down)
+    }
+
+    /// A crash fault starts. Returns true if the node was up.
+    pub(crate) fn crash(&mut self, refuses_connections: bool) -> bool {
+        self.active_crashes += 1;
+        self.set(NodeFlag::RefusesConnections, refuses_connections);
+        self.set(NodeFlag::Down, true);
+        let was_up = self.active_crashes == 1;
+        self.generation_and_flags += u64::from(was_up) << 32;
+        was_up
+    }
+
+    /// A crash fault ends. Returns true if the node restarts, because no other crash fault is
+    /// active.
+    pub(crate) fn restart(&mut self) -> bool {
+        self.active_crashes -= 1;
+        let is_up = self.active_crashes == 0;
+        self.set(NodeFlag::Down, !is_up);
+        self.set(NodeFlag::RefusesConnections, !is_up && self.has(NodeFlag::RefusesConnections));
+        is_up
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flags_are_independent_and_do_not_change_the_generation() {
+        let mut node_state = NodeState::default();
+        assert!(node_state.is_unimpaired_in(0) && node_state.is_unimpaired() && node_state.is_up());
+        node_state.set(NodeFlag::Paused, true);
+        node_state.set(NodeFlag::QueuesMessages, true);
+        assert!(
+            !node_state.is_unimpaired_in(0)
+                && node_state.has(NodeFlag::Paused)
+                && !node_state.has(NodeFlag::ApplicationPaused)
+        );
+        node_state.set(NodeFlag::Paused, false);
+        assert!(!node_state.is_unimpaired() && node_state.generation() == 0);
+        node_state.set(NodeFlag::QueuesMessages, false);
+        assert!(node_state.is_unimpaired_in(0));
+    }
+
+    #[test]
+    fn a_node_restarts_when_all_crash_faults_have_ended() {
+        let mut node_state = NodeState::default();
+        assert!(node_state.crash(false) && !node_state.crash(true));
+        assert!(
+            !node_state.is_up()
+                && node_state.has(NodeFlag::RefusesConnections)
+                && node_state.generation() == 1
+        );
+        assert!(!node_state.restart() && !node_state.is_up());
+        assert!(
+            node_state.restart() && node_state.is_unimpaired_in(1),
+            "the host no longer refuses connections"
+        );
+    }
+}

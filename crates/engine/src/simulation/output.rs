@@ -1,0 +1,94 @@
+//! Collects the results when a run has ended.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use super::EventLoop;
+use super::state::SimulationState;
+use crate::event_log::RecordedEvents;
+use crate::node_order::NodeIndex;
+use crate::outcome::digest::Digest;
+use crate::outcome::history::History;
+use crate::outcome::message_counts::MessageCounts;
+use crate::outcome::run_outcome::Outcome;
+use crate::protocol::{Detector, FullTopology};
+
+/// The result of a run.
+#[derive(Clone, Debug)]
+pub struct EngineOutput {
+    /// The opinions of the observers, compared with the truth.
+    pub outcome: Outcome,
+    /// How many messages were sent, delivered and lost.
+    pub traffic: MessageCounts,
+    /// How many events the loop has handled, including `counted_messages`.
+    pub events: u64,
+    /// How many messages the fast path has counted.
+    pub counted_messages: u64,
+    /// What happened to each node, if the run has kept that.
+    pub history: Option<History>,
+    /// The recorded events.
+    pub event_log: RecordedEvents,
+    /// A hash of all results except the recorded events.
+    pub digest: Digest,
+}
+
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
+    /// The result for each detector.
+    pub(super) fn finish(self) -> Vec<EngineOutput> {
+        let mut state = self.state;
+
+        // The busiest node is only known at the end.
+        for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
+            let traffic = &mut state.counters.traffic;
+            traffic.handled_messages += node_state.message_count;
+            if node_state.message_count > traffic.busiest_node_messages {
+                traffic.busiest_node = Some(state.node_order.node_at(node_index));
+                traffic.busiest_node_messages = node_state.message_count;
+                traffic.busiest_node_bytes = node_state.message_count
+                    * state.properties.heartbeats.bytes
+                    + node_state.extra_bytes;
+            }
+        }
+        state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
+
+        state.counters.traffic.wait_times = self.receive_queues.wait_times(&state);
+
+        // A failure that lasts beyond the run is judged by the observers that the node has now.
+        let mut observers = BTreeMap::new();
+        for node in
+            state.detectors.iter().flat_map(|detector| detector.observers.scorer.open_crashes())
+        {
+            observers.entry(node).or_insert_with(|| state.observers_of(node));
+        }
+        let observers_by_node = Vec::from_iter(observers.into_values());
+
+        // The detectors share the event log, so they must be gone before it can be finished.
+        let SimulationState { detectors, facts, leaders, counters, setup, .. } = state;
+        let scorers =
+            Vec::from_iter(detectors.into_iter().map(|detector| detector.observers.scorer));
+        let mut event_log = match facts.event_log {
+            Some(log) => Rc::into_inner(log).expect("no detector is left").into_inner().finish(),
+            None => RecordedEvents::default(),
+        };
+        let leadership = leaders.map(|leaders| leaders.finish(setup.end));
+
+        let mut outputs = Vec::new();
+        for mut scorer in scorers {
+            scorer.set_leadership(leadership);
+            let history = scorer.history.take();
+            let outcome = scorer.finish(setup.end, &observers_by_node);
+            let mut digest = outcome.digest;
+            counters.traffic.add_to(&mut digest);
+            outputs.push(EngineOutput {
+                outcome,
+                traffic: counters.traffic.clone(),
+                events: counters.events,
+                counted_messages: counters.counted_messages,
+                history,
+                event_log: std::mem::take(&mut event_log),
+                digest,
+            });
+        }
+        outputs
+    }
+}

@@ -1,0 +1,175 @@
+//! Paused processes, and the events that wait until they resume.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hbsim_base::units::Time;
+
+use crate::node_order::NodeIndex;
+use crate::protocol::{FaultId, PauseEffect, ResumeOrder};
+
+/// All paused processes. `E` is an event.
+pub(super) struct PausedNodes<E> {
+    by_node: BTreeMap<NodeIndex, PausedNode<E>>,
+}
+
+/// A paused process.
+pub(super) struct PausedNode<E> {
+    /// When the pause started.
+    pub(super) since: Time,
+    /// What it does first when it resumes.
+    pub(super) resume_order: Option<ResumeOrder>,
+    /// The pause faults that are active at the node.
+    active_faults: Vec<FaultId>,
+    /// The events that wait, each with the time at which it was due.
+    pub(super) delayed_events: Vec<(Time, E)>,
+    /// Periodic timers that have expired during the pause, where only the first expiry counts.
+    delayed_timers: BTreeSet<TimerPosition>,
+}
+
+/// Identifies a periodic timer, by its position in the ring or its number outside.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum TimerPosition {
+    Ring(usize),
+    Separate(u32),
+}
+
+impl<E> PausedNodes<E> {
+    pub(super) fn new() -> PausedNodes<E> {
+        PausedNodes { by_node: BTreeMap::new() }
+    }
+
+    /// Whether no process is paused.
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_node.is_empty()
+    }
+
+    /// When the pause of a node started, if it has one.
+    pub(super) fn since(&self, node_index: NodeIndex) -> Option<Time> {
+        self.by_node.get(&node_index).map(|paused_node| paused_node.since)
+    }
+
+    /// A pause fault starts.
+    pub(super) fn pause(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        pause: PauseEffect,
+        now: Time,
+    ) {
+        let new_pause = || PausedNode {
+            since: now,
+            resume_order: pause.on_resume,
+            active_faults: Vec::new(),
+            delayed_events: Vec::new(),
+            delayed_timers: BTreeSet::new(),
+        };
+        self.by_node.entry(node_index).or_insert_with(new_pause).active_faults.push(fault_id);
+    }
+
+    /// A pause fault ends. Returns the waiting events if the process resumes, because no other
+    /// pause is active.
+    pub(super) fn resume(
+        &mut self,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+    ) -> Option<PausedNode<E>> {
+        let paused_node = self.by_node.get_mut(&node_index)?;
+        let faults_before = paused_node.active_faults.len();
+        paused_node.active_faults.retain(|id| *id != fault_id);
+        let resumes =
+            paused_node.active_faults.len() < faults_before && paused_node.active_faults.is_empty();
+        if resumes { self.by_node.remove(&node_index) } else { None }
+    }
+
+    /// Another pause of a node has ended during this one. What waited for it is older, and now
+    /// waits here.
+    pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
+        if let Some(paused_node) = self.by_node.get_mut(&node_index) {
+            paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
+            paused_node.delayed_timers.append(&mut earlier.delayed_timers);
+        }
+    }
+
+    /// The process crashes. Returns the events that waited.
+    pub(super) fn clear(&mut self, node_index: NodeIndex) -> Vec<E> {
+        self.by_node.remove(&node_index).map_or(Vec::new(), |paused_node| {
+            paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
+        })
+    }
+
+    /// Delays an event until the process resumes.
+    pub(super) fn delay(&mut self, node_index: NodeIndex, event: E, now: Time) {
+        if let Some(paused_node) = self.by_node.get_mut(&node_index) {
+            paused_node.delayed_events.push((now, event));
+        }
+    }
+
+    /// Returns false if the timer has expired before during a pause of this node.
+    pub(super) fn delay_first_timer(
+        &mut self,
+        node_index: NodeIndex,
+        timer: TimerPosition,
+    ) -> bool {
+        self.by_node
+            .get_mut(&node_index)
+            .is_none_or(|paused_node| paused_node.delayed_timers.insert(timer))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::PauseScope;
+
+    const N0: NodeIndex = NodeIndex(0);
+    const PAUSE: PauseEffect = PauseEffect { scope: PauseScope::Process, on_resume: None };
+
+    fn waiting(paused_node: PausedNode<char>) -> String {
+        paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
+    }
+
+    #[test]
+    fn a_process_resumes_when_all_pauses_have_ended() {
+        let mut paused_nodes = PausedNodes::new();
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
+        paused_nodes.pause(N0, FaultId::Planned(2), PAUSE, Time::ZERO);
+        for event in "abc".chars() {
+            paused_nodes.delay(N0, event, Time::ZERO);
+        }
+        assert!(
+            paused_nodes.resume(N0, FaultId::Planned(1)).is_none()
+                && paused_nodes.resume(N0, FaultId::Planned(7)).is_none()
+        );
+        assert_eq!(
+            paused_nodes.resume(N0, FaultId::Planned(2)).map(waiting),
+            Some("abc".to_owned())
+        );
+        assert!(paused_nodes.resume(N0, FaultId::Planned(2)).is_none() && paused_nodes.is_empty());
+    }
+
+    #[test]
+    fn a_crash_returns_the_events_that_waited() {
+        let mut paused_nodes = PausedNodes::new();
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
+        paused_nodes.delay(N0, 'a', Time::ZERO);
+        paused_nodes.delay(N0, 'b', Time::ZERO);
+        assert_eq!(paused_nodes.clear(N0), ['a', 'b']);
+    }
+
+    #[test]
+    fn only_the_first_expiry_of_a_periodic_timer_counts() {
+        let mut paused_nodes: PausedNodes<char> = PausedNodes::new();
+        paused_nodes.pause(N0, FaultId::Planned(1), PAUSE, Time::ZERO);
+        let is_first = [
+            TimerPosition::Ring(3),
+            TimerPosition::Separate(3),
+            TimerPosition::Ring(3),
+            TimerPosition::Ring(4),
+        ];
+        assert_eq!(
+            is_first.map(|timer| paused_nodes.delay_first_timer(N0, timer)),
+            [true, true, false, true]
+        );
+    }
+}

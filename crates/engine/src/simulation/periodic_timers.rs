@@ -1,0 +1,264 @@
+//! Timers that expire at a fixed interval, such as those that send heartbeats.
+//!
+//! Most of them start with the run and share one interval. They are sorted by phase once, into a
+//! ring that is then walked round by round, without the event queue. The others, such as those of
+//! restarted nodes, are *separate* timers: the event queue holds the next expiry of each. Where the
+//! fast path is possible, all timers are separate.
+
+use hbsim_base::units::{Span, Time};
+
+use crate::node_order::NodeIndex;
+use crate::protocol::MissedTimers;
+
+/// All periodic timers of a run.
+pub(super) struct PeriodicTimers<T> {
+    interval: Span,
+    /// What happens to timers in the ring that expire while their process is paused.
+    missed: MissedTimers,
+    /// Whether timers must keep their positions in the ring, because a paused node refers to them.
+    pub(super) keeps_positions: bool,
+    /// Sorted by phase once the run has started.
+    ring: Vec<RingTimer<T>>,
+    started: bool,
+    /// Timers in the ring whose node has crashed. They are dropped at the end of a round.
+    removed: usize,
+    cursor: usize,
+    /// The start of the current round.
+    round_start: Time,
+    /// Timers outside the ring; `free` lists the unused positions.
+    separate: Vec<PeriodicTimer<T>>,
+    free: Vec<u32>,
+}
+
+/// A timer in the ring.
+#[derive(Clone, Copy)]
+struct RingTimer<T> {
+    phase: Span,
+    /// `None` once the node has crashed.
+    node_index: Option<NodeIndex>,
+    timer: T,
+}
+
+/// A periodic timer of a node.
+#[derive(Clone, Copy)]
+pub(super) struct PeriodicTimer<T> {
+    pub(super) node_index: NodeIndex,
+    /// The generation of the node that set the timer.
+    pub(super) generation: u32,
+    pub(super) interval: Span,
+    pub(super) missed: MissedTimers,
+    pub(super) timer: T,
+}
+
+impl<T: Copy> PeriodicTimers<T> {
+    pub(super) fn new() -> PeriodicTimers<T> {
+        PeriodicTimers {
+            interval: Span::ZERO,
+            missed: MissedTimers::One,
+            keeps_positions: false,
+            ring: Vec::new(),
+            started: false,
+            removed: 0,
+            cursor: 0,
+            round_start: Time::ZERO,
+            separate: Vec::new(),
+            free: Vec::new(),
+        }
+    }
+
+    /// Memory needed per timer, at most.
+    pub(super) const BYTES_PER_TIMER: usize = size_of::<PeriodicTimer<T>>();
+
+    /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller
+    /// then puts it into the event queue.
+    pub(super) fn add(&mut self, first: Time, periodic_timer: PeriodicTimer<T>) -> Option<u32> {
+        let phase = first.since_start();
+        let has_same_schedule =
+            self.interval == periodic_timer.interval && self.missed == periodic_timer.missed;
+        let fits_ring = self.ring.is_empty() || has_same_schedule;
+        if !self.started && fits_ring && phase < periodic_timer.interval {
+            (self.interval, self.missed) = (periodic_timer.interval, periodic_timer.missed);
+            self.ring.push(RingTimer {
+                phase,
+                node_index: Some(periodic_timer.node_index),
+                timer: periodic_timer.timer,
+            });
+            return None;
+        }
+        if let Some(number) = self.free.pop() {
+            self.separate[number as usize] = periodic_timer;
+            return Some(number);
+        }
+        self.separate.push(periodic_timer);
+        Some((self.separate.len() - 1) as u32)
+    }
+
+    /// The run starts. Timers that are added from now on are separate.
+    pub(super) fn start(&mut self) {
+        self.started = true;
+        // A stable sort: timers with the same phase stay in the order in which they were added.
+        self.ring.sort_by_cached_key(|ring_timer| ring_timer.phase);
+    }
+
+    /// When the next timer in the ring expires.
+    #[inline]
+    pub(super) fn next_time(&self) -> Time {
+        self.ring
+            .get(self.cursor)
+            .map_or(Time::NEVER, |ring_timer| self.round_start + ring_timer.phase)
+    }
+
+    /// Takes the next timer in the ring. Returns `None` if its node has crashed.
+    #[inline]
+    pub(super) fn next_timer(&mut self) -> Option<(NodeIndex, T)> {
+        let ring_timer = self.ring.get(self.cursor)?;
+        let taken = ring_timer.node_index.map(|node_index| (node_index, ring_timer.timer));
+        self.cursor += 1;
+        if self.cursor == self.ring.len() {
+            self.next_round();
+        }
+        taken
+    }
+
+    /// Removes the timer that was taken last, because its node has crashed or needs a separate
+    /// timer.
+    pub(super) fn remove_last(&mut self, node_index: NodeIndex) {
+        let last = self.last_position();
+        if self.ring[last].node_index == Some(node_index) {
+            self.ring[last].node_index = None;
+            self.removed += 1;
+        }
+    }
+
+    /// The position in the ring of the timer that was taken last.
+    pub(super) fn last_position(&self) -> usize {
+        self.cursor.checked_sub(1).unwrap_or(self.ring.len() - 1)
+    }
+
+    /// The timer that was taken last, in the form of a separate timer.
+    pub(super) fn last_timer(&self) -> Option<PeriodicTimer<T>> {
+        let RingTimer { node_index, timer, .. } = self.ring[self.last_position()];
+        Some(PeriodicTimer {
+            node_index: node_index?,
+            generation: 0,
+            interval: self.interval,
+            missed: self.missed,
+            timer,
+        })
+    }
+
+    /// The separate timer with this number.
+    #[inline]
+    pub(super) fn separate_timer(&self, number: u32) -> PeriodicTimer<T> {
+        self.separate[number as usize]
+    }
+
+    /// Removes the separate timer with this number.
+    pub(super) fn remove_separate(&mut self, number: u32) {
+        self.free.push(number);
+    }
+
+    fn next_round(&mut self) {
+        self.cursor = 0;
+        self.round_start += self.interval;
+        if self.removed > 0 && !self.keeps_positions {
+            self.ring.retain(|ring_timer| ring_timer.node_index.is_some());
+            self.removed = 0;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn timer_of(node: u32, interval: u64) -> PeriodicTimer<char> {
+        PeriodicTimer {
+            node_index: NodeIndex(node),
+            generation: 0,
+            interval: Span::from_nanos(interval),
+            missed: MissedTimers::One,
+            timer: 'b',
+        }
+    }
+
+    fn take(periodic_timers: &mut PeriodicTimers<char>, count: usize) -> Vec<(u64, Option<u32>)> {
+        (0..count)
+            .map(|_| {
+                (
+                    periodic_timers.next_time().nanos(),
+                    periodic_timers.next_timer().map(|(node_index, _)| node_index.0),
+                )
+            })
+            .collect()
+    }
+
+    #[test]
+    fn timers_in_the_ring_expire_by_phase_then_in_the_order_added() {
+        let mut periodic_timers = PeriodicTimers::new();
+        for (node, phase) in [(0, 7), (1, 3), (2, 7), (3, 0)] {
+            assert_eq!(periodic_timers.add(Time::from_nanos(phase), timer_of(node, 10)), None);
+        }
+        periodic_timers.start();
+        let expected = [
+            (0, Some(3)),
+            (3, Some(1)),
+            (7, Some(0)),
+            (7, Some(2)),
+            (10, Some(3)),
+            (13, Some(1)),
+            (17, Some(0)),
+        ];
+        assert_eq!(take(&mut periodic_timers, 7), expected);
+    }
+
+    #[test]
+    fn a_removed_timer_is_dropped_even_if_it_was_last_in_the_round() {
+        let mut periodic_timers = PeriodicTimers::new();
+        for (node, phase) in [(0, 1), (1, 5)] {
+            periodic_timers.add(Time::from_nanos(phase), timer_of(node, 10));
+        }
+        periodic_timers.start();
+        take(&mut periodic_timers, 2);
+        periodic_timers.remove_last(NodeIndex(1)); // Taken last, and the round has already ended.
+        assert_eq!(
+            take(&mut periodic_timers, 4),
+            [(11, Some(0)), (15, None), (21, Some(0)), (31, Some(0))]
+        );
+    }
+
+    #[test]
+    fn timers_that_do_not_fit_the_ring_are_separate_and_their_numbers_are_reused() {
+        let mut periodic_timers = PeriodicTimers::new();
+        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(0, 10)), None);
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(1), timer_of(1, 20)),
+            Some(0),
+            "another interval"
+        );
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(10), timer_of(2, 10)),
+            Some(1),
+            "not in the first interval"
+        );
+        periodic_timers.start();
+        assert_eq!(
+            periodic_timers.add(Time::from_nanos(1), timer_of(3, 10)),
+            Some(2),
+            "after the start"
+        );
+        periodic_timers.remove_separate(1);
+        assert_eq!(periodic_timers.add(Time::from_nanos(1), timer_of(4, 10)), Some(1));
+        assert_eq!(periodic_timers.separate_timer(1).node_index, NodeIndex(4));
+    }
+
+    #[test]
+    fn an_empty_ring_never_expires() {
+        let mut periodic_timers: PeriodicTimers<char> = PeriodicTimers::new();
+        periodic_timers.start();
+        assert_eq!(
+            (periodic_timers.next_time(), periodic_timers.next_timer()),
+            (Time::NEVER, None)
+        );
+    }
+}

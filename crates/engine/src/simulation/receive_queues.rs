@@ -1,0 +1,208 @@
+//! Nodes that need time to handle a message, so that further messages wait.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use hbsim_base::units::{Span, Time};
+
+use super::events::{DeliveredOf, InFlight, ScheduledEvent};
+use super::node_state::NodeFlag;
+use super::state::SimulationState;
+use crate::event_log::MessageStep;
+use crate::network::DropReason;
+use crate::network::receive_queue::{Admission, ReceiveQueue, UNLIMITED_CAPACITY, WaitTimes};
+use crate::node_order::NodeIndex;
+use crate::protocol::{Detector, FaultId, FullTopology, Latency, RandomPurpose};
+
+/// The lower half of the number of a planned fault counts its occurrences. The upper half
+/// identifies the fault in the scenario.
+const OCCURRENCE_BITS: u64 = 0xFFFF_FFFF;
+
+/// The receive queues of all nodes that have a capacity, or that a fault slows down.
+pub(super) struct ReceiveQueues<T: FullTopology> {
+    by_node: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
+    /// The extra time that nodes need for each message, by fault.
+    slow_nodes: BTreeMap<NodeIndex, ExtraDelays>,
+    /// The waiting times in queues that were removed.
+    past_wait_times: Option<WaitTimes>,
+}
+
+type ExtraDelays = Vec<(FaultId, Arc<dyn Latency>)>;
+
+impl<T: FullTopology> ReceiveQueues<T> {
+    pub(super) fn new(state: &mut SimulationState<'_, T, impl Detector>) -> Self {
+        let mut by_node = BTreeMap::new();
+        if let Some(capacity) = state.properties.process.capacity {
+            for (node_index, node_state) in (0..).map(NodeIndex).zip(&mut state.node_states) {
+                by_node.insert(node_index, ReceiveQueue::new(capacity));
+                node_state.set(NodeFlag::QueuesMessages, true);
+            }
+        }
+        ReceiveQueues { by_node, slow_nodes: BTreeMap::new(), past_wait_times: None }
+    }
+
+    /// Adds a message to the receive queue of a node.
+    pub(super) fn enqueue(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        channel: u8,
+        in_flight: InFlight<T::Message>,
+        arrived: Time,
+    ) {
+        let (now, node_index, count_from) = (state.now, in_flight.to, state.setup.count_from);
+        let generation = state.node_states[node_index].generation();
+        let extra_delay = self.processing_delay(state, node_index);
+        let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
+
+        match receive_queue.admit((arrived, now), count_from, extra_delay, (channel, in_flight)) {
+            Admission::Queued => {
+                state.log_message(channel, &in_flight, MessageStep::Queued);
+                state.report_missing(&in_flight, DropReason::Queued);
+            }
+            Admission::Handling(done) => {
+                // Even without a queue, a slow node can handle a heartbeat too late.
+                if extra_delay > Span::ZERO {
+                    state.report_missing(&in_flight, DropReason::Queued);
+                }
+                state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
+            }
+            Admission::Dropped => {
+                state.log_message(channel, &in_flight, MessageStep::QueueFull);
+                state.report_missing(&in_flight, DropReason::Queued);
+                if state.is_measuring() {
+                    state.counters.traffic.dropped[T::message_kind(&in_flight.message)] += 1;
+                }
+                state.release_payload(&in_flight);
+            }
+        }
+    }
+
+    /// Takes the message that a node has just handled. The node begins with the next one.
+    pub(super) fn next_handled(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+    ) -> Option<DeliveredOf<T>> {
+        let (now, count_from) = (state.now, state.setup.count_from);
+        let extra_delay = self.processing_delay(state, node_index);
+        let receive_queue = self.by_node.get_mut(&node_index)?;
+        let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
+
+        if let Some(done) = next {
+            let generation = state.node_states[node_index].generation();
+            state.schedule(done, ScheduledEvent::MessageHandled { node_index, generation });
+        }
+        self.remove_if_unused(state, node_index);
+        Some(handled)
+    }
+
+    /// How much longer faults make a node need for the message that it handles now.
+    fn processing_delay(
+        &self,
+        state: &SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+    ) -> Span {
+        let Some(distributions) = self.slow_nodes.get(&node_index) else {
+            return Span::ZERO;
+        };
+        let node_stream = state.node_order.random_stream_id(node_index);
+        let streams = state.setup.random_streams.of(RandomPurpose::ProcessingDelay);
+
+        let mut sum = Span::ZERO;
+        for (fault_id, distribution) in distributions {
+            let FaultId::Planned(number) = fault_id else {
+                unreachable!("only the plan slows nodes down")
+            };
+            // Each occurrence of each fault needs its own random numbers. The occurrence goes into
+            // the highest bits of the time, which rarely change.
+            let (fault, occurrence) = (number & !OCCURRENCE_BITS, number & OCCURRENCE_BITS);
+            let index = state.now.nanos() ^ occurrence.reverse_bits();
+            let delay = distribution.sample(&mut streams.at(fault | node_stream, index));
+            sum = Span::from_nanos(sum.nanos().saturating_add(delay.nanos())).min(Span::LONGEST);
+        }
+        sum
+    }
+
+    /// The messages in the receive queue of a crashed node are lost.
+    pub(super) fn clear(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+    ) {
+        let Some(receive_queue) = self.by_node.get_mut(&node_index) else { return };
+        let waiting: Vec<DeliveredOf<T>> = receive_queue.clear().collect();
+        for (channel, in_flight) in &waiting {
+            state.discard_unread(*channel, in_flight);
+        }
+        self.remove_if_unused(state, node_index);
+    }
+
+    /// The waiting times of the whole run, if any node had a queue.
+    pub(super) fn wait_times(
+        &self,
+        state: &SimulationState<'_, T, impl Detector>,
+    ) -> Option<WaitTimes> {
+        let cluster = state.setup.cluster;
+        // The idle queues of members would hide an overloaded monitor in the mean.
+        let may_be_left_out = |index| {
+            state.properties.process.capacity.is_some()
+                && cluster.members < cluster.nodes()
+                && cluster.is_member(state.node_order.node_at(index))
+        };
+        let wait_times = self
+            .by_node
+            .iter()
+            .filter(|(index, queue)| queue.wait_times.waited > 0 || !may_be_left_out(**index))
+            .map(|(_, queue)| queue.wait_times)
+            .chain(self.past_wait_times);
+        let mut sum: Option<WaitTimes> = None;
+        for of_queue in wait_times {
+            sum.get_or_insert_default().add(of_queue);
+        }
+        sum
+    }
+
+    pub(super) fn slow_down(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+        distribution: &Arc<dyn Latency>,
+    ) {
+        self.slow_nodes.entry(node_index).or_default().push((fault_id, Arc::clone(distribution)));
+        self.by_node.entry(node_index).or_insert_with(|| ReceiveQueue::new(UNLIMITED_CAPACITY));
+        state.node_states[node_index].set(NodeFlag::QueuesMessages, true);
+    }
+
+    pub(super) fn end_slow_down(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+        fault_id: FaultId,
+    ) {
+        if let Some(distributions) = self.slow_nodes.get_mut(&node_index) {
+            distributions.retain(|(id, _)| *id != fault_id);
+            if distributions.is_empty() {
+                self.slow_nodes.remove(&node_index);
+            }
+        }
+        self.remove_if_unused(state, node_index);
+    }
+
+    /// Removes the receive queue of a node that handles messages in no time again.
+    fn remove_if_unused(
+        &mut self,
+        state: &mut SimulationState<'_, T, impl Detector>,
+        node_index: NodeIndex,
+    ) {
+        if self.slow_nodes.contains_key(&node_index)
+            || !self.by_node.get(&node_index).is_some_and(ReceiveQueue::is_removable)
+        {
+            return;
+        }
+        if let Some(receive_queue) = self.by_node.remove(&node_index) {
+            self.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
+            state.node_states[node_index].set(NodeFlag::QueuesMessages, false);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Restarts nodes that are declared dead. No other action changes a node, so no other is part of
+//! the simulation.
+
+use std::collections::BTreeMap;
+
+use hbsim_base::units::{Span, Time};
+
+use super::events::{RestartStep, ScheduledEvent};
+use super::setup::RestartPolicy;
+use super::state::{SimulationState, only};
+use crate::protocol::{Detector, FaultEffect, FullTopology, NodeId};
+
+/// The restarts of a run.
+pub(super) struct Restarts<'a> {
+    policy: &'a RestartPolicy,
+    /// When each node was last killed, or will be.
+    kill_times: BTreeMap<NodeId, Time>,
+}
+
+/// What a step of a restart does to its node.
+pub(super) enum RestartAction<'a> {
+    /// It has this crash from now on.
+    Kill(&'a FaultEffect),
+    Start,
+}
+
+impl<'a> Restarts<'a> {
+    pub(super) fn new(policy: &'a RestartPolicy) -> Self {
+        Restarts { policy, kill_times: BTreeMap::new() }
+    }
+
+    /// Schedules a restart for each new verdict, unless the last restart of that node is not over.
+    #[cold]
+    pub(super) fn follow_verdicts(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    ) {
+        for node in only(&mut state.detectors).observers.scorer.restarts.take_verdicts() {
+            let is_restarting = self
+                .kill_times
+                .get(&node)
+                .is_some_and(|time| state.now < *time + self.policy.takes);
+            if state.setup.cluster.is_member(node) && !is_restarting && !is_spared(state, node) {
+                self.plan(state, node);
+            }
+        }
+    }
+
+    /// A node will be killed after the delay of the policy.
+    pub(super) fn plan(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        node: NodeId,
+    ) {
+        let time = state.now + self.policy.after;
+        self.kill_times.insert(node, time);
+        state.schedule(time, ScheduledEvent::Restart(node, RestartStep::Kill));
+    }
+
+    /// A node leaves, so the remaining steps of its restart do nothing.
+    pub(super) fn cancel(&mut self, node: NodeId) {
+        self.kill_times.remove(&node);
+    }
+
+    /// Takes a step that was scheduled for now, unless it is outdated.
+    pub(super) fn take_step(
+        &mut self,
+        state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+        node: NodeId,
+        step: RestartStep,
+    ) -> Option<RestartAction<'a>> {
+        let (policy, now) = (self.policy, state.now);
+        let killed_at = *self.kill_times.get(&node)?;
+        // The steps of an earlier restart have other times.
+        let is_due = |delay: Span| now == killed_at + delay;
+        let is_still_dead = !is_spared(state, node)
+            && only(&mut state.detectors).observers.scorer.is_marked_down(node);
+
+        let is_repeated = match step {
+            RestartStep::Kill if is_due(Span::ZERO) => false,
+            RestartStep::KillAgain if policy.again_after.is_some_and(is_due) && is_still_dead => {
+                true
+            }
+            RestartStep::Start if is_due(policy.takes) => return Some(RestartAction::Start),
+            RestartStep::Kill | RestartStep::Start | RestartStep::KillAgain => return None,
+        };
+
+        self.kill_times.insert(node, now);
+        only(&mut state.detectors).observers.scorer.node_killed(node, is_repeated, now);
+        state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
+        if let Some(delay) = policy.again_after {
+            state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
+        }
+        Some(RestartAction::Kill(&policy.crash))
+    }
+}
+
+/// Whether a node is away as planned, or within its initial delay.
+fn is_spared(
+    state: &mut SimulationState<'_, impl FullTopology, impl Detector>,
+    node: NodeId,
+) -> bool {
+    only(&mut state.detectors)
+        .observers
+        .returns
+        .is_awaited(state.node_order.index_of(node), state.now)
+}

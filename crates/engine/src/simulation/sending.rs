@@ -1,0 +1,171 @@
+//! A node sends a message: the network delivers it after a latency, or loses it.
+
+use hbsim_base::units::Span;
+
+use super::events::{InFlight, PackedTime, ScheduledEvent};
+use super::state::SimulationState;
+use super::tcp::{Connections, Tcp};
+use crate::event_log::MessageStep;
+use crate::network::packets::exceeds_datagram;
+use crate::network::{Delivery, DropReason, MessageKey, SendAttempt, Transport};
+use crate::protocol::{Detector, FullTopology};
+
+/// Sends a message in the usual case: one UDP channel, no partition, no event log.
+///
+/// `position` counts the messages of one event, so that each has its own random numbers.
+#[inline(always)]
+pub(super) fn send_plain<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    in_flight: InFlight<T::Message>,
+    position: u32,
+) {
+    let message_key =
+        MessageKey { time: state.now, kind: T::message_kind(&in_flight.message), position };
+    count_sent(state, &in_flight);
+    add_payload_reference(state, &in_flight);
+
+    let link = state.link(in_flight.from, in_flight.to);
+    match state.network.deliver(link, message_key, state.bytes_on_link(&in_flight.message)) {
+        Delivery::Arrives(delay) => schedule_arrival(state, 0, in_flight, delay),
+        Delivery::Lost => lose_in_network(state, in_flight),
+    }
+}
+
+/// Sends a message in all other cases, on each channel.
+#[cold]
+pub(super) fn send_with_extras<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    tcp: &mut Connections<T>,
+    in_flight: InFlight<T::Message>,
+    position: u32,
+) {
+    let link = state.link(in_flight.from, in_flight.to);
+    let kind = T::message_kind(&in_flight.message);
+    let message_key = MessageKey { time: state.now, kind, position };
+
+    for channel in 0..state.network.channels() {
+        count_sent(state, &in_flight);
+        let bytes = state.bytes_of(&in_flight.message);
+        state.count_between_regions([in_flight.from, in_flight.to], 1, bytes);
+        state.log_message(channel, &in_flight, MessageStep::Sent);
+        add_payload_reference(state, &in_flight);
+
+        // TCP sends again what is lost or blocked, so it handles partitions itself.
+        let [from, to] = state.sender_and_receiver(&in_flight);
+        if state.network.transport([from, to], channel) != Transport::Udp {
+            Tcp::new(tcp, state).send(channel, in_flight, position);
+            continue;
+        }
+
+        if state.partitions().blocks_channel(channel, from, to) {
+            state.log_message(channel, &in_flight, MessageStep::Blocked);
+            state.drop_at_partition(&in_flight);
+            continue;
+        }
+
+        let bytes = state.bytes_on_link(&in_flight.message);
+        let attempt = SendAttempt { ends: [from, to], link, channel, previous_attempts: 0, bytes };
+        match state.network.attempt(attempt, message_key) {
+            Delivery::Arrives(delay) => {
+                schedule_arrival(state, channel, in_flight, delay);
+            }
+            Delivery::Lost => {
+                state.log_message(channel, &in_flight, MessageStep::Lost);
+                lose_in_network(state, in_flight);
+            }
+        }
+    }
+}
+
+/// A message waits in its sender, whose output is blocked.
+#[cold]
+pub(super) fn hold_back<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    in_flight: InFlight<T::Message>,
+) {
+    add_payload_reference(state, &in_flight);
+    state.action_delayed(in_flight.from);
+    state.faults.blocked_processes.delay(
+        in_flight.from,
+        ScheduledEvent::Departure(in_flight),
+        state.now,
+    );
+}
+
+/// Sends a message that was held back, unless its sender has another pause.
+#[cold]
+pub(super) fn depart<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    tcp: &mut Connections<T>,
+    in_flight: InFlight<T::Message>,
+) {
+    if !state.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
+        // Messages that leave together need different random numbers.
+        let position = in_flight.sent.0.nanos() as u32;
+        send_with_extras(
+            state,
+            tcp,
+            InFlight { sent: PackedTime(state.now), ..in_flight },
+            position,
+        );
+        // Sending has added its own references. This ends the one of `hold_back`.
+        state.release_payload(&in_flight);
+    }
+}
+
+#[inline(always)]
+fn schedule_arrival<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    channel: u8,
+    in_flight: InFlight<T::Message>,
+    delay: Span,
+) {
+    let arrival = state.now + delay;
+    // The fast path must know which messages are still on their way.
+    state.note_in_flight(in_flight.from, in_flight.to, arrival);
+    if arrival <= state.setup.end {
+        state.agenda.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
+    } else {
+        state.release_payload(&in_flight);
+    }
+}
+
+#[cold]
+fn lose_in_network<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    in_flight: InFlight<T::Message>,
+) {
+    let bytes = state.bytes_on_link(&in_flight.message);
+    if exceeds_datagram(bytes) {
+        state.counters.traffic.too_large.get_or_insert(bytes);
+    }
+    state.report_missing(&in_flight, DropReason::Lost);
+    state.lose_message(&in_flight);
+}
+
+#[inline(always)]
+fn add_payload_reference<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    in_flight: &InFlight<T::Message>,
+) {
+    if let Some(payload_id) = T::payload_of(&in_flight.message) {
+        state.payloads.add_reference(payload_id);
+    }
+}
+
+#[inline(always)]
+fn count_sent<T: FullTopology>(
+    state: &mut SimulationState<'_, T, impl Detector>,
+    in_flight: &InFlight<T::Message>,
+) {
+    let now = state.now;
+    if state.is_measuring() {
+        let extra_bytes = state.topology.extra_bytes(&in_flight.message);
+        state.count_load(in_flight.from, &[now], 1, extra_bytes);
+        state.counters.traffic.count_sent(
+            T::message_kind(&in_flight.message),
+            state.properties.heartbeats.bytes + extra_bytes,
+            &[now],
+        );
+    }
+}

@@ -1,0 +1,179 @@
+//! What a run consists of, and how its failure detectors are made from that.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use hbsim_base::units::{Span, Time};
+
+use crate::event_log::{EventFilter, EventLog};
+use crate::monitoring::{DetectorId, FailureDetector, MonitoringPolicy};
+use crate::network::Network;
+use crate::node_order::NodeOrder;
+use crate::outcome::Scorer;
+use crate::outcome::history::History;
+use crate::outcome::load::Load;
+use crate::protocol::{
+    Cluster, Detector, FaultEffect, FaultEvent, FollowedMembers, NodeId, Properties, RandomPurpose,
+    RandomStreams,
+};
+use crate::run_facts::RunFacts;
+
+/// Everything that determines a run, except the topology and the detectors. Equal runs have equal
+/// results on every machine.
+pub struct RunSetup<'a> {
+    /// The nodes.
+    pub cluster: Cluster,
+    /// How messages travel.
+    pub network: &'a Network<'a>,
+    /// When faults start and end, sorted by time.
+    pub faults: &'a [(Time, FaultEvent)],
+    /// The source of all random numbers.
+    pub random_streams: RandomStreams,
+    /// The end of the warm-up. Results count from here on.
+    pub count_from: Time,
+    /// The end of the run.
+    pub end: Time,
+    /// What to keep besides the counts.
+    pub details: RunDetails,
+    /// The events to record, if any. Then there is only one detector.
+    pub event_filter: Option<EventFilter>,
+    /// Whether to keep the history of the nodes.
+    pub keeps_history: bool,
+    /// Set if nodes are restarted after a verdict. Then there is no fast path, and only one
+    /// detector.
+    pub restart: Option<RestartPolicy>,
+    /// How long the application of a member needs to start, except at the beginning of the run.
+    pub startup: Span,
+    /// Set if messages for the application wait behind the requests of clients. Then there is no
+    /// fast path, and only one detector.
+    pub load: Option<&'a dyn Load>,
+}
+
+/// What a run keeps only on request, because it takes time and memory. It changes no result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunDetails {
+    /// A record of each wrong opinion.
+    pub wrong_opinions: bool,
+    /// The number of messages in each second.
+    pub messages_by_second: bool,
+}
+
+impl RunDetails {
+    /// Only what the metrics need.
+    pub const NONE: RunDetails = RunDetails { wrong_opinions: false, messages_by_second: false };
+    /// Also the wrong opinions.
+    pub const WRONG_OPINIONS: RunDetails = RunDetails { wrong_opinions: true, ..RunDetails::NONE };
+    /// Everything.
+    pub const ALL: RunDetails = RunDetails { wrong_opinions: true, messages_by_second: true };
+}
+
+impl RunSetup<'_> {
+    pub(super) fn has_planned_absences(&self) -> bool {
+        self.plans_any(FaultEffect::is_planned_absence)
+    }
+
+    /// Whether a fault of the plan has such an effect.
+    pub(super) fn plans_any(&self, is_such: fn(&FaultEffect) -> bool) -> bool {
+        self.faults.iter().any(|(_, event)| match event {
+            FaultEvent::Begin { effect, .. } => is_such(effect),
+            FaultEvent::End { .. } => false,
+        })
+    }
+
+    pub(super) fn needs_history(&self) -> bool {
+        self.keeps_history || self.load.is_some()
+    }
+
+    /// Whether nodes change at times that are not in the plan of the faults. The fast path must
+    /// know them all.
+    pub(super) fn has_unplanned_changes(&self) -> bool {
+        self.restart.is_some()
+            || self.load.is_some()
+            || self.startup > Span::ZERO
+            || self.has_planned_absences()
+    }
+}
+
+/// How a node is restarted after a verdict.
+#[derive(Clone, Debug)]
+pub struct RestartPolicy {
+    /// The time from the verdict until the process is killed.
+    pub after: Span,
+    /// The time from then until it runs again.
+    pub takes: Span,
+    /// If the node is still marked down this long after it was killed, it is killed again.
+    pub(crate) again_after: Option<Span>,
+    /// If set, no verdict restarts a starting node. Instead it is restarted if it takes longer.
+    pub start_within: Option<Span>,
+    /// The crash that it has in the meantime.
+    pub(crate) crash: FaultEffect,
+}
+
+/// What all detectors of a run share with the event loop.
+pub(super) fn run_facts(setup: &RunSetup<'_>, properties: &Properties) -> RunFacts {
+    let RunSetup { cluster, network, faults, random_streams, end, .. } = *setup;
+    let phase_of = |member| match properties.speed.phase_interval {
+        Some(interval) => random_phase(member, interval, random_streams).nanos(),
+        None => 0,
+    };
+    let mut facts = RunFacts::new(NodeOrder::new(cluster, phase_of));
+
+    if properties.speed.follows_sample {
+        let links_of =
+            |member| Vec::from_iter(network.overrides.iter().map(|links| links.ends_at(member)));
+        facts.followed = Rc::new(FollowedMembers::sample(
+            cluster.members,
+            links_of,
+            faults,
+            end,
+            random_streams,
+        ));
+    }
+    if let Some(filter) = &setup.event_filter {
+        facts.event_log = Some(Rc::new(RefCell::new(EventLog::new(filter.clone()))));
+    }
+    facts
+}
+
+/// When a member sends its heartbeats in each interval.
+fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -> Span {
+    interval.fraction(random_streams.of(RandomPurpose::Phase).at(u64::from(member.0), 0).fraction())
+}
+
+pub(super) fn failure_detector<D: Detector>(
+    setup: &RunSetup<'_>,
+    properties: &Properties,
+    facts: &RunFacts,
+    id: DetectorId,
+    settings: &MonitoringPolicy<D>,
+) -> FailureDetector<D> {
+    let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
+    let mut scorer = Scorer::new(cluster, properties, Rc::clone(&facts.followed), count_from);
+    scorer.lists_wrong_opinions = setup.details.wrong_opinions;
+    if let Some(recent_faults) = &mut scorer.recent_faults {
+        recent_faults.partitions = Rc::clone(&facts.partitions);
+    }
+    scorer.history = setup.needs_history().then(|| History::new(&facts.followed));
+    if setup.restart.is_some() {
+        scorer.restarts.enable();
+    }
+    if setup.has_planned_absences() {
+        scorer.count_leaves_and_joins();
+    }
+
+    let channels = (network.channel_count(), network.required_channels);
+    let mut detector =
+        FailureDetector::new(settings, facts.clone(), properties, channels, random_streams, scorer);
+    detector.id = id;
+    detector.tables.max_heartbeats = max_heartbeats(setup, properties);
+    detector
+}
+
+/// The most heartbeats of one member in a run, if that is known.
+fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
+    let interval = properties.speed.shortest_interval?;
+    if setup.plans_any(|effect| matches!(effect, FaultEffect::ClockDrift { .. })) {
+        return None; // A fast clock shortens the interval.
+    }
+    Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + 3)
+}

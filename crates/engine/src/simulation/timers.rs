@@ -1,0 +1,142 @@
+//! Timers that are periodic, or that expire at a node which is paused, has crashed, or has a clock
+//! that drifts.
+
+use super::EventLoop;
+use super::events::ScheduledEvent;
+use super::node_state::NodeFlag;
+use super::paused_nodes::TimerPosition;
+use super::periodic_timers::PeriodicTimer;
+use crate::node_order::NodeIndex;
+use crate::protocol::{Detector, FullTopology, MissedTimers, PauseScope};
+
+impl<T: FullTopology, D: Detector> EventLoop<'_, T, D> {
+    /// A timer in the ring expires.
+    #[inline]
+    pub(super) fn ring_timer_expired(&mut self, node_index: NodeIndex, timer: T::Timer) {
+        // Timers in the ring started with the run, so they belong to generation 0.
+        if self.state.node_states[node_index].is_unimpaired_in(0) {
+            self.timer_expired(node_index, timer);
+        } else {
+            self.ring_timer_expired_with_faults(node_index);
+        }
+    }
+
+    /// A periodic timer expires that is not in the ring.
+    #[inline]
+    pub(super) fn periodic_timer_expired(&mut self, number: u32) {
+        let state = &mut self.state;
+        let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
+        let node_state = &state.node_states[periodic_timer.node_index];
+
+        if node_state.is_unimpaired_in(periodic_timer.generation) {
+            state.schedule(
+                state.now + periodic_timer.interval,
+                ScheduledEvent::PeriodicTimer(number),
+            );
+            self.timer_expired(periodic_timer.node_index, periodic_timer.timer);
+        } else if node_state.generation() == periodic_timer.generation {
+            // It is the same process, but it may be paused, or its clock may drift.
+            let interval = state.real_duration(periodic_timer.node_index, periodic_timer.interval);
+            state.schedule(state.now + interval, ScheduledEvent::PeriodicTimer(number));
+            self.expire_or_delay_periodic_timer(periodic_timer, TimerPosition::Separate(number));
+        } else {
+            // The node has crashed. Its next process sets its own timers.
+            state.agenda.periodic_timers.remove_separate(number);
+        }
+    }
+
+    /// A timer expires at a node that does not act as usual or has crashed since it set the timer.
+    #[cold]
+    pub(super) fn timer_expired_with_faults(
+        &mut self,
+        node_index: NodeIndex,
+        generation: u32,
+        timer: T::Timer,
+    ) {
+        if self.state.node_states[node_index].generation() != generation {
+            // The timer belongs to a process that has crashed.
+            return;
+        }
+        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
+            return self.timer_expired(node_index, timer);
+        };
+
+        let state = &mut self.state;
+        state.faults.paused(scope).delay(
+            node_index,
+            ScheduledEvent::Timer { node_index, generation, timer },
+            state.now,
+        );
+        if self.topology.sends_on_timer(&timer) {
+            // The pause explains the silence that others will notice.
+            state.action_delayed(node_index);
+        }
+    }
+
+    /// The pause for which a timer must wait, if there is one.
+    fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
+        let node = &self.nodes[node_index];
+        let scope = self.state.node_states[node_index].stops_io()?;
+        let must_wait = scope == PauseScope::Process || self.topology.waits_for_io(node, timer);
+        must_wait.then_some(scope)
+    }
+
+    /// A timer in the ring expires at a node that does not act as usual or has crashed since the
+    /// start of the run.
+    #[cold]
+    fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
+        let state = &mut self.state;
+        let node_state = &state.node_states[node_index];
+        let periodic_timer = match state.agenda.periodic_timers.last_timer() {
+            Some(timer) if node_state.generation() == 0 => timer,
+            // The ring only has timers of the first process, which has crashed.
+            _ => return state.agenda.periodic_timers.remove_last(node_index),
+        };
+
+        let mut position = TimerPosition::Ring(state.agenda.periodic_timers.last_position());
+        if node_state.has(NodeFlag::ClockDrifts) {
+            // The clock runs at another rate, so the timer can no longer share the ring.
+            state.agenda.periodic_timers.remove_last(node_index);
+            let next = state.now + state.real_duration(node_index, periodic_timer.interval);
+            if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
+                position = TimerPosition::Separate(number);
+                state.schedule(next, ScheduledEvent::PeriodicTimer(number));
+            }
+        }
+
+        self.expire_or_delay_periodic_timer(periodic_timer, position);
+    }
+
+    /// A periodic timer expires at a node that may be paused.
+    fn expire_or_delay_periodic_timer(
+        &mut self,
+        periodic_timer: PeriodicTimer<T::Timer>,
+        position: TimerPosition,
+    ) {
+        let PeriodicTimer { node_index, generation, missed, timer, .. } = periodic_timer;
+        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
+            return self.timer_expired(node_index, timer);
+        };
+
+        let state = &mut self.state;
+        state.action_delayed(node_index);
+        let expires_later = match missed {
+            MissedTimers::One => {
+                // Both pauses must know of it, because either can end last.
+                let are_first = [PauseScope::Process, PauseScope::Io].map(|scope| {
+                    state.faults.paused(scope).delay_first_timer(node_index, position)
+                });
+                are_first == [true; 2]
+            }
+            MissedTimers::None => false,
+            MissedTimers::All => true,
+        };
+        if expires_later {
+            state.faults.paused(scope).delay(
+                node_index,
+                ScheduledEvent::Timer { node_index, generation, timer },
+                state.now,
+            );
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Messages and timers of a central monitor, packed into as few bytes as possible.
+
+use std::fmt;
+
+use hbsim_base::units::Time;
+
+use super::{Message, Timer};
+use crate::protocol::NodeId;
+use crate::topologies::DueTime;
+use crate::topologies::shared::monitors::MonitorMessage;
+use crate::topologies::shared::quorum::Vote;
+
+/// A message in four bytes. Large runs need most of their memory for heartbeats in flight.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct PackedMessage(u32);
+
+/// The names of the kinds of messages. Packed messages contain the index.
+pub(super) const MESSAGE_KINDS: &[&str] =
+    &["heartbeat", "reply", "vote", "role", "role_request", "leave"];
+
+/// The upper three bits are the kind. The rest is the content: a number, or a node and one more
+/// bit.
+const CONTENT_BITS: u32 = 29;
+const CONTENT_MASK: u32 = (1 << CONTENT_BITS) - 1;
+
+/// The number of the heartbeat that comes `count` later. It wraps around to fit into a message.
+#[inline]
+pub(super) fn number_after(number: u32, count: u32) -> u32 {
+    (number + count) & CONTENT_MASK
+}
+
+impl Message {
+    #[inline]
+    pub(super) fn packed(self) -> PackedMessage {
+        let (kind, content) = match self {
+            Message::Heartbeat(number) => (0, number & CONTENT_MASK),
+            Message::Reply(number) => (1, number & CONTENT_MASK),
+            Message::Monitor(MonitorMessage::Vote(Vote { subject, dead })) => {
+                // The lowest bit is the vote, and the others are the node.
+                (2, subject.0 << 1 | u32::from(dead))
+            }
+            Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => (3, active_node.0),
+            Message::Monitor(MonitorMessage::RoleRequest) => (4, 0),
+            Message::Leave => (5, 0),
+        };
+        PackedMessage(kind << CONTENT_BITS | content)
+    }
+}
+
+impl PackedMessage {
+    #[inline]
+    pub(super) fn unpack(self) -> Message {
+        let content = self.0 & CONTENT_MASK;
+        match self.kind() {
+            0 => Message::Heartbeat(content),
+            1 => Message::Reply(content),
+            2 => {
+                let (subject, dead) = (NodeId(content >> 1), content & 1 == 1);
+                Message::Monitor(MonitorMessage::Vote(Vote { subject, dead }))
+            }
+            3 => Message::Monitor(MonitorMessage::ActiveMonitor(NodeId(content))),
+            4 => Message::Monitor(MonitorMessage::RoleRequest),
+            _ => Message::Leave,
+        }
+    }
+
+    /// The index in [`MESSAGE_KINDS`].
+    #[inline]
+    pub(super) fn kind(self) -> usize {
+        (self.0 >> CONTENT_BITS) as usize
+    }
+}
+
+impl fmt::Debug for PackedMessage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.unpack().fmt(f)
+    }
+}
+
+/// A timer in eight bytes: a time, or with the highest bit one of the other kinds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct PackedTimer(u64);
+
+/// No run is long enough to need this bit for a time.
+const ACK_TIMEOUT: u64 = 1 << 63;
+const MONITOR: u64 = u64::MAX;
+
+impl Timer {
+    #[inline]
+    pub(super) const fn packed(self) -> PackedTimer {
+        PackedTimer(match self {
+            Timer::Heartbeat(DueTime(time)) => time.nanos(),
+            Timer::AckTimeout(DueTime(time)) => ACK_TIMEOUT | time.nanos(),
+            Timer::Monitor => MONITOR,
+        })
+    }
+}
+
+impl PackedTimer {
+    #[inline]
+    pub(super) fn unpack(self) -> Timer {
+        match self.0 {
+            nanos @ ..ACK_TIMEOUT => Timer::Heartbeat(DueTime(Time::from_nanos(nanos))),
+            MONITOR => Timer::Monitor,
+            bits => Timer::AckTimeout(DueTime(Time::from_nanos(bits & !ACK_TIMEOUT))),
+        }
+    }
+}
+
+impl fmt::Debug for PackedTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.unpack().fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn packed_timers_can_be_unpacked() {
+        for time in [Time::ZERO, Time::AFTER_ANY_RUN.just_before()].map(DueTime) {
+            for timer in [Timer::Heartbeat(time), Timer::AckTimeout(time), Timer::Monitor] {
+                assert_eq!(timer.packed().unpack(), timer);
+            }
+        }
+    }
+
+    #[test]
+    fn packed_messages_can_be_unpacked() {
+        const LAST: NodeId = NodeId((1 << 28) - 1);
+        for (kind, message) in [
+            (0, Message::Heartbeat(0)),
+            (0, Message::Heartbeat(CONTENT_MASK)),
+            (1, Message::Reply(7)),
+            (2, Message::Monitor(MonitorMessage::Vote(Vote { subject: LAST, dead: true }))),
+            (2, Message::Monitor(MonitorMessage::Vote(Vote { subject: NodeId(0), dead: false }))),
+            (3, Message::Monitor(MonitorMessage::ActiveMonitor(LAST))),
+            (4, Message::Monitor(MonitorMessage::RoleRequest)),
+            (5, Message::Leave),
+        ] {
+            assert_eq!((message.packed().unpack(), message.packed().kind()), (message, kind));
+        }
+        assert_eq!(Message::Heartbeat(CONTENT_MASK + 1).packed().unpack(), Message::Heartbeat(0));
+    }
+}

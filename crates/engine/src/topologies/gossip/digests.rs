@@ -1,0 +1,103 @@
+//! Gossip with digests: a digest, a reply with newer entries and a list of wanted entries, and a
+//! delta with those.
+//!
+//! The payload of a digest is the table of its sender. That of a delta is a table in which entries
+//! that are not sent are zero. A reply has one word per member that says whether its entry is
+//! wanted, followed by such a table.
+
+use std::cmp::Ordering;
+
+use super::counters::{Counters, counter_in};
+use super::{Gossip, Message, my_entry};
+use crate::protocol::{Context, FollowedMembers, NodeId, PayloadId};
+
+/// What a reply says about an entry.
+const SAME: u16 = 0;
+const WANTED: u16 = 1;
+const INCLUDED: u16 = 2;
+
+/// How many entries a message has, in three bytes. This keeps messages small, and is enough because
+/// every member has a table of all others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct EntryCount([u8; 3]);
+
+impl EntryCount {
+    pub(super) fn new(number: usize) -> EntryCount {
+        let [low, middle, high, _] = (number as u32).to_le_bytes();
+        EntryCount([low, middle, high])
+    }
+
+    pub(super) fn get(self) -> u64 {
+        let [low, middle, high] = self.0;
+        u64::from(u32::from_le_bytes([low, middle, high, 0]))
+    }
+}
+
+/// Replies to a digest with the entries that are newer here, and a list of those that are newer
+/// there.
+pub(super) fn reply_to_digest(
+    counters: &mut Counters,
+    context: &mut impl Context<Gossip>,
+    from: NodeId,
+    theirs: PayloadId,
+) {
+    let (me, members, theirs) = (my_entry(context), counters.members(), context.payload(theirs));
+    // After a restart, the others know a higher counter of this member. It continues from there.
+    if let Some(me) = me {
+        counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
+    }
+
+    let mark = |member| match counters.get(member).cmp(&counter_in(theirs, members, member)) {
+        Ordering::Less => WANTED,
+        Ordering::Equal => SAME,
+        Ordering::Greater => INCLUDED,
+    };
+    let marks: Vec<u16> = (0..members).map(mark).collect();
+
+    let entries = count_marks(context.followed(), &marks, |mark| mark != SAME);
+    let newer = marked_entries(counters, &marks, INCLUDED);
+    let payload_id = context.store_payload(&[marks, newer].concat());
+    context.send(from, Message::DigestReply(EntryCount::new(entries), payload_id));
+}
+
+/// Sends the entries that the other member wants, if any.
+pub(super) fn send_wanted_entries(
+    counters: &Counters,
+    context: &mut impl Context<Gossip>,
+    to: NodeId,
+    reply: PayloadId,
+) {
+    let marks = &context.payload(reply)[..counters.members()];
+    // The other member lacks the latest counter of this one, even if that is not in a sample.
+    let own = usize::from(my_entry(context).is_none());
+    let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(own);
+    if wanted > 0 {
+        let payload_id = context.store_payload(&marked_entries(counters, marks, WANTED));
+        context.send(to, Message::Delta(EntryCount::new(wanted), payload_id));
+    }
+}
+
+/// How many entries of a full table have such a mark.
+fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -> bool) -> usize {
+    if !followed.is_sample() {
+        return marks.iter().filter(|mark| counts(**mark)).count();
+    }
+
+    // An entry of a sample stands for several members.
+    let weight = |(entry, mark): (usize, &u16)| {
+        usize::from(counts(*mark)) * followed.weight_at(entry) as usize
+    };
+    marks.iter().enumerate().map(weight).sum()
+}
+
+/// A table with only the entries that have the mark `selected`.
+fn marked_entries(counters: &Counters, marks: &[u16], selected: u16) -> Vec<u16> {
+    let mut table = counters.words().to_vec();
+    // The lower halves of the counters come first, and then the upper halves, if there are any.
+    for words in table.chunks_mut(marks.len()) {
+        for (word, mark) in words.iter_mut().zip(marks) {
+            *word = if *mark == selected { *word } else { 0 };
+        }
+    }
+    table
+}

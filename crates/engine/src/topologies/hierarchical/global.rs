@@ -1,0 +1,304 @@
+//! A global monitor. It learns from coordinators which members are dead, and watches the
+//! coordinators itself.
+
+use hbsim_base::config::Keyword;
+use hbsim_base::units::Time;
+use serde::{Deserialize, Serialize};
+
+use super::coordinator::adopt_opinion;
+use super::reported_deaths::ReportedDeaths;
+use super::{DeadList, Hierarchical, Message, Timer};
+use crate::protocol::{Cluster, Context, NodeId, NodeRole, SuspicionReason};
+use crate::topologies::shared::quorum::{QuorumState, Vote};
+
+/// A region that has crashed is as silent as one that is cut off. So each policy is wrong for one
+/// of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SilentRegion {
+    /// The crash of a whole region is never detected.
+    Keep,
+    /// A partition or the crash of a coordinator makes each node of the region a false positive.
+    Dead,
+}
+
+impl Keyword for SilentRegion {}
+
+/// The state of a global monitor.
+#[derive(Clone, Debug)]
+pub(crate) struct Global {
+    regions: Vec<Region>,
+    /// For each coordinator, whether it is considered dead.
+    dead_coordinators: Vec<bool>,
+    /// For each global monitor, which members it considers dead. Empty without a quorum.
+    votes_by_global: Vec<ReportedDeaths>,
+    /// When the last vote of each global monitor arrived.
+    last_vote_at: Vec<Time>,
+    quorum_state: QuorumState,
+}
+
+/// After so many report intervals without a message, the votes of a global monitor expire.
+const VOTE_LIFETIME_INTERVALS: u64 = 3;
+
+/// What a global monitor knows about a region.
+#[derive(Clone, Debug)]
+struct Region {
+    /// The coordinator that sent the last report.
+    last_coordinator: NodeId,
+    /// When that report arrived.
+    last_report_at: Time,
+    /// Whether a timer for the next report is set. There is none while that coordinator is
+    /// considered dead.
+    expects_report: bool,
+    /// The members that the active coordinator considers dead.
+    reported_deaths: ReportedDeaths,
+}
+
+impl Global {
+    /// The memory for each region.
+    pub(super) const BYTES_PER_REGION: f64 = size_of::<Region>() as f64;
+
+    pub(super) fn start(config: &Hierarchical, context: &mut impl Context<Hierarchical>) -> Global {
+        let (now, cluster) = (context.now(), context.cluster());
+        // A report exactly at the timeout is still in time.
+        let timeout = (now + config.uplink.report_timeout()).just_after();
+        let mut regions = Vec::with_capacity(config.regions.len());
+        for (number, members) in (0..).zip(&config.regions) {
+            let first_coordinator =
+                NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
+            context.wake_at(timeout, Timer::ReportTimeout(number));
+            regions.push(Region {
+                last_coordinator: first_coordinator,
+                last_report_at: now,
+                expects_report: true,
+                reported_deaths: ReportedDeaths::new(),
+            });
+        }
+
+        let voters = if config.quorum.needs_votes() { cluster.globals } else { 0 };
+        Global {
+            regions,
+            dead_coordinators: vec![false; cluster.coordinators as usize],
+            votes_by_global: vec![ReportedDeaths::new(); voters as usize],
+            last_vote_at: vec![now; voters as usize],
+            quorum_state: QuorumState::default(),
+        }
+    }
+
+    /// The run begins without a member, and everybody knows that. Reports and votes could arrive
+    /// after it has joined.
+    pub(super) fn on_planned_absence(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        member: NodeId,
+    ) {
+        let (me, cluster, vote) =
+            (context.me(), context.cluster(), Vote { subject: member, dead: true });
+        let coordinator = NodeId(config.coordinators_of(cluster, member).start);
+        self.on_reported_change(config, context, coordinator, Time::ZERO, vote);
+        if config.quorum.needs_votes() {
+            for voter in other_globals(cluster, me) {
+                self.on_vote(config, context, voter, Time::ZERO, vote);
+            }
+        }
+    }
+
+    /// A coordinator has sent a report or a verdict, so it is alive and active.
+    pub(super) fn on_coordinator_alive(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+    ) {
+        let (now, cluster) = (context.now(), context.cluster());
+        let number = config.region_number(cluster, coordinator);
+        let region = &mut self.regions[number];
+        (region.last_coordinator, region.last_report_at) = (coordinator, now);
+
+        // A region has one timer. If that is set, it finds the new deadline when it expires.
+        if !region.expects_report {
+            region.expects_report = true;
+            context.wake_at(
+                (now + config.uplink.report_timeout()).just_after(),
+                Timer::ReportTimeout(number as u32),
+            );
+        }
+
+        let is_dead = &mut self.dead_coordinators[cluster.number(coordinator) as usize];
+        if *is_dead {
+            *is_dead = false;
+            context.trust(coordinator);
+        }
+    }
+
+    /// Declares a coordinator dead if its report is late. The policy decides about its members.
+    pub(super) fn on_report_timeout(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        number: u32,
+    ) {
+        let region = &mut self.regions[number as usize];
+        let deadline = region.last_report_at + config.uplink.report_timeout();
+        if context.now() <= deadline {
+            // The deadline has not passed, usually because a report has moved it.
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(number));
+            return;
+        }
+
+        region.expects_report = false;
+        self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
+        context.consider_dead(
+            region.last_coordinator,
+            SuspicionReason::Silence(region.last_report_at),
+        );
+
+        if config.silent_region == SilentRegion::Dead {
+            // It counts like a report that lists all members, so the next true report corrects it.
+            let members = Vec::from_iter(config.regions[number as usize].clone().map(NodeId));
+            for (subject, dead) in region.reported_deaths.apply_list(context.now(), &members, false)
+            {
+                self.adopt_opinion(config, context, Vote { subject, dead });
+            }
+        }
+    }
+
+    /// A coordinator has sent the list of all dead members.
+    pub(super) fn on_report(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        sent: Time,
+        list: DeadList,
+    ) {
+        let region = config.region_number(context.cluster(), coordinator);
+        let changes = self.regions[region].reported_deaths.apply_list(
+            sent,
+            context.payload(list.dead),
+            list.complete,
+        );
+        for (subject, dead) in changes {
+            self.adopt_opinion(config, context, Vote { subject, dead });
+        }
+    }
+
+    /// A coordinator has changed its opinion about a member.
+    pub(super) fn on_reported_change(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        sent: Time,
+        vote: Vote,
+    ) {
+        let region = config.region_number(context.cluster(), coordinator);
+        if self.regions[region].reported_deaths.apply_change(sent, vote.subject, vote.dead) {
+            self.adopt_opinion(config, context, vote);
+        }
+    }
+
+    /// Takes over the opinion of a coordinator, and votes accordingly.
+    fn adopt_opinion(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        vote: Vote,
+    ) {
+        let me = context.me();
+        adopt_opinion(context, vote.subject, vote.dead);
+        config.quorum.count_vote(&mut self.quorum_state, context, me, vote);
+        if config.quorum.needs_votes() {
+            for other in other_globals(context.cluster(), me) {
+                context.send(other, Message::Vote(vote));
+            }
+        }
+    }
+
+    /// Repeats all votes to the other global monitors.
+    pub(super) fn send_votes(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+    ) {
+        let (me, cluster) = (context.me(), context.cluster());
+        self.remove_silent_voters(config, context);
+
+        let dead: Vec<NodeId> =
+            self.regions.iter().flat_map(|region| region.reported_deaths.dead()).collect();
+        // Without an active coordinator, the list of a region cannot become more complete.
+        let complete = self
+            .regions
+            .iter()
+            .all(|region| region.reported_deaths.has_full_list() || !region.expects_report);
+
+        let list =
+            DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
+        for other in other_globals(cluster, me) {
+            context.send(other, Message::VoteList(list));
+        }
+    }
+
+    /// Removes the votes of global monitors that have fallen silent.
+    fn remove_silent_voters(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+    ) {
+        let (now, timeout) = (context.now(), config.uplink.interval.times(VOTE_LIFETIME_INTERVALS));
+        for voter in other_globals(context.cluster(), context.me()) {
+            let number = context.cluster().number(voter) as usize;
+            if now > self.last_vote_at[number] + timeout {
+                self.votes_by_global[number] = ReportedDeaths::new();
+                config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
+            }
+        }
+    }
+
+    /// Another global monitor has changed its opinion about a member.
+    pub(super) fn on_vote(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        voter: NodeId,
+        sent: Time,
+        vote: Vote,
+    ) {
+        let number = context.cluster().number(voter) as usize;
+        self.last_vote_at[number] = context.now();
+        if self.votes_by_global[number].apply_change(sent, vote.subject, vote.dead) {
+            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
+        }
+    }
+
+    /// Another global monitor has sent the list of all members that it considers dead.
+    pub(super) fn on_vote_list(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        voter: NodeId,
+        sent: Time,
+        list: DeadList,
+    ) {
+        let number = context.cluster().number(voter) as usize;
+        self.last_vote_at[number] = context.now();
+        let changes = self.votes_by_global[number].apply_list(
+            sent,
+            context.payload(list.dead),
+            list.complete,
+        );
+        for (subject, dead) in changes {
+            config.quorum.count_vote(
+                &mut self.quorum_state,
+                context,
+                voter,
+                Vote { subject, dead },
+            );
+        }
+    }
+}
+
+fn other_globals(cluster: Cluster, me: NodeId) -> impl Iterator<Item = NodeId> {
+    cluster.nodes_with_role(NodeRole::Global).filter(move |other| *other != me)
+}

@@ -1,0 +1,129 @@
+//! The members that another node considers dead, from single verdicts and complete lists.
+//!
+//! Messages can be lost or overtake each other. For each member, the message that was sent last
+//! counts. So a list also replaces verdicts that were lost.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hbsim_base::units::Time;
+
+use crate::protocol::NodeId;
+
+/// The members that another node considers dead.
+#[derive(Clone, Debug)]
+pub(super) struct ReportedDeaths {
+    dead: BTreeSet<NodeId>,
+    /// When the newest complete list was sent.
+    last_full_list: Option<Time>,
+    /// When the newest verdict on each member was sent, if that was after the list.
+    changed_at: BTreeMap<NodeId, Time>,
+}
+
+/// Members with a new status: whether they are dead.
+pub(super) type StatusChanges = Vec<(NodeId, bool)>;
+
+impl ReportedDeaths {
+    pub(super) fn new() -> ReportedDeaths {
+        ReportedDeaths { dead: BTreeSet::new(), last_full_list: None, changed_at: BTreeMap::new() }
+    }
+
+    /// Applies a change on one member. Returns whether its status has changed.
+    pub(super) fn apply_change(&mut self, sent: Time, subject: NodeId, dead: bool) -> bool {
+        let newest = self.changed_at.get(&subject).copied().or(self.last_full_list);
+        if newest.is_some_and(|newest| sent < newest) {
+            return false;
+        }
+        self.changed_at.insert(subject, sent);
+        if dead { self.dead.insert(subject) } else { self.dead.remove(&subject) }
+    }
+
+    /// Applies a list of dead members, which must be sorted by id. If it is `complete`, all other
+    /// members are alive.
+    pub(super) fn apply_list(
+        &mut self,
+        sent: Time,
+        list: &[NodeId],
+        complete: bool,
+    ) -> StatusChanges {
+        if self.last_full_list.is_some_and(|newest| sent < newest) {
+            return StatusChanges::new(); // A newer list has arrived first.
+        }
+
+        // What is known of a member only changes if it is older than the list.
+        let is_outdated =
+            |subject: &NodeId| self.changed_at.get(subject).is_none_or(|newest| *newest < sent);
+        let is_alive = |subject: &NodeId| {
+            complete && list.binary_search(subject).is_err() && is_outdated(subject)
+        };
+        let mut changes: StatusChanges =
+            self.dead.iter().copied().filter(is_alive).map(|subject| (subject, false)).collect();
+        let is_new = |subject: &NodeId| !self.dead.contains(subject) && is_outdated(subject);
+        changes.extend(list.iter().copied().filter(is_new).map(|subject| (subject, true)));
+
+        for (subject, dead) in &changes {
+            if *dead {
+                self.dead.insert(*subject)
+            } else {
+                self.dead.remove(subject)
+            };
+            self.changed_at.insert(*subject, sent);
+        }
+
+        // The time of a complete list stands for all members, so older times are no longer needed.
+        if complete {
+            self.last_full_list = Some(sent);
+            self.changed_at.retain(|_, newest| *newest > sent);
+        }
+        changes
+    }
+
+    /// Whether a complete list has arrived.
+    pub(super) fn has_full_list(&self) -> bool {
+        self.last_full_list.is_some()
+    }
+
+    /// The dead members, sorted by id.
+    pub(super) fn dead(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.dead.iter().copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const A: NodeId = NodeId(1);
+    const B: NodeId = NodeId(2);
+
+    fn at(nanos: u64) -> Time {
+        Time::from_nanos(nanos)
+    }
+
+    #[test]
+    fn the_message_that_was_sent_last_counts() {
+        let mut reported_deaths = ReportedDeaths::new();
+        assert!(reported_deaths.apply_change(at(10), A, true));
+        assert!(!reported_deaths.apply_change(at(10), A, true), "no change");
+        assert!(!reported_deaths.apply_change(at(9), A, false), "an old verdict");
+        let changes = reported_deaths.apply_list(at(8), &[B], true);
+        assert_eq!(changes, [(B, true)], "the verdict on A is newer than the list");
+        assert_eq!(reported_deaths.apply_list(at(10), &[A], true), [(B, false)]);
+        assert!(!reported_deaths.apply_change(at(9), B, true), "the list is newer");
+        assert_eq!(reported_deaths.apply_list(at(9), &[B], true), [], "an old list");
+        assert!(
+            reported_deaths.apply_change(at(10), A, false),
+            "sent at the same time, but arrived later"
+        );
+        let changes = reported_deaths.apply_list(at(11), &[A, B], true);
+        assert_eq!(changes, [(A, true), (B, true)], "the list replaces lost verdicts");
+        assert_eq!(reported_deaths.dead().collect::<Vec<_>>(), [A, B]);
+    }
+
+    #[test]
+    fn an_incomplete_list_does_not_change_other_members() {
+        let mut reported_deaths = ReportedDeaths::new();
+        reported_deaths.apply_change(at(1), A, true);
+        assert_eq!(reported_deaths.apply_list(at(5), &[B], false), [(B, true)]);
+        assert_eq!(reported_deaths.apply_list(at(6), &[B], true), [(A, false)]);
+    }
+}

@@ -1,0 +1,138 @@
+//! The state of a member.
+
+use hbsim_base::units::{Span, Time};
+
+use crate::protocol::{ElectionRole, NodeId};
+use crate::topologies::DueTime;
+
+/// The state of a member. Only its term and its vote survive a restart.
+pub(crate) struct MemberState {
+    pub(super) role: ElectionRole,
+    /// The newest known term.
+    pub(super) term: u32,
+    /// Whether it has voted in this term.
+    pub(super) has_voted: bool,
+    /// Whether it is waiting for pre-votes.
+    pub(super) in_pre_vote: bool,
+    /// Who voted for it in the current election or pre-vote, including itself.
+    pub(super) votes_received: SortedNodes,
+    /// The leader that it follows.
+    pub(super) leader: Option<NodeId>,
+    /// When the last message of the leader arrived.
+    pub(super) leader_received_at: Time,
+    /// When the newest message of the leader was sent.
+    pub(super) leader_sent_at: Time,
+    /// When the newest list of dead nodes was sent.
+    pub(super) dead_nodes_sent_at: Time,
+    /// When the election timeout expires.
+    pub(super) election_deadline: Time,
+    /// When the next timer for the election timeout expires. That can be earlier.
+    pub(super) next_election_check: Time,
+    /// The nodes that it considers dead.
+    pub(super) dead: SortedNodes,
+    /// Those of them that its own detector declared dead while it was the leader. The others were
+    /// reported, or were its leader.
+    pub(super) detected_dead: SortedNodes,
+    /// Whether the deaths that it declared as leader are still in force. They are until it follows
+    /// another leader.
+    pub(super) verdicts_stand: bool,
+    /// A buffer for the list of dead nodes from the leader.
+    pub(super) received_dead: SortedNodes,
+    /// As leader: the next heartbeat. Other heartbeat timers are outdated.
+    pub(super) next_heartbeat: Option<DueTime>,
+    /// As leader with `check_quorum`: when the last reply of each member arrived.
+    pub(super) last_replies: Vec<Time>,
+    /// A buffer to sort these.
+    pub(super) sorted_replies: Vec<Time>,
+    /// As leader with `check_quorum`: when to check again whether a majority still replies.
+    pub(super) next_quorum_check: Time,
+}
+
+impl MemberState {
+    /// A member that starts. If it forgot its vote, it could vote twice in a term.
+    pub(super) fn from_disk(disk: &[u8]) -> MemberState {
+        let (term, has_voted) = postcard::from_bytes(disk).unwrap_or_default();
+        MemberState {
+            role: ElectionRole::Follower,
+            term,
+            has_voted,
+            in_pre_vote: false,
+            votes_received: SortedNodes::default(),
+            leader: None,
+            leader_received_at: Time::ZERO,
+            leader_sent_at: Time::ZERO,
+            dead_nodes_sent_at: Time::ZERO,
+            election_deadline: Time::ZERO,
+            next_election_check: Time::NEVER,
+            dead: SortedNodes::default(),
+            detected_dead: SortedNodes::default(),
+            verdicts_stand: false,
+            received_dead: SortedNodes::default(),
+            next_heartbeat: None,
+            last_replies: Vec::new(),
+            sorted_replies: Vec::new(),
+            next_quorum_check: Time::NEVER,
+        }
+    }
+
+    /// Changes its term or its vote, also on its disk.
+    pub(super) fn store_vote(&mut self, disk: &mut Vec<u8>, term: u32, has_voted: bool) {
+        (self.term, self.has_voted) = (term, has_voted);
+        *disk = postcard::to_stdvec(&(term, has_voted)).expect("numbers can be written");
+    }
+
+    /// Moves all timeouts by the time for which the process was paused.
+    pub(super) fn postpone_timeouts(&mut self, delay: Span) {
+        let times = [
+            &mut self.election_deadline,
+            &mut self.leader_received_at,
+            &mut self.next_quorum_check,
+        ];
+        for time in
+            times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER)
+        {
+            *time += delay;
+        }
+    }
+
+    /// As leader: the latest time since which a majority has replied, including the leader itself.
+    pub(super) fn majority_replied_since(&mut self, majority: usize) -> Time {
+        self.sorted_replies.clone_from(&self.last_replies);
+        let (_, replied_at, _) =
+            self.sorted_replies.select_nth_unstable_by(majority - 1, |one, other| other.cmp(one));
+        *replied_at
+    }
+}
+
+/// A set of nodes, sorted by id.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct SortedNodes(Vec<NodeId>);
+
+impl SortedNodes {
+    /// Adds a node. Returns false if the set contained it already.
+    #[inline]
+    pub(super) fn add(&mut self, node: NodeId) -> bool {
+        let position = self.0.binary_search(&node);
+        position.map_err(|position| self.0.insert(position, node)).is_err()
+    }
+
+    /// Removes a node. Returns false if the set did not contain it.
+    #[inline]
+    pub(super) fn remove(&mut self, node: NodeId) -> bool {
+        let position = self.0.binary_search(&node);
+        position.map(|position| self.0.remove(position)).is_ok()
+    }
+
+    #[inline]
+    pub(super) fn contains(&self, node: NodeId) -> bool {
+        self.0.binary_search(&node).is_ok()
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub(super) fn as_slice(&self) -> &[NodeId] {
+        &self.0
+    }
+}

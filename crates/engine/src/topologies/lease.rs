@@ -1,0 +1,397 @@
+//! Members compete for one lease, which a store keeps. Whoever holds it is the leader.
+//!
+//! ```text
+//! n0 ──renews──▶ ┌───────┐
+//!                │ store │    when the lease of n0 has expired, the next member gets it
+//! n1 ──asks────▶ └───────┘
+//! ```
+//!
+//! The holder renews the lease with each heartbeat. It stops leading by itself if it cannot renew
+//! in time, so that it has stopped before the lease expires. A pause or a slow clock defeats that,
+//! and then there are two leaders.
+//!
+//! The detector of the scenario decides when the lease has expired. It runs at the store, as with
+//! Patroni on etcd. With `poll_every` it runs at each candidate, as in the leader election of
+//! Kubernetes.
+
+mod store;
+
+use hbsim_base::config::{TableReader, default, optional};
+use hbsim_base::units::{MinMax, Span, Time};
+
+use super::{
+    Cost, DetectionModel, DueTime, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, WaitsFor,
+};
+use crate::protocol::{
+    Authority, Cluster, Context, ElectionRole, NodeId, NodeRole, Opinion, Properties,
+    RandomPurpose, Shortcuts, Topology, Traffic, Watches,
+};
+use store::Store;
+
+/// The lease as the store has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Record {
+    holder: Option<NodeId>,
+    /// When it was last changed or renewed.
+    written: Time,
+}
+
+/// The messages.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Message {
+    /// From the holder.
+    Renew,
+    /// The reply of the store to all other messages.
+    Record(Record),
+    /// From a candidate.
+    Read,
+    /// Asks for the lease, unless the record has changed. The time alone would not show that if
+    /// messages take none.
+    Acquire(Record),
+}
+
+/// What a member sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next renewal is due.
+    Heartbeat(DueTime),
+    /// A candidate reads the lease.
+    Poll,
+    /// The renewal that was first tried at this time is too late.
+    RenewDeadline(Time),
+    /// A holder that has given up stops leading.
+    Demotion,
+}
+
+/// The state of a node.
+#[derive(Debug)]
+pub(crate) enum Node {
+    /// A member.
+    Member(Member),
+    /// The store.
+    Store(Store),
+}
+
+/// The state of a member.
+#[derive(Debug, Default)]
+pub(crate) struct Member {
+    leads: bool,
+    /// The newest record that it has seen.
+    record: Option<Record>,
+    /// When it saw that record first.
+    seen_at: Time,
+    /// Whether its own detector says that the lease in this record has expired.
+    has_expired: bool,
+    /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked
+    /// for it.
+    trying_since: Option<Time>,
+    /// Whether it has given up a lease that the store still had in its name.
+    has_given_up: bool,
+    /// Whether it has given up, but still accepts writes.
+    is_demoting: bool,
+}
+
+impl Topology for Lease {
+    type Node = Node;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = ();
+
+    fn start(&self, context: &mut impl Context<Self>) -> Node {
+        if !context.cluster().is_member(context.me()) {
+            return Node::Store(Store::start(self, context.now()));
+        }
+        self.heartbeat_schedule.start(context, context.me(), Timer::Heartbeat);
+        self.schedule_poll(context);
+        send_to_store(context, Message::Read);
+        Node::Member(Member::default())
+    }
+
+    #[inline]
+    fn on_timer(&self, node: &mut Node, context: &mut impl Context<Self>, timer: Timer) {
+        let (Node::Member(member), me) = (node, context.me()) else { return };
+        match timer {
+            Timer::Heartbeat(due_time) => {
+                self.heartbeat_schedule.repeat_at_fixed_rate(
+                    context,
+                    me,
+                    due_time,
+                    Timer::Heartbeat,
+                );
+                if member.leads {
+                    self.renew(member, context);
+                } else if self.store_watches() {
+                    send_to_store(context, Message::Read);
+                }
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+            }
+            Timer::Poll => {
+                self.schedule_poll(context);
+                match member.record {
+                    _ if member.leads || member.is_demoting => (),
+                    Some(record) if self.may_take(member, context, record) => {
+                        self.acquire(member, context, record)
+                    }
+                    _ => send_to_store(context, Message::Read),
+                }
+            }
+            Timer::RenewDeadline(since) if member.leads && member.trying_since == Some(since) => {
+                (member.leads, member.trying_since, member.is_demoting) = (false, None, true);
+                context.wake_at(context.now() + self.demotion_takes, Timer::Demotion);
+                // A living leader has lost its role. That is a false positive, even before the
+                // lease expires.
+                member.has_given_up = member.record.is_some_and(|record| record.holder == Some(me));
+                if member.has_given_up {
+                    context.declare_dead(me);
+                }
+            }
+            Timer::RenewDeadline(_) => (),
+            Timer::Demotion => stop_leading(member, context),
+        }
+    }
+
+    fn on_message(
+        &self,
+        node: &mut Node,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        match (node, message) {
+            (Node::Member(member), Message::Record(record)) => {
+                self.on_record(member, context, record)
+            }
+            (Node::Store(store), message) => store.on_message(self, context, (from, sent), message),
+            (Node::Member(_), _) => (),
+        }
+    }
+
+    fn on_opinion(
+        &self,
+        node: &mut Node,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        match node {
+            Node::Member(member) => member.has_expired = opinion == Opinion::Dead,
+            Node::Store(store) if opinion == Opinion::Dead => {
+                store.on_expiry(self, context, subject)
+            }
+            Node::Store(_) => (),
+        }
+    }
+
+    fn cluster(&self, members: u32) -> Cluster {
+        Cluster::monitored(members, 1)
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let observers = if self.store_watches() { NodeRole::Monitor } else { NodeRole::Member };
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches =
+            Watches::group(cluster.range(observers), cluster.range(NodeRole::Member));
+        properties.authority = Authority::Protocol;
+        properties.reacts_to_opinions = true;
+        properties.heartbeats.are_relayed = !self.store_watches();
+        properties.elects_leader = true;
+        // In the order of their phases, the member with the earliest one would always get the
+        // lease first.
+        properties.speed.phase_interval = None;
+        properties
+    }
+}
+
+impl Lease {
+    fn store_watches(&self) -> bool {
+        self.poll_every.is_none()
+    }
+
+    fn schedule_poll(&self, context: &mut impl Context<Self>) {
+        let Some(MinMax { min, max }) = self.poll_every else { return };
+        let fraction = context.random_at_this_time(RandomPurpose::Jitter, context.me()).fraction();
+        context.wake_at(context.now() + min + (max - min).fraction(fraction), Timer::Poll);
+    }
+
+    fn renew(&self, member: &mut Member, context: &mut impl Context<Self>) {
+        let now = context.now();
+        if member.trying_since.is_none() {
+            member.trying_since = Some(now);
+            context.wake_at(now + self.renew_deadline, Timer::RenewDeadline(now));
+        }
+        send_to_store(context, Message::Renew);
+    }
+
+    /// Since when a member has waited for a reply that can still be in time.
+    fn pending_request(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
+        member.trying_since.filter(|since| context.now() - *since < self.renew_deadline)
+    }
+
+    /// Asks for the lease. The reply to an earlier request still counts.
+    fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
+        member.trying_since = self.pending_request(member, context).or(Some(context.now()));
+        send_to_store(context, Message::Acquire(record));
+    }
+
+    /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own
+    /// former process to stop.
+    fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
+        let is_mine = record.holder == Some(context.me());
+        member.has_expired || is_mine && context.now() - member.seen_at > self.time_to_stop()
+    }
+
+    /// A member receives the record of the store.
+    fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
+        let (me, previous) = (context.me(), member.record);
+        if previous.is_some_and(|previous| previous.written > record.written) {
+            return;
+        }
+        let (is_mine, is_new) = (record.holder == Some(me), previous != Some(record));
+        if is_new {
+            (member.record, member.seen_at) = (Some(record), context.now());
+        }
+        let is_answer = is_mine && member.trying_since.is_some_and(|since| since <= record.written);
+        if is_answer {
+            self.on_lease_granted(member, context);
+        } else if member.leads && !is_mine && self.store_watches() {
+            stop_leading(member, context);
+        } else if !member.leads && !is_mine && is_new {
+            member.trying_since = None;
+        }
+        if member.has_given_up && (member.leads || !is_mine) {
+            member.has_given_up = false;
+            context.declare_alive(me);
+        }
+        if !self.store_watches() && is_new {
+            watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
+        }
+        // A store that ends leases itself also gives one back to the node in whose name it still
+        // is. One request for that is enough.
+        let wants_it_back =
+            is_mine && self.store_watches() && self.pending_request(member, context).is_none();
+        let is_candidate = !member.leads && !member.is_demoting && !is_answer;
+        if is_candidate && (record.holder.is_none() || wants_it_back) {
+            self.acquire(member, context, record);
+        }
+    }
+
+    /// The store has renewed the lease, or given it to this member.
+    fn on_lease_granted(&self, member: &mut Member, context: &mut impl Context<Self>) {
+        let is_in_time = member
+            .trying_since
+            .take()
+            .is_some_and(|since| context.now() - since < self.renew_deadline);
+        if !member.leads && is_in_time {
+            member.leads = true;
+            context.set_election_role(ElectionRole::Candidate);
+            context.set_election_role(ElectionRole::Leader);
+        }
+    }
+}
+
+fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
+    context.send(context.cluster().monitor(0), message);
+}
+
+fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
+    (member.leads, member.trying_since, member.is_demoting) = (false, None, false);
+    context.set_election_role(ElectionRole::Follower);
+}
+
+/// For a candidate, each change of the record is a heartbeat of the holder.
+fn watch_holder(
+    member: &mut Member,
+    context: &mut impl Context<Lease>,
+    previous: Option<NodeId>,
+    record: Record,
+) {
+    member.has_expired = false;
+    let me = context.me();
+    let [previous, holder] =
+        [previous, record.holder].map(|holder| holder.filter(|holder| *holder != me));
+    if previous != holder {
+        previous.into_iter().for_each(|previous| context.unwatch(previous));
+        holder.into_iter().for_each(|holder| context.watch(holder));
+    }
+    holder.into_iter().for_each(|holder| context.heartbeat_received(holder, record.written));
+}
+
+hbsim_base::table! {
+    /// The nodes compete for a lease in the store `m0`. Its holder is the leader, and renews it
+    /// with each heartbeat.
+    pub struct Lease(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// The holder stops leading if it has tried in vain to renew the lease for this long.
+        pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
+            => renew_deadline.unwrap_or(heartbeat_schedule.interval),
+        /// How long it still accepts writes after it has given up.
+        demotion_takes: Span = default(Span::ZERO),
+        /// The shortest and the longest time after which a candidate reads the lease again.
+        poll_every: Option<MinMax<Span>> = optional().above(0).or("the store tells all nodes"),
+    }
+    check Lease::check;
+}
+
+impl Lease {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        if let Some(MinMax { min, max }) = self.poll_every.filter(|range| range.min > range.max) {
+            let reason = format!("the shortest time {min} is longer than the longest {max}");
+            table.report("poll_every", reason, "write the shorter one first");
+        }
+    }
+
+    /// The longest time from the last renewal of a holder until it has stopped leading, if its
+    /// clock is right.
+    pub fn time_to_stop(&self) -> Span {
+        self.heartbeat_schedule.interval_range().max + self.renew_deadline + self.demotion_takes
+    }
+}
+
+impl Traffic for Lease {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "reply", "request"]
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Renew => 0,
+            Message::Record(_) => 1,
+            Message::Read | Message::Acquire(_) => 2,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Heartbeat(_) | Timer::Poll)
+    }
+}
+
+impl Shortcuts for Lease {}
+
+impl Predictable for Lease {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let members = f64::from(cluster.members);
+        let interval = self.heartbeat_schedule.interval.seconds();
+        let reads = self
+            .poll_every
+            .map_or(1.0, |MinMax { min, max }| 2.0 * interval / (min + max).seconds());
+        let messages = 2.0 * (1.0 + (members - 1.0) * reads) / members;
+        let observers = if self.store_watches() { 1.0 } else { members };
+        let cost = Cost {
+            messages,
+            events: messages + reads + 2.0,
+            timers: 2.0,
+            watches: observers / members,
+            reserved_watches: observers,
+            bytes: size_of::<Node>() as f64,
+            ..Cost::default()
+        };
+        TopologyModel {
+            next_heartbeat_waits_for: WaitsFor::Nothing,
+            detection: DetectionModel::Unknown("there is no formula for the takeover of a lease"),
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The store that keeps the lease.
+
+use std::collections::BTreeSet;
+
+use hbsim_base::units::Time;
+
+use super::{Lease, Message, Record};
+use crate::protocol::{Context, NodeId};
+
+/// The state of the store.
+#[derive(Debug)]
+pub(crate) struct Store {
+    record: Record,
+    /// A real store keeps the lease on disk. Here a restarted one gives it to nobody until its
+    /// holder has renewed it, or must have given up.
+    waits_until: Time,
+    /// Former holders that have been silent since they lost the lease.
+    dead: BTreeSet<NodeId>,
+}
+
+impl Store {
+    pub(super) fn start(lease: &Lease, now: Time) -> Store {
+        let waits_until = if now == Time::ZERO { now } else { now + lease.time_to_stop() };
+        Store { record: Record { holder: None, written: now }, waits_until, dead: BTreeSet::new() }
+    }
+
+    #[inline]
+    pub(super) fn on_message(
+        &mut self,
+        lease: &Lease,
+        context: &mut impl Context<Lease>,
+        (from, sent): (NodeId, Time),
+        message: Message,
+    ) {
+        if self.dead.remove(&from) {
+            context.declare_alive(from);
+            context.unwatch(from);
+        }
+        let is_waiting = context.now() < self.waits_until;
+        match message {
+            Message::Renew if is_waiting => return self.hand_over(lease, context, Some(from)),
+            _ if is_waiting => return,
+            Message::Renew | Message::Acquire(_) if self.record.holder == Some(from) => {
+                self.record.written = context.now();
+                if lease.store_watches() {
+                    context.heartbeat_received(from, sent);
+                }
+            }
+            Message::Acquire(seen) if seen == self.record => {
+                return self.hand_over(lease, context, Some(from));
+            }
+            _ => (),
+        }
+        context.send(from, Message::Record(self.record));
+    }
+
+    /// The detector of the store has declared a node dead.
+    pub(super) fn on_expiry(
+        &mut self,
+        lease: &Lease,
+        context: &mut impl Context<Lease>,
+        node: NodeId,
+    ) {
+        if self.record.holder == Some(node) {
+            self.hand_over(lease, context, None);
+        }
+    }
+
+    /// Takes the lease from its holder, which is the verdict of the cluster, and gives it to
+    /// another node or to nobody.
+    fn hand_over(
+        &mut self,
+        lease: &Lease,
+        context: &mut impl Context<Lease>,
+        holder: Option<NodeId>,
+    ) {
+        if let Some(previous) = self.record.holder {
+            self.dead.insert(previous);
+            context.declare_dead(previous);
+        }
+        (self.record, self.waits_until) =
+            (Record { holder, written: context.now() }, context.now());
+        let reply = Message::Record(self.record);
+        if lease.store_watches() {
+            holder.into_iter().for_each(|holder| context.watch(holder));
+            context.cluster().all_members().for_each(|member| context.send(member, reply));
+        } else if let Some(holder) = holder {
+            context.send(holder, reply);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! How a topology behaves without faults: who sends how much, and how a crash is detected. Cost
+//! estimates and the formulas of `explain` use it.
+
+use hbsim_base::units::{MinMax, Span};
+
+use super::HeartbeatSchedule;
+use crate::protocol::Cluster;
+
+/// A topology whose cost and detection time can be predicted.
+///
+/// This is separate from the trait that the engine calls, so that a prediction can never change a
+/// run. Otherwise the two could not check each other.
+pub trait Predictable {
+    /// How it behaves in this cluster.
+    fn model(&self, cluster: Cluster) -> TopologyModel;
+}
+
+/// How a topology behaves without faults.
+#[derive(Clone, Copy, Debug)]
+pub struct TopologyModel {
+    /// When heartbeats are sent.
+    pub heartbeat_schedule: HeartbeatSchedule,
+    /// What one member costs on average, without packet loss.
+    pub cost: Cost,
+    /// How much the table of all members adds to the size of a message, if each round sends one.
+    pub table_bytes: u64,
+    /// Whether each member has a single observer at a time.
+    pub has_single_observer: bool,
+    /// How long an observer waits for a reply, if heartbeats are replies.
+    pub probe_timeout: Option<Span>,
+    /// Whether the time between probes depends on how they fail.
+    pub has_irregular_probes: bool,
+    /// Whether a probe also succeeds if only the machine of a crashed process answers.
+    pub only_pings: bool,
+    /// A heartbeat that takes longer can end the connection.
+    pub longest_delay: Option<Span>,
+    /// The interval after a probe that has failed, if it has one of its own.
+    pub retry_interval: Option<Span>,
+    /// The minimum and the maximum interval, if each heartbeat announces when the next one follows.
+    pub announced_interval: Option<MinMax<Span>>,
+    /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
+    pub next_heartbeat_waits_for: WaitsFor,
+    /// How often a member exchanges its whole state with another one, besides its heartbeats. That
+    /// spreads suspicions and refutations which gossip has missed. Zero if it never does.
+    pub push_pull_interval: Span,
+    /// How the messages arise.
+    pub traffic: Option<TrafficPattern>,
+    /// How a crash is detected.
+    pub detection: DetectionModel,
+    /// Why there is no formula for the rate of false positives. There is one if `detection` has
+    /// observers.
+    pub no_false_positive_formula: &'static str,
+}
+
+impl TopologyModel {
+    /// A topology of which only the schedule and the cost are known.
+    pub(crate) fn new(heartbeat_schedule: HeartbeatSchedule, cost: Cost) -> TopologyModel {
+        const UNKNOWN: &str = "none is known for this topology";
+        TopologyModel {
+            heartbeat_schedule,
+            cost,
+            table_bytes: 0,
+            has_single_observer: false,
+            probe_timeout: None,
+            has_irregular_probes: false,
+            only_pings: false,
+            longest_delay: None,
+            retry_interval: None,
+            announced_interval: None,
+            next_heartbeat_waits_for: WaitsFor::Unknown,
+            push_pull_interval: Span::ZERO,
+            traffic: None,
+            detection: DetectionModel::Unknown(UNKNOWN),
+            no_false_positive_formula: UNKNOWN,
+        }
+    }
+}
+
+/// What one member costs, including its share of the observers.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Cost {
+    /// Messages per interval.
+    pub messages: f64,
+    /// Events per interval, without timeouts of the failure detector.
+    pub events: f64,
+    /// Pending timers.
+    pub timers: f64,
+    /// How many observers watch it.
+    pub watches: f64,
+    /// How many more observers could watch it. Memory is reserved for them.
+    pub reserved_watches: f64,
+    /// How many tables with the heartbeats of all members it receives per interval.
+    pub tables: f64,
+    /// How many table entries observers have for it.
+    pub table_entries: f64,
+    /// Other memory for it on all nodes, in bytes.
+    pub bytes: f64,
+    /// The average size of the payload of a message in memory, in bytes.
+    pub payload_bytes: f64,
+}
+
+/// How the messages of an interval arise. [`Cost`] contains their number.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct TrafficPattern {
+    /// Who starts an exchange.
+    pub initiator: Initiator,
+    /// How many messages per member and interval are replies.
+    pub replies: f64,
+    /// How many messages per member and interval observers send on their own, whether the member is
+    /// up or not.
+    pub observer_initiated: f64,
+    /// How the traffic changes when something happens.
+    pub on_events: EventTraffic,
+    /// How many messages the busiest observer receives per interval, if there are dedicated
+    /// observers.
+    pub received_per_observer: Option<f64>,
+}
+
+/// Who starts an exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Initiator {
+    /// A member sends to observers.
+    Subject,
+    /// An observer sends to members.
+    Observer,
+    /// A member sends to other members.
+    Peer,
+}
+
+/// How the traffic changes when a node crashes or is suspected, and why.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EventTraffic {
+    /// It does not change.
+    Nothing,
+    /// There are additional messages.
+    More(&'static str),
+    /// There are fewer messages.
+    Fewer(&'static str),
+    /// There are other messages, more or fewer.
+    Other(&'static str),
+}
+
+impl TrafficPattern {
+    /// Members send heartbeats to each other, and nothing else.
+    pub(crate) const HEARTBEATS_ONLY: TrafficPattern = TrafficPattern {
+        initiator: Initiator::Peer,
+        replies: 0.0,
+        observer_initiated: 0.0,
+        on_events: EventTraffic::Nothing,
+        received_per_observer: None,
+    };
+}
+
+/// What the next heartbeat waits for with `schedule = "fixed-delay"`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WaitsFor {
+    /// Nothing: a heartbeat is complete when it is sent.
+    Nothing,
+    /// For the reply, at most this long.
+    Reply(Span),
+    /// For the whole reply timeout, even if the reply comes sooner.
+    ReplyTimeout(Span),
+    /// The formulas do not cover this topology.
+    Unknown,
+}
+
+/// How a crash is detected.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum DetectionModel {
+    /// Observers watch each member. It is declared dead when enough of them agree.
+    Observers {
+        /// How many observers watch a member.
+        observers: u32,
+        /// How many of them must agree.
+        quorum: u32,
+        /// Whether each observer probes in its own phase. Otherwise all receive the same
+        /// heartbeats.
+        independent_phases: bool,
+    },
+    /// One observer watches a member, and reports to a global monitor.
+    Reports {
+        /// The time between two reports.
+        interval: Span,
+        /// Whether a detected crash is reported with the next periodic report. Otherwise it is
+        /// reported at once.
+        waits_for_next: bool,
+    },
+    /// Members probe each other in turn. A member that does not answer is suspected, then declared
+    /// dead.
+    Probes {
+        /// How many other members there are.
+        others: u32,
+        /// Whether a member probes all others once before it repeats one.
+        round_robin: bool,
+        /// The minimum and the maximum duration of a suspicion.
+        suspicion_timeout: MinMax<Span>,
+        /// How many members must confirm a suspicion to shorten it to the minimum.
+        confirmations: u32,
+    },
+    /// Each follower waits for the leader for a random time, then starts an election.
+    ElectionTimeout {
+        /// The minimum election timeout.
+        min: Span,
+        /// The maximum election timeout.
+        max: Span,
+        /// The number of followers.
+        followers: u32,
+        /// Whether followers also probe the leader. Then only its replies count.
+        also_probe: bool,
+        /// How many followers must lose contact with the leader before a node is declared dead.
+        quorum: u32,
+    },
+    /// There is no formula, for this reason.
+    Unknown(&'static str),
+}

@@ -1,0 +1,284 @@
+//! Runs a protocol of the user's own as a topology.
+//!
+//! `Topology` and `Context` have too many methods to be public, and change with the engine. So
+//! users get the narrow [`Node`] and [`Host`]. All their protocols share this one topology, for
+//! which the event loop is compiled once. That costs an indirect call for each event.
+
+mod node;
+mod process;
+mod succession;
+
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use hbsim_base::config::{AddedKind, TableReader, default};
+use hbsim_base::error::panic_message;
+use hbsim_base::units::{Span, Time};
+
+use super::shared::verdict_by::VerdictBy;
+use super::{Cost, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext};
+use crate::network::packets::HEADER_BYTES;
+use crate::protocol::{
+    Authority, Cluster, Context, MessageRole, NodeId, NodeRole, Opinion, PayloadId, Properties,
+    ResumeOrder, Shortcuts, Topology, Traffic, Watches,
+};
+pub use node::{Detection, Host, Node, fail};
+use process::{AnyProcess, AnyProtocol, Event, Protocol};
+use succession::Succession;
+
+/// As many as `centralized` can have.
+const MAX_MONITORS: u32 = 1000;
+
+/// A protocol with its settings.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct Own {
+    pub(crate) kind: &'static str,
+    /// The values of the protocol's own keys.
+    #[serde(flatten)]
+    pub settings: toml::Table,
+    on_resume: ResumeOrder,
+    /// `None` if monitors or leaders decide, which they always do alone.
+    verdict_by: Option<VerdictBy>,
+    /// The protocol as the user's program has added it.
+    #[serde(skip)]
+    pub added_kind: AddedKind,
+    #[serde(skip)]
+    protocol: Arc<dyn AnyProtocol>,
+    #[serde(skip)]
+    detection: Detection,
+    #[serde(skip)]
+    interval: Span,
+    #[serde(skip)]
+    elects_leader: bool,
+    #[serde(skip)]
+    succession: Arc<Mutex<Succession>>,
+}
+
+/// What a node sends.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Packet {
+    payload_id: PayloadId,
+    bytes: u32,
+}
+
+/// A panic or a mistake in the user's code. It unwinds to the start of the run, so that the event
+/// loop needs no check for it.
+pub struct ProtocolFailure {
+    /// The node whose code has failed.
+    pub node: NodeId,
+    /// The simulated time of the failure.
+    pub time: Time,
+    /// The message of the panic, or of the program.
+    pub reason: String,
+}
+
+impl Own {
+    /// Builds the protocol whose nodes are `N`, for [`AddedKind::new`].
+    pub fn protocol_of<N: Node>(settings: N::Settings) -> Box<dyn Any> {
+        let protocol: Arc<dyn AnyProtocol> = Arc::new(Protocol::<N>(settings));
+        Box::new(protocol)
+    }
+
+    pub(super) fn read(
+        table: &mut TableReader<'_>,
+        added_kind: &AddedKind,
+        context: &TopologyReadContext<'_>,
+    ) -> Option<Own> {
+        let kind = table.kind("topology", &[added_kind.name])?;
+        let on_resume = default(ResumeOrder::TimersFirst).read(table, "on_resume", "", &());
+        let (settings, protocol): (_, Arc<dyn AnyProtocol>) = added_kind.read(table)?;
+        let members = context.members?;
+
+        let interval = settings.get("interval").and_then(|value| value.as_str()?.parse().ok());
+        let Some(interval) = interval.filter(|interval| *interval > Span::ZERO) else {
+            let help = "give it a setting `interval`, which is a duration above 0";
+            table.report("interval", format!("{kind} needs an interval"), help);
+            return None;
+        };
+
+        let detection = catch_unwind(AssertUnwindSafe(|| protocol.detection(members)))
+            .map_err(|panic| panic_message(&*panic))
+            .and_then(|detection| match detection {
+                Detection::ByPeers(0) | Detection::ByMonitors(0) => Err("nobody watches".into()),
+                Detection::ByProtocol { timeout: Span::ZERO } => Err("its timeout is 0".into()),
+                Detection::ByMonitors(count) if count > MAX_MONITORS => {
+                    Err(format!("there can be only {MAX_MONITORS} monitors"))
+                }
+                _ => Ok(detection),
+            });
+        let report = |reason| {
+            let help = "change the settings, or correct the code of the protocol";
+            table.report("kind", format!("{kind} cannot run with these settings: {reason}"), help);
+        };
+        let detection = detection.map_err(report).ok()?;
+
+        // A majority can only agree if all nodes have an opinion.
+        let elects_leader = protocol.elects_leader();
+        let usual = match detection {
+            _ if elects_leader => None,
+            Detection::ByMonitors(_) => None,
+            Detection::ByPeers(most) if most < members - 1 => Some(VerdictBy::First),
+            _ => Some(VerdictBy::Majority),
+        };
+        let verdict_by = match usual {
+            Some(usual) => Some(default(usual).read(table, "verdict_by", "", &())?),
+            None => None,
+        };
+
+        let (on_resume, added_kind) = (on_resume?, added_kind.clone());
+        Some(Own {
+            kind,
+            settings,
+            on_resume,
+            verdict_by,
+            added_kind,
+            protocol,
+            detection,
+            interval,
+            elects_leader,
+            succession: Arc::default(),
+        })
+    }
+
+    /// A copy for one run. Its settings are built anew, so that nothing in them reaches another run.
+    pub(crate) fn for_one_run(&self) -> Own {
+        let protocol = self.added_kind.build(self.settings.clone()).expect("they were accepted");
+        Own { protocol, succession: Arc::default(), ..self.clone() }
+    }
+
+    fn succession(&self) -> MutexGuard<'_, Succession> {
+        self.succession.lock().expect("a panic ends the only run that has it")
+    }
+
+    fn handle(&self, process: &mut dyn AnyProcess, context: &mut dyn Context<Own>, event: Event) {
+        guarded(context, |context| process.handle(self, context, event));
+    }
+
+    /// The timeout that the protocol states, if it detects failures itself.
+    pub fn own_timeout(&self) -> Option<Span> {
+        let Detection::ByProtocol { timeout } = self.detection else { return None };
+        Some(timeout)
+    }
+}
+
+/// Calls the user's code, and adds the node and the time to its failure.
+fn guarded<R>(context: &mut dyn Context<Own>, call: impl FnOnce(&mut dyn Context<Own>) -> R) -> R {
+    let (node, time) = (context.me(), context.now());
+    catch_unwind(AssertUnwindSafe(|| call(context))).unwrap_or_else(|panic| {
+        resume_unwind(Box::new(ProtocolFailure { node, time, reason: panic_message(&*panic) }))
+    })
+}
+
+impl Topology for Own {
+    type Node = Box<dyn AnyProcess>;
+    type Message = Packet;
+    type Timer = u32;
+    type PayloadItem = u8;
+
+    fn cluster(&self, members: u32) -> Cluster {
+        match self.detection {
+            Detection::ByMonitors(monitors) => Cluster::monitored(members, monitors),
+            _ => Cluster::of_peers(members),
+        }
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let watches = match self.detection {
+            Detection::ByPeers(most) if most < cluster.members - 1 => Watches::Some(most),
+            Detection::ByPeers(_) => Watches::group(members.clone(), members),
+            Detection::ByMonitors(_) => Watches::group(cluster.range(NodeRole::Monitor), members),
+            Detection::ByProtocol { .. } => Watches::Nobody,
+        };
+        let mut properties = Properties::default();
+        properties.heartbeats.bytes = HEADER_BYTES.into();
+        properties.process.leave_takes = Some(self.interval);
+        properties.process.on_resume = self.on_resume;
+        properties.elects_leader = self.elects_leader;
+        properties.authority = match self.verdict_by {
+            Some(verdict_by) => verdict_by.authority(),
+            None if self.elects_leader => Authority::Protocol,
+            None => Authority::FirstObserver,
+        };
+        properties.reacts_to_opinions = true;
+        // The protocol is not known, so any of these can be the cause of a silence.
+        properties.heartbeats.are_replies = true;
+        properties.heartbeats.are_relayed = watches == Watches::Nobody;
+        properties.relays_opinions = watches == Watches::Nobody;
+        properties.watches = watches;
+        properties
+    }
+
+    fn start(&self, context: &mut impl Context<Self>) -> Self::Node {
+        guarded(context, |context| self.protocol.start(self, context))
+    }
+
+    fn on_timer(&self, process: &mut Self::Node, context: &mut impl Context<Self>, timer: u32) {
+        self.handle(&mut **process, context, Event::Timer(timer));
+    }
+
+    fn on_message(
+        &self,
+        process: &mut Self::Node,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        Packet { payload_id, .. }: Packet,
+    ) {
+        self.handle(&mut **process, context, Event::Packet { from, sent, payload_id });
+    }
+
+    fn on_opinion(
+        &self,
+        process: &mut Self::Node,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        self.handle(&mut **process, context, Event::Opinion(subject, opinion));
+    }
+
+    fn leave(&self, process: &mut Self::Node, context: &mut impl Context<Self>) {
+        self.handle(&mut **process, context, Event::Leave);
+    }
+}
+
+impl Traffic for Own {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["message"]
+    }
+
+    fn message_role(&self, _: &Packet) -> MessageRole {
+        MessageRole::Request
+    }
+
+    fn extra_bytes(&self, packet: &Packet) -> u64 {
+        packet.bytes.into()
+    }
+
+    fn payload_of(packet: &Packet) -> Option<PayloadId> {
+        Some(packet.payload_id)
+    }
+}
+
+impl Shortcuts for Own {}
+
+impl Predictable for Own {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let watches = f64::from(match self.detection {
+            Detection::ByPeers(most) => most.min(cluster.members - 1),
+            Detection::ByMonitors(monitors) => monitors,
+            Detection::ByProtocol { .. } => 0,
+        });
+        // This is a guess: a heartbeat for each observer, or else a probe and its reply.
+        let messages = if watches > 0.0 { watches } else { 2.0 };
+        let cost =
+            Cost { messages, events: 1.0 + messages, timers: 1.0, watches, ..Cost::default() };
+        let schedule = TopologyReadContext::of(None).schedule_with_default_interval(self.interval);
+        TopologyModel {
+            has_single_observer: watches == 1.0,
+            ..TopologyModel::new(HeartbeatSchedule { on_resume: self.on_resume, ..schedule }, cost)
+        }
+    }
+}

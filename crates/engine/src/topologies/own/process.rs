@@ -1,0 +1,94 @@
+//! Hides the types of a protocol from the engine.
+
+use std::fmt;
+
+use hbsim_base::units::Time;
+
+use super::node::HostState;
+use super::{Detection, Host, Node, Own};
+use crate::protocol::{Context, NodeId, Opinion, PayloadId};
+
+/// A protocol with its settings.
+pub(super) struct Protocol<N: Node>(pub N::Settings);
+
+pub(super) trait AnyProtocol: Send + Sync {
+    fn detection(&self, nodes: u32) -> Detection;
+    fn elects_leader(&self) -> bool;
+    fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess>;
+}
+
+/// A running node.
+struct Process<N: Node> {
+    node: N,
+    state: HostState<N::Timer>,
+}
+
+pub(crate) trait AnyProcess {
+    fn handle(&mut self, own: &Own, context: &mut dyn Context<Own>, event: Event);
+}
+
+pub(crate) enum Event {
+    Timer(u32),
+    Packet { from: NodeId, sent: Time, payload_id: PayloadId },
+    Opinion(NodeId, Opinion),
+    Leave,
+}
+
+impl<N: Node> AnyProtocol for Protocol<N> {
+    fn detection(&self, nodes: u32) -> Detection {
+        N::detection(&self.0, nodes)
+    }
+
+    fn elects_leader(&self) -> bool {
+        N::elects_leader(&self.0)
+    }
+
+    fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess> {
+        own.succession().resign(context.me(), context.now());
+        let mut state = HostState::new(context);
+        let mut host = Host { context, own, state: &mut state, packet_sent: None };
+        Box::new(Process { node: N::start(&self.0, &mut host), state })
+    }
+}
+
+impl<N: Node> AnyProcess for Process<N> {
+    fn handle(&mut self, own: &Own, context: &mut dyn Context<Own>, event: Event) {
+        let Process { node, state } = self;
+        state.advance(context);
+        let host = &mut Host { context, own, state, packet_sent: None };
+        match event {
+            Event::Timer(position) => {
+                let timer = host.state.take_timer(position);
+                node.on_timer(host, timer);
+            }
+            Event::Packet { from, sent, payload_id } => {
+                if sent == host.context.now() {
+                    host.count_step_without_delay("gets packets without latency");
+                }
+                host.packet_sent = Some(sent);
+                if own.own_timeout().is_some() {
+                    host.state.last_heard.insert(from, sent);
+                }
+                if own.elects_leader {
+                    let (me, acting) = (host.context.me(), host.context.acting_leader());
+                    own.succession().packet_arrived([from, me], acting, host.context.now());
+                }
+                // The node can store further payloads while it reads this one.
+                let packet = host.context.payload(payload_id).to_vec();
+                node.on_packet(host, from.0, &packet);
+            }
+            Event::Opinion(subject, opinion) => node.on_opinion(host, subject.0, opinion),
+            Event::Leave => node.on_leave(host),
+        }
+
+        if own.elects_leader {
+            host.follow_succession();
+        }
+    }
+}
+
+impl fmt::Debug for dyn AnyProtocol {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Protocol")
+    }
+}

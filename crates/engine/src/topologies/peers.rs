@@ -1,0 +1,534 @@
+//! Members watch each other: each one sends heartbeats to a few others, or is probed by them.
+//!
+//! ```text
+//! n0 ──▶ n1 ──▶ n2 ──▶ n3 ──▶ n0    with one observer for each member, the heartbeats form a ring
+//! ```
+//!
+//! There is no monitor that can fail or be overloaded. But if all observers of a member crash
+//! together with it, its crash is never detected.
+
+use hbsim_base::config::{
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+};
+use hbsim_base::units::{Span, Time, counted};
+use serde::{Deserialize, Serialize, Serializer};
+
+use super::shared::probes::Probes;
+use super::shared::quorum::{Quorum, QuorumState, Vote};
+use super::{
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern, WaitsFor,
+};
+use crate::protocol::exchange::{IntervalStart, Reply, ReplyMeaning};
+use crate::protocol::{
+    Cluster, ClusterView, ConnectionEvent, Context, Exchange, MissedReply, NodeId, NodeRole,
+    Opinion, Properties, RandomPurpose, Shortcuts, Topology, Traffic, Watches,
+};
+
+/// The state of a member.
+#[derive(Debug)]
+pub(crate) struct MemberState {
+    /// How far the observers of each member are from it on the ring; empty if they are the next
+    /// ones.
+    observer_distances: Box<[u32]>,
+    /// By subject; empty if members send heartbeats.
+    probes: Box<[Probes]>,
+    /// Replies to earlier probes are for an earlier process.
+    started_at: Time,
+    quorum_state: QuorumState,
+}
+
+/// The messages.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Message {
+    /// Shows that the sender is alive.
+    Heartbeat,
+    /// Asks whether a node is alive.
+    Request,
+    /// The reply to the request that was sent at this time.
+    Reply(Time),
+    /// An observer has changed or repeats its opinion.
+    Vote(Vote),
+}
+
+/// What a member sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next heartbeats or probes are due.
+    Heartbeat(DueTime),
+    /// Replies to the requests that were sent at this time are late.
+    ProbeTimeout(Time),
+    /// Votes must be repeated.
+    RefreshVotes,
+}
+
+impl Topology for Peers {
+    type Node = MemberState;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = ();
+
+    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        let me = context.me();
+        let probes = if self.direction == HeartbeatDirection::Pull {
+            self.observers_per_member() as usize
+        } else {
+            0
+        };
+        let state = MemberState {
+            observer_distances: self.draw_observer_distances(context),
+            probes: vec![Probes::new(context.now()); probes].into_boxed_slice(),
+            started_at: context.now(),
+            quorum_state: QuorumState::default(),
+        };
+        for number in 0..self.observers_per_member() {
+            context.watch(self.subject(&state, me, number));
+        }
+        self.heartbeat_schedule.start(context, me, Timer::Heartbeat);
+        state
+    }
+
+    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
+        let me = context.me();
+        match timer {
+            Timer::Heartbeat(due_time) => {
+                self.heartbeat_schedule.repeat_at_fixed_rate(
+                    context,
+                    me,
+                    due_time,
+                    Timer::Heartbeat,
+                );
+                match self.probe_timeout {
+                    Some(timeout) => self.send_probes(state, context, timeout),
+                    None => {
+                        for number in 0..self.observers_per_member() {
+                            context.send(self.observer(state, me, number), Message::Heartbeat);
+                        }
+                        self.heartbeat_schedule.repeat_after_fixed_delay(
+                            context,
+                            me,
+                            Timer::Heartbeat,
+                        );
+                    }
+                }
+            }
+            Timer::ProbeTimeout(requested_at) => {
+                let since = context.now();
+                for number in 0..self.observers_per_member() {
+                    let subject = self.subject(state, me, number);
+                    if self.close_probe(state, me, subject, requested_at) {
+                        context.reply_missed(subject, MissedReply { requested_at, since });
+                    }
+                }
+                self.heartbeat_schedule.repeat_after_fixed_delay(context, me, Timer::Heartbeat);
+            }
+            Timer::RefreshVotes => {
+                for vote in
+                    self.quorum.refresh_votes(&mut state.quorum_state, context, Timer::RefreshVotes)
+                {
+                    self.send_vote(state, context, vote);
+                }
+            }
+        }
+    }
+
+    fn on_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        match message {
+            Message::Heartbeat => context.heartbeat_received(from, sent),
+            Message::Request => context.send(from, Message::Reply(sent)),
+            Message::Reply(requested_at) => {
+                if self.close_probe(state, context.me(), from, requested_at) {
+                    context.reply_received(from, requested_at, sent);
+                } else if requested_at >= state.started_at {
+                    context.late_reply_received(from, requested_at, sent);
+                }
+            }
+            Message::Vote(vote) => {
+                self.quorum.count_expiring_vote(
+                    &mut state.quorum_state,
+                    context,
+                    (from, sent),
+                    vote,
+                );
+                self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
+            }
+        }
+    }
+
+    fn on_opinion(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        if let Some(vote) =
+            self.quorum.own_opinion_changed(&mut state.quorum_state, context, subject, opinion)
+        {
+            self.send_vote(state, context, vote);
+            self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
+        }
+    }
+
+    fn on_connection(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        peer: NodeId,
+        event: ConnectionEvent<Message>,
+    ) {
+        if let ConnectionEvent::Refused { sent: requested_at, message: Message::Request } = event
+            && self.close_probe(state, context.me(), peer, requested_at)
+        {
+            context.reply_missed(peer, MissedReply { requested_at, since: context.now() });
+        }
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        let members = cluster.range(NodeRole::Member);
+        let mut properties = self.heartbeat_schedule.properties();
+        properties.watches = match self.observers {
+            ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
+            ObserversPerMember::All => Watches::group(members.clone(), members),
+        };
+        properties.speed.has_exchanges = true;
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_opinions = self.quorum.needs_votes();
+        properties.heartbeats.are_replies = self.direction == HeartbeatDirection::Pull;
+        properties.heartbeats.are_one_way = self.direction == HeartbeatDirection::Push;
+        properties
+    }
+}
+
+impl Peers {
+    /// How many observers each member has. It watches as many others.
+    fn observers_per_member(&self) -> u32 {
+        match self.observers {
+            ObserversPerMember::Some(count) => count.min(self.members - 1),
+            ObserversPerMember::All => self.members - 1,
+        }
+    }
+
+    /// The random distances of observers; empty if these are the next members on the ring.
+    fn draw_observer_distances(&self, context: &impl Context<Self>) -> Box<[u32]> {
+        if self.observer_choice != Some(ObserverChoice::Random) {
+            return Box::default();
+        }
+        // All members must draw the same distances, so the stream belongs to no node.
+        const WHOLE_CLUSTER: u64 = u64::MAX;
+        let mut random =
+            context.random_streams().of(RandomPurpose::PeerChoice).at(WHOLE_CLUSTER, 0);
+        let mut distances: Vec<u32> = Vec::new();
+        while distances.len() < self.observers_per_member() as usize {
+            let distance = 1 + random.below(self.members - 1);
+            if !distances.contains(&distance) {
+                distances.push(distance);
+            }
+        }
+        distances.into_boxed_slice()
+    }
+
+    /// The observer of `node` with this number.
+    fn observer(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
+        self.member_at_distance(node, state.observer_distance(number))
+    }
+
+    /// The subject of `node` with this number.
+    fn subject(&self, state: &MemberState, node: NodeId, number: u32) -> NodeId {
+        self.member_at_distance(node, self.members - state.observer_distance(number))
+    }
+
+    fn member_at_distance(&self, node: NodeId, distance: u32) -> NodeId {
+        NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
+    }
+
+    fn send_probes(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        timeout: Span,
+    ) {
+        let (me, now) = (context.me(), context.now());
+        for number in 0..self.observers_per_member() {
+            context.send(self.subject(state, me, number), Message::Request);
+            state.probes[number as usize].open(now);
+        }
+        // A reply exactly at the timeout is still in time.
+        context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
+    }
+
+    /// Sends a vote to the other observers of the same member.
+    fn send_vote(&self, state: &MemberState, context: &mut impl Context<Self>, vote: Vote) {
+        for number in 0..self.observers_per_member() {
+            let observer = self.observer(state, vote.subject, number);
+            if observer != context.me() {
+                context.send(observer, Message::Vote(vote));
+            }
+        }
+    }
+
+    /// Ends the probe of `subject` that was sent at `requested_at`. Returns false if it had ended
+    /// already.
+    fn close_probe(
+        &self,
+        state: &mut MemberState,
+        me: NodeId,
+        subject: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let number = (0..self.observers_per_member())
+            .find(|number| self.subject(state, me, *number) == subject);
+        number
+            .and_then(|number| state.probes.get_mut(number as usize))
+            .is_some_and(|probes| probes.close(requested_at))
+    }
+}
+
+impl MemberState {
+    fn observer_distance(&self, number: u32) -> u32 {
+        self.observer_distances.get(number as usize).copied().unwrap_or(number + 1)
+    }
+}
+
+hbsim_base::table! {
+    /// Nodes watch each other. They form a ring, and each is watched by some of the others.
+    pub struct Peers(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// How many nodes watch each node; all others in a smaller cluster. More survive more
+        /// crashes, but cost more messages.
+        observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1)
+            .or("`3`, fewer in a small cluster")
+            => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
+        /// The next nodes on the ring, or nodes at random distances that stay the same.
+        observer_choice: Option<ObserverChoice> = default(ObserverChoice::Ring)
+            => (observers != ObserversPerMember::All).then_some(observer_choice),
+        /// Nodes send heartbeats to their observers, or are probed by them.
+        direction: HeartbeatDirection = default(HeartbeatDirection::Push),
+        /// How many observers must declare a node dead before it is dead for the cluster.
+        quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
+        /// How long an observer waits for a reply; at most `interval`. Only with `"pull"`.
+        probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
+            => (direction == HeartbeatDirection::Pull)
+                .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
+        #[serde(skip)]
+        members: u32 => context.members?,
+    }
+    check Peers::check;
+}
+
+/// How many members watch each member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ObserversPerMember {
+    Some(u32),
+    All,
+}
+
+/// Which members watch a member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ObserverChoice {
+    /// Those that follow it on the ring of all members.
+    Ring,
+    /// Those at certain distances on that ring. The distances are random, but the same for all
+    /// members.
+    Random,
+}
+
+/// Who starts an exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum HeartbeatDirection {
+    /// Members send heartbeats to their observers.
+    Push,
+    /// Observers probe the members that they watch.
+    Pull,
+}
+
+impl Keyword for ObserverChoice {}
+impl Keyword for HeartbeatDirection {}
+
+impl<C> FromValue<C> for ObserversPerMember {
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![<u32 as FromValue>::value_type(), ValueType::OneOf(vec!["all"])])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &C,
+    ) -> Option<ObserversPerMember> {
+        match &value.kind {
+            ValueKind::Text(text) if text == "all" => Some(ObserversPerMember::All),
+            ValueKind::Text(_) => {
+                let help = "write observers = 3, or observers = \"all\" for a full mesh";
+                position.report_with_help(value, "observers must be a number or \"all\"", help)
+            }
+            _ => position.read(value, context).map(ObserversPerMember::Some),
+        }
+    }
+}
+
+impl Serialize for ObserversPerMember {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            ObserversPerMember::Some(count) => serializer.serialize_u32(*count),
+            ObserversPerMember::All => serializer.serialize_str("all"),
+        }
+    }
+}
+
+impl Peers {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let others = self.members - 1;
+        if others == 0 {
+            let help = "use at least two nodes, or another kind of topology";
+            return table.report("kind", "a single node has no peers", help);
+        }
+        let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
+        if quorum > observers {
+            let reason = format!(
+                "{} per member cannot reach a quorum of {quorum}",
+                counted(observers.into(), "observer")
+            );
+            table.report("quorum", reason, "make quorum at most observers");
+        }
+        if self.observer_choice.is_none() && table.has("observer_choice") {
+            let reason = "`observer_choice` has no effect if all members watch each other";
+            table.report_unused("observer_choice", reason, "remove observer_choice");
+        }
+        if self.probe_timeout.is_none() && table.has("probe_timeout") {
+            let help = "write direction = \"pull\", or remove probe_timeout";
+            table.report_unused(
+                "probe_timeout",
+                "`probe_timeout` has no effect with direction = \"push\"",
+                help,
+            );
+        }
+        if self.probe_timeout.is_some_and(|timeout| timeout > self.heartbeat_schedule.interval) {
+            let reason = "probe_timeout is longer than the interval: the next probe would start \
+                before the timeout";
+            table.report("probe_timeout", reason, "make probe_timeout at most interval");
+        }
+    }
+}
+
+impl Traffic for Peers {
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "request", "reply", "vote"]
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Heartbeat => 0,
+            Message::Request => 1,
+            Message::Reply(_) => 2,
+            Message::Vote(_) => 3,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Heartbeat(_))
+    }
+}
+
+impl Shortcuts for Peers {
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, MemberState>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let Timer::Heartbeat(due_time) = timer else { return None };
+
+        let exchange = self.heartbeat_schedule.exchange(view.me, due_time);
+        let numbers = 0..self.observers_per_member();
+        let Some(probe_timeout) = self.probe_timeout else {
+            receivers.extend(numbers.map(|number| self.observer(view.state, view.me, number)));
+            return Some(exchange);
+        };
+        receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
+        // An open probe will time out. That changes nothing if the subject is down and considered
+        // dead.
+        let is_settled = |(probes, subject): (&Probes, &NodeId)| {
+            probes.are_closed() || (view.state_of)(*subject).is_none()
+        };
+        let (kind, timeout) =
+            (Self::message_kind(&Message::Reply(view.now)), probe_timeout + Span::NANOSECOND);
+        view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
+            kind: Self::message_kind(&Message::Request),
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(timeout) }),
+            interval_start: self
+                .heartbeat_schedule
+                .interval_start(IntervalStart::AfterSending(timeout)),
+            ..exchange
+        })
+    }
+
+    fn postpone(&self, _: &mut MemberState, _: Timer, due: Time) -> Timer {
+        Timer::Heartbeat(DueTime(due))
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        u64::from(matches!(timer, Timer::Heartbeat(_)))
+    }
+}
+
+impl Predictable for Peers {
+    fn model(&self, _: Cluster) -> TopologyModel {
+        let observers = self.observers_per_member();
+        let on_events = match self.quorum.needs_votes() {
+            true => EventTraffic::More("observers exchange votes"),
+            false => EventTraffic::Nothing,
+        };
+        let replies = match self.direction {
+            HeartbeatDirection::Push => 0.0,
+            HeartbeatDirection::Pull => f64::from(observers),
+        };
+        TopologyModel {
+            has_single_observer: observers == 1,
+            probe_timeout: self.probe_timeout,
+            next_heartbeat_waits_for: self
+                .probe_timeout
+                .map_or(WaitsFor::Nothing, WaitsFor::ReplyTimeout),
+            traffic: Some(TrafficPattern { replies, on_events, ..TrafficPattern::HEARTBEATS_ONLY }),
+            detection: DetectionModel::Observers {
+                observers,
+                quorum: self.quorum.size,
+                independent_phases: self.direction == HeartbeatDirection::Pull,
+            },
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost())
+        }
+    }
+}
+
+impl Peers {
+    fn cost(&self) -> Cost {
+        let watches = f64::from(self.observers_per_member());
+        let (messages, timers) = match self.direction {
+            HeartbeatDirection::Push => (watches, 0.0),
+            HeartbeatDirection::Pull => (2.0 * watches, 1.0),
+        };
+        // With observers = "all", the engine also reserves a watch of each member on itself.
+        let reserved =
+            if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
+        Cost {
+            messages,
+            events: 1.0 + timers + messages,
+            timers,
+            watches: reserved,
+            bytes: 20.0 * watches,
+            ..Cost::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

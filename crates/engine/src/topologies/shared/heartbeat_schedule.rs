@@ -1,0 +1,293 @@
+//! When a node sends its heartbeats, and how large they are: the keys that all topologies have.
+
+use hbsim_base::config::{Keyword, TableReader, default, optional};
+use hbsim_base::units::{MinMax, Span, Time};
+use serde::{Deserialize, Serialize};
+
+use crate::network::packets::HEADER_BYTES;
+use crate::protocol::exchange::{IntervalStart, JitteredInterval};
+use crate::protocol::{
+    Context, Exchange, MissedTimers, NodeId, Properties, RandomPurpose, ResumeOrder, Topology,
+};
+
+hbsim_base::table! {
+    /// The keys that all topologies have.
+    #[derive(Copy)]
+    pub struct HeartbeatSchedule {
+        /// The time between two heartbeats or probes of a node.
+        pub interval: Span = default(Span::SECOND).above(0).or("`\"1s\"`, for `leader` `\"50ms\"`"),
+        /// Each node starts at a random time within the interval, or all at the same time.
+        pub phase: Phase = default(Phase::Random),
+        /// Measures the interval on a fixed grid, or from the end of the previous heartbeat.
+        pub schedule: IntervalMode = default(IntervalMode::FixedRate),
+        /// Random change of each interval: `[-0.1, 0.1]` is up to 10 % shorter or longer.
+        pub jitter: Option<MinMax> = optional::<MinMax>().above(-1).below(1)
+            .such_as("[-0.1, 0.1]")
+            => jitter.filter(|bounds| *bounds != MinMax::default()),
+        /// How many missed heartbeats a node sends after a pause.
+        pub(crate) catch_up: MissedTimers = default(MissedTimers::One),
+        /// What a node handles first after a pause: expired timeouts, or the messages that have
+        /// waited.
+        pub(crate) on_resume: ResumeOrder = default(ResumeOrder::TimersFirst),
+        /// The size of a message without entries, including 28 bytes for the headers of IP and UDP.
+        pub(crate) heartbeat_bytes: u32 = default(64).between(HEADER_BYTES, MAX_HEARTBEAT_BYTES),
+    }
+    check HeartbeatSchedule::check;
+}
+
+/// Far above any real heartbeat. With such sizes, the bytes of the longest run fit into 64 bits.
+const MAX_HEARTBEAT_BYTES: u32 = 1_000_000;
+pub(in crate::topologies) const MAX_ENTRY_BYTES: u32 = 10_000;
+
+/// When the first heartbeat is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Phase {
+    /// At a random time in the first interval, different for each node.
+    Random,
+    /// At the start, by all nodes at the same time.
+    Aligned,
+}
+
+/// What the interval is measured from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum IntervalMode {
+    /// From the time at which the previous heartbeat was due.
+    FixedRate,
+    /// From the time at which the previous heartbeat was complete.
+    FixedDelay,
+}
+
+impl Keyword for Phase {}
+impl Keyword for IntervalMode {}
+impl Keyword for MissedTimers {}
+impl Keyword for ResumeOrder {}
+
+/// When a periodic timer was due according to the schedule, without jitter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DueTime(pub Time);
+
+impl HeartbeatSchedule {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        if let Some(MinMax { min, max }) = self.jitter
+            && min > max
+        {
+            let reason = format!("the minimum jitter {min} is greater than the maximum {max}");
+            table.report("jitter", reason, "write the smaller number first");
+        }
+        if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
+            let reason = "`catch_up` needs schedule = \"fixed-rate\" without jitter";
+            table.report(
+                "catch_up",
+                reason,
+                "remove catch_up: after a pause, one heartbeat is sent at once",
+            );
+        }
+    }
+
+    /// Sets the first timer for `member`. That is this node itself, or a member that it probes.
+    /// Each member has its own random phase, which does not depend on who sets the timer. Returns
+    /// when the timer is due.
+    pub(crate) fn start<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) -> DueTime {
+        self.start_nth(context, member, 0, timer)
+    }
+
+    /// The same if `others` before this node have a timer for the same member. Each of them gets a
+    /// different phase.
+    pub(crate) fn start_nth<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        others: u32,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) -> DueTime {
+        let wait = match self.phase {
+            Phase::Random => {
+                let mut phases = context.random(RandomPurpose::Phase, member);
+                (0..others).for_each(|_| _ = phases.fraction());
+                self.interval.fraction(phases.fraction())
+            }
+            Phase::Aligned => Span::ZERO,
+        };
+        let first = context.now() + wait;
+        if self.is_strict_fixed_rate() {
+            context.wake_every(first, self.interval, self.catch_up, timer(DueTime(first)));
+        } else {
+            context.wake_at(self.with_jitter(context, member, first), timer(DueTime(first)));
+        }
+        DueTime(first)
+    }
+
+    /// With a fixed rate, sets the next timer when one expires. Without jitter, the timer is
+    /// periodic and needs nothing.
+    #[inline(always)]
+    pub(crate) fn repeat_at_fixed_rate<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        if self.schedule == IntervalMode::FixedRate && self.jitter.is_some() {
+            self.schedule_next_with_jitter(context, member, DueTime(due), timer);
+        }
+    }
+
+    fn schedule_next_with_jitter<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        let next = self.period().next_due(due, context.now());
+        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+    }
+
+    /// With a fixed delay, sets the next timer when a heartbeat is complete.
+    #[inline]
+    pub(crate) fn repeat_after_fixed_delay<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        let now = context.now();
+        self.repeat_after_delay_from(context, member, now, timer);
+    }
+
+    /// The same if the heartbeat was complete at `end`, which can be in the past.
+    pub(crate) fn repeat_after_delay_from<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        end: Time,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        if self.schedule == IntervalMode::FixedDelay {
+            let next = end + self.interval;
+            context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+        }
+    }
+
+    /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is
+    /// due.
+    pub(crate) fn schedule_next<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) -> DueTime {
+        let next = match self.schedule {
+            IntervalMode::FixedRate => self.period().next_due(due, context.now()),
+            IntervalMode::FixedDelay => context.now() + self.interval,
+        };
+        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+        DueTime(next)
+    }
+
+    /// Adds jitter to a scheduled time.
+    fn with_jitter<T: Topology>(
+        &self,
+        context: &impl Context<T>,
+        member: NodeId,
+        due: Time,
+    ) -> Time {
+        self.period().with_jitter(due, context.now(), || {
+            context.random_at_this_time(RandomPurpose::Jitter, member)
+        })
+    }
+
+    fn period(&self) -> JitteredInterval {
+        JitteredInterval { interval: self.interval, jitter: self.jitter }
+    }
+
+    /// Heartbeats by the schedule of `member`, without replies.
+    pub(crate) fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
+        Exchange {
+            kind: 0,
+            extra_bytes: 0,
+            reply: None,
+            due,
+            period: self.period(),
+            interval_start: self.interval_start(IntervalStart::AfterSending(Span::ZERO)),
+            jitter_of: member,
+            protocol_timeout: None,
+        }
+    }
+
+    /// What the interval is measured from, given when a heartbeat is `complete`.
+    pub(crate) fn interval_start(&self, complete: IntervalStart) -> IntervalStart {
+        match self.schedule {
+            IntervalMode::FixedRate => IntervalStart::Due,
+            IntervalMode::FixedDelay => complete,
+        }
+    }
+
+    /// The random time until the next heartbeat of `member`. Sender and receiver get the same
+    /// result for the same `at`.
+    pub(crate) fn draw_interval<T: Topology>(
+        &self,
+        context: &impl Context<T>,
+        member: NodeId,
+        at: Time,
+    ) -> Span {
+        self.period().draw(context.random_at(RandomPurpose::Jitter, member, at))
+    }
+
+    /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
+    pub(crate) fn interval_range(&self) -> MinMax<Span> {
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
+    }
+
+    /// Whether heartbeats have no jitter.
+    pub(crate) fn has_no_jitter(&self) -> bool {
+        self.jitter.is_none()
+    }
+
+    /// All nodes send at the same time. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn aligned(interval: Span) -> HeartbeatSchedule {
+        let schedule = hbsim_base::config::defaults(&()).expect("no key is required");
+        HeartbeatSchedule { interval, phase: Phase::Aligned, ..schedule }
+    }
+
+    /// The same with `schedule = "fixed-delay"`. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn with_fixed_delay(self) -> HeartbeatSchedule {
+        HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
+    }
+
+    /// How much jitter lengthens the interval on average, as a share of it.
+    pub fn mean_jitter(&self) -> f64 {
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        if self.schedule == IntervalMode::FixedDelay { f64::midpoint(min, max) } else { 0.0 }
+    }
+
+    /// Whether heartbeats have a fixed rate without jitter.
+    pub fn is_strict_fixed_rate(&self) -> bool {
+        self.schedule == IntervalMode::FixedRate && self.jitter.is_none()
+    }
+
+    /// Whether heartbeats have a fixed rate without jitter, and each member has its own phase.
+    pub fn is_fixed_rate_in_random_phase(&self) -> bool {
+        self.phase == Phase::Random && self.is_strict_fixed_rate()
+    }
+
+    /// The properties of a topology in which each member sends heartbeats by this schedule.
+    pub(crate) fn properties(&self) -> Properties {
+        let mut properties = Properties::default();
+        properties.speed.phase_interval = (self.phase == Phase::Random).then_some(self.interval);
+        properties.process.on_resume = self.on_resume;
+        properties.heartbeats.bytes = self.heartbeat_bytes.into();
+        properties
+    }
+}

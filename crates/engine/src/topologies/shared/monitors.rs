@@ -1,0 +1,476 @@
+//! The monitors of a cluster, for topologies with dedicated monitors.
+//!
+//! Either all monitors watch all members, and may need a quorum. Or one monitor is active, and the
+//! others are standbys.
+
+use hbsim_base::config::{Keyword, TableReader, default, keys_of, optional};
+use hbsim_base::units::{Span, Time, counted};
+use serde::{Deserialize, Serialize};
+
+use super::failover::{Failover, FailoverAction, FailoverState};
+use super::heartbeat_schedule::HeartbeatSchedule;
+use super::quorum::{Quorum, QuorumState, Vote};
+use crate::protocol::{
+    Capacity, Cluster, Context, MonitorLease, NodeId, NodeRole, ObserverGroup, Opinion, Properties,
+    Topology, Watches,
+};
+use crate::topologies::{
+    DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern,
+};
+
+hbsim_base::table! {
+    /// How many monitors there are, and how they share the work.
+    pub(in crate::topologies) struct Monitors(context: TopologyReadContext<'_>) {
+        /// The number of monitors.
+        monitors: u32 = default(1).between(1, 1000),
+        /// How many monitors must declare a node dead before it is dead for the cluster; at most
+        /// `monitors`.
+        quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
+        /// All monitors watch the nodes, or one is active and the others are standbys.
+        redundancy: Redundancy = default(Redundancy::All),
+        /// Whether nodes also watch the monitors. Doubles the messages. Not with standbys.
+        watch_monitors: bool = default(false),
+        /// Set if there are standbys.
+        #[serde(flatten)]
+        failover: Option<Failover> = keys_of::<Failover>()
+            => (redundancy == Redundancy::Standby).then_some(failover),
+        /// A successor replaces a monitor that is down, paused or isolated for this long, and
+        /// starts all timeouts again.
+        replaced_after: Option<Span> = optional().above(0),
+        /// A monitor exits if it is isolated for this long, and starts again afterwards.
+        exits_after: Option<Span> = optional().above(0),
+        #[serde(skip)]
+        capacity: Option<Capacity> => context.capacity,
+    }
+    check Monitors::check;
+}
+
+/// Which monitors are active.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Redundancy {
+    /// All monitors watch the members.
+    All,
+    /// One monitor watches the members. Another takes over if it fails. This costs as little as one
+    /// monitor, but nobody watches until the takeover.
+    Standby,
+}
+
+impl Keyword for Redundancy {}
+
+/// What monitors send to each other, and what they exchange with members about their role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MonitorMessage {
+    /// The opinion of the sender about a member.
+    Vote(Vote),
+    /// The active monitor, as far as the sender knows.
+    ActiveMonitor(NodeId),
+    /// The sender has restarted or has lost its monitor: it asks for votes, or for the active
+    /// monitor.
+    RoleRequest,
+}
+
+/// What one monitor knows about the others.
+#[derive(Clone, Debug)]
+pub(in crate::topologies) struct MonitorGroupState {
+    quorum_state: QuorumState,
+    /// Set if there are standbys.
+    failover_state: Option<FailoverState>,
+}
+
+/// What has changed for a monitor. It watches all members while it is active.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::topologies) enum RoleChange {
+    /// It has started to watch the members.
+    Activated,
+    /// It is still active, and has announced that to the other monitors again.
+    Confirmed,
+    /// It no longer watches the members.
+    Deactivated,
+}
+
+/// A topology with dedicated monitors. It embeds their messages and their timer into its own.
+pub(in crate::topologies) trait MonitoredTopology: Topology {
+    /// The timer that must lead to [`Monitors::on_timer`].
+    const MONITOR_TIMER: Self::Timer;
+
+    /// Wraps a message of a monitor.
+    fn monitor_message(message: MonitorMessage) -> Self::Message;
+}
+
+impl Monitors {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let (monitors, quorum) = (self.monitors, self.quorum.size);
+        if quorum > monitors {
+            let reason = format!(
+                "{} cannot reach a quorum of {quorum}",
+                counted(monitors.into(), "monitor")
+            );
+            table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
+            return;
+        }
+        if self.watch_monitors || self.have_standbys() {
+            for key in ["replaced_after", "exits_after"].into_iter().filter(|key| table.has(key)) {
+                let reason = format!("`{key}` cannot be combined with standbys or watch_monitors");
+                table.report(key, reason, format!("remove {key}"));
+            }
+        }
+        if self.redundancy == Redundancy::All {
+            let help = "write redundancy = \"standby\", or remove the key";
+            return Failover::reject(table, "without standby monitors", help);
+        }
+        if quorum > 1 {
+            let reason = "with redundancy = \"standby\", only one monitor is active and can vote";
+            table.report("quorum", reason, "remove quorum, or write redundancy = \"all\"");
+        }
+        if self.watch_monitors {
+            let reason = "with redundancy = \"standby\", members cannot watch the monitors";
+            table.report(
+                "watch_monitors",
+                reason,
+                "remove watch_monitors, or write redundancy = \"all\"",
+            );
+        }
+        if monitors < 2 {
+            let reason = "redundancy = \"standby\" needs at least two monitors";
+            table.report("redundancy", reason, "write monitors = 2, or remove redundancy");
+        }
+    }
+
+    /// A single monitor. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn one() -> Monitors {
+        let (quorum, redundancy) =
+            (Quorum { size: 1, repeat_interval: Span::SECOND }, Redundancy::All);
+        Monitors {
+            monitors: 1,
+            quorum,
+            redundancy,
+            watch_monitors: false,
+            failover: None,
+            replaced_after: None,
+            exits_after: None,
+            capacity: None,
+        }
+    }
+
+    /// The same, but members also watch the monitors. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn watched_by_members(self) -> Monitors {
+        Monitors { watch_monitors: true, ..self }
+    }
+
+    /// Several monitors with a quorum. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn with_quorum(quorum: u32, monitors: u32) -> Monitors {
+        Monitors {
+            monitors,
+            quorum: Quorum { size: quorum, repeat_interval: Span::SECOND },
+            ..Monitors::one()
+        }
+    }
+
+    /// One active monitor with standbys. For tests.
+    #[cfg(test)]
+    pub(in crate::topologies) fn with_standbys(failover: Failover, monitors: u32) -> Monitors {
+        let redundancy = Redundancy::Standby;
+        Monitors { monitors, redundancy, failover: Some(failover), ..Monitors::one() }
+    }
+
+    /// A cluster with so many members, and these monitors.
+    pub(in crate::topologies) fn cluster(&self, members: u32) -> Cluster {
+        Cluster::monitored(members, self.monitors)
+    }
+
+    /// Whether one monitor is active, and the others are standbys.
+    #[inline]
+    pub(in crate::topologies) fn have_standbys(&self) -> bool {
+        self.failover.is_some()
+    }
+
+    /// Whether members also watch the monitors.
+    #[inline]
+    pub(in crate::topologies) fn are_watched(&self) -> bool {
+        self.watch_monitors
+    }
+
+    /// How many observers a member and its share of the monitors have.
+    pub(in crate::topologies) fn watches_per_member(&self) -> f64 {
+        f64::from(self.active_count()) * if self.watch_monitors { 2.0 } else { 1.0 }
+    }
+
+    /// Whether monitors must exchange votes.
+    pub(in crate::topologies) fn need_votes(&self) -> bool {
+        self.quorum.needs_votes()
+    }
+
+    /// How many monitors are active at a time.
+    pub(in crate::topologies) fn active_count(&self) -> u32 {
+        if self.have_standbys() { 1 } else { self.monitors }
+    }
+
+    /// How many monitors are standbys.
+    pub(in crate::topologies) fn standby_count(&self) -> u32 {
+        self.monitors - self.active_count()
+    }
+
+    /// The properties of a topology with these monitors.
+    pub(in crate::topologies) fn properties(
+        &self,
+        cluster: Cluster,
+        heartbeat_schedule: &HeartbeatSchedule,
+    ) -> Properties {
+        let [members, monitors] =
+            [NodeRole::Member, NodeRole::Monitor].map(|role| cluster.range(role));
+        let mut groups =
+            vec![ObserverGroup { observers: monitors.clone(), subjects: members.clone() }];
+        if self.watch_monitors {
+            groups.push(ObserverGroup { observers: members, subjects: monitors });
+        }
+        let mut properties = heartbeat_schedule.properties();
+        properties.watches = Watches::Groups(groups);
+        properties.authority = self.quorum.authority();
+        properties.reacts_to_opinions = self.quorum.needs_votes();
+        // A standby can take over at any time.
+        properties.speed.has_exchanges = !self.have_standbys();
+        let (replaced_after, exits_after) = (self.replaced_after, self.exits_after);
+        properties.process.monitor_lease =
+            replaced_after.or(exits_after).map(|_| MonitorLease { replaced_after, exits_after });
+        properties
+    }
+
+    /// The share of so many messages per interval that a monitor can handle; `None` without
+    /// `capacity`.
+    pub(in crate::topologies) fn handled_share(
+        &self,
+        messages: f64,
+        interval: Span,
+    ) -> Option<f64> {
+        let capacity = self.capacity?;
+        Some((interval.seconds() / (capacity.per_message.seconds() * messages)).min(1.0))
+    }
+
+    /// How the messages arise. `initiator` is the side that starts an exchange.
+    pub(in crate::topologies) fn traffic_pattern(
+        &self,
+        cluster: Cluster,
+        initiator: Initiator,
+    ) -> TrafficPattern {
+        let members = f64::from(cluster.members);
+        let on_events = match (self.have_standbys(), self.quorum.needs_votes()) {
+            (true, _) => EventTraffic::More("members that lose their monitor ask for another"),
+            (false, true) => EventTraffic::More("monitors exchange votes"),
+            (false, false) => EventTraffic::Nothing,
+        };
+        TrafficPattern {
+            initiator,
+            observer_initiated: f64::from(self.standby_count()) / members,
+            on_events,
+            received_per_observer: Some(members),
+            ..TrafficPattern::HEARTBEATS_ONLY
+        }
+    }
+
+    /// How a crash is detected. `independent_phases` is true if each monitor probes in its own
+    /// phase.
+    pub(in crate::topologies) fn detection_model(
+        &self,
+        independent_phases: bool,
+    ) -> DetectionModel {
+        DetectionModel::Observers {
+            observers: self.active_count(),
+            quorum: self.quorum.size,
+            independent_phases,
+        }
+    }
+
+    /// A monitor starts.
+    pub(in crate::topologies) fn start<T: MonitoredTopology>(
+        &self,
+        context: &mut impl Context<T>,
+    ) -> (MonitorGroupState, Option<RoleChange>) {
+        let mut group =
+            MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
+        let Some(failover) = &self.failover else {
+            if self.quorum.needs_votes() && context.now() > Time::ZERO {
+                Self::send_to_others(context, [MonitorMessage::RoleRequest]);
+            }
+            context.cluster().all_members().for_each(|member| context.watch(member));
+            return (group, Some(RoleChange::Activated));
+        };
+        let takeover_order = context.cluster().range(NodeRole::Monitor);
+        let (failover_state, action) = failover.start(context, takeover_order, T::MONITOR_TIMER);
+        let change = Self::apply_failover(&failover_state, context, action);
+        group.failover_state = Some(failover_state);
+        (group, change)
+    }
+
+    /// Handles a message from another monitor or from a member.
+    #[inline]
+    pub(in crate::topologies) fn on_monitor_message<T: MonitoredTopology>(
+        &self,
+        group: &mut MonitorGroupState,
+        context: &mut impl Context<T>,
+        (from, sent): (NodeId, Time),
+        message: MonitorMessage,
+    ) -> Option<RoleChange> {
+        match (message, &self.failover, &mut group.failover_state) {
+            (MonitorMessage::Vote(vote), ..) => {
+                self.quorum.count_expiring_vote(
+                    &mut group.quorum_state,
+                    context,
+                    (from, sent),
+                    vote,
+                );
+                self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
+            }
+            (MonitorMessage::ActiveMonitor(active_node), Some(failover), Some(failover_state)) => {
+                let action = failover.on_active_announced(
+                    failover_state,
+                    context,
+                    active_node,
+                    T::MONITOR_TIMER,
+                );
+                return Self::apply_failover(failover_state, context, action);
+            }
+            (MonitorMessage::RoleRequest, _, Some(failover_state))
+                if failover_state.is_active() =>
+            {
+                let me = context.me();
+                context.send(from, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
+            }
+            (MonitorMessage::RoleRequest, _, None) => {
+                self.quorum.remove_votes_of(&mut group.quorum_state, context, from);
+                for subject in group.quorum_state.considered_dead_by(context.me()) {
+                    let vote = MonitorMessage::Vote(Vote { subject, dead: true });
+                    context.send(from, T::monitor_message(vote));
+                }
+            }
+            _ => (),
+        }
+        None
+    }
+
+    /// The timer has expired: for failover if there are standbys, otherwise for votes.
+    pub(in crate::topologies) fn on_timer<T: MonitoredTopology>(
+        &self,
+        group: &mut MonitorGroupState,
+        context: &mut impl Context<T>,
+    ) -> Option<RoleChange> {
+        let (Some(failover), Some(failover_state)) = (&self.failover, &mut group.failover_state)
+        else {
+            let votes =
+                self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
+            Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
+            return None;
+        };
+        let action = failover.on_timer(failover_state, context, T::MONITOR_TIMER);
+        Self::apply_failover(failover_state, context, action)
+    }
+
+    /// An observer has just started, and a member is away as planned. `group` is `None` for a
+    /// member.
+    pub(in crate::topologies) fn on_planned_absence<T: MonitoredTopology>(
+        &self,
+        group: Option<&mut MonitorGroupState>,
+        context: &mut impl Context<T>,
+        member: NodeId,
+    ) {
+        context.subject_left(member, Time::ZERO);
+        // All monitors know with which members the run begins. Their votes could arrive after the
+        // member has joined.
+        if let Some(group) = group
+            && self.quorum.needs_votes()
+            && context.now() == Time::ZERO
+        {
+            let (me, vote) = (context.me(), Vote { subject: member, dead: true });
+            for voter in context.cluster().all_monitors().filter(|voter| *voter != me) {
+                self.quorum.count_expiring_vote(
+                    &mut group.quorum_state,
+                    context,
+                    (voter, Time::ZERO),
+                    vote,
+                );
+            }
+        }
+    }
+
+    /// An observer has changed its opinion. If monitors vote, it tells the others, and declares the
+    /// subject dead once the quorum agrees. Otherwise its opinion is the verdict already. `group`
+    /// is `None` for a member that watches the monitors.
+    pub(in crate::topologies) fn on_opinion<T: MonitoredTopology>(
+        &self,
+        group: Option<&mut MonitorGroupState>,
+        context: &mut impl Context<T>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        if !self.quorum.needs_votes() {
+            return;
+        }
+        // Members do not vote on monitors: the opinion of each counts for the cluster at once.
+        let Some(MonitorGroupState { quorum_state, .. }) = group else {
+            return match opinion {
+                Opinion::Dead => context.declare_dead(subject),
+                Opinion::Trusted => context.declare_alive(subject),
+                Opinion::Suspected => (),
+            };
+        };
+        if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion)
+        {
+            Self::send_to_others(context, [MonitorMessage::Vote(vote)]);
+            self.quorum.schedule_refresh(quorum_state, context, T::MONITOR_TIMER);
+        }
+    }
+
+    /// Starts or stops watching the members, and tells the other monitors which one is active.
+    fn apply_failover<T: MonitoredTopology>(
+        failover_state: &FailoverState,
+        context: &mut impl Context<T>,
+        action: Option<FailoverAction>,
+    ) -> Option<RoleChange> {
+        let (me, members) = (context.me(), context.cluster().all_members());
+        let action = action?;
+        if action == FailoverAction::StepDown {
+            members.for_each(|member| context.unwatch(member));
+            return Some(RoleChange::Deactivated);
+        }
+        for other in failover_state.others(me) {
+            context.send(other, T::monitor_message(MonitorMessage::ActiveMonitor(me)));
+        }
+        if action != FailoverAction::TakeOver {
+            return Some(RoleChange::Confirmed);
+        }
+        members.for_each(|member| context.watch(member));
+        Some(RoleChange::Activated)
+    }
+
+    #[inline(never)]
+    fn send_to_others<T: MonitoredTopology>(
+        context: &mut impl Context<T>,
+        messages: impl IntoIterator<Item = MonitorMessage>,
+    ) {
+        let me = context.me();
+        let others: Vec<NodeId> =
+            context.cluster().all_monitors().filter(|other| *other != me).collect();
+        for message in messages {
+            for other in &others {
+                context.send(*other, T::monitor_message(message));
+            }
+        }
+    }
+}
+
+impl MonitorGroupState {
+    /// `None` if this monitor is active. Otherwise the active monitor, as far as this one knows.
+    pub(in crate::topologies) fn standby_for(&self) -> Option<Option<NodeId>> {
+        self.failover_state
+            .as_ref()
+            .filter(|failover_state| !failover_state.is_active())
+            .map(FailoverState::active_node)
+    }
+
+    pub(in crate::topologies) fn is_active(&self) -> bool {
+        self.failover_state.as_ref().is_none_or(FailoverState::is_active)
+    }
+}

@@ -1,0 +1,28 @@
+//! Whose opinion counts for the cluster, where all members have their own and no protocol decides.
+
+use hbsim_base::config::Keyword;
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::Authority;
+
+/// The value of `verdict_by`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(in crate::topologies) enum VerdictBy {
+    /// The first member that considers a node dead. Then one that is cut off declares all others
+    /// dead.
+    First,
+    /// More than half of the other living members.
+    Majority,
+}
+
+impl Keyword for VerdictBy {}
+
+impl VerdictBy {
+    pub(in crate::topologies) fn authority(self) -> Authority {
+        match self {
+            VerdictBy::First => Authority::FirstObserver,
+            VerdictBy::Majority => Authority::Majority,
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The queue of updates that are still to be sent.
+
+mod backlog;
+
+use std::cmp::Reverse;
+
+use smallvec::SmallVec;
+
+use super::messages::Update;
+use crate::protocol::prefetch::{CACHE_LINE, prefetch};
+use backlog::Backlog;
+
+/// A message with this many updates needs no allocation. More fit into few usual packets.
+const USUAL_UPDATES: usize = 128;
+/// A queue with the updates of more messages takes too long to sort for each one, and becomes a
+/// [`Backlog`].
+const LONG_QUEUE: usize = 3;
+/// A backlog with the updates of this many messages becomes a queue again. That is still sorted for
+/// the next message, so the order stays the same.
+const SHORT_BACKLOG: usize = 2;
+
+const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
+
+/// The updates of one message.
+pub(super) type Updates = SmallVec<[Update; USUAL_UPDATES]>;
+
+/// The updates that a member still sends to others, each a limited number of times. There is at
+/// most one per member: a new update replaces the old one.
+#[derive(Clone, Debug, Default)]
+pub(super) struct BroadcastQueue {
+    queue: Vec<Broadcast>,
+    /// It replaces a long `queue`, and gives the same messages.
+    backlog: Option<Box<Backlog>>,
+    /// How many updates were ever added.
+    added: u32,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Broadcast {
+    update: Update,
+    /// How often it was sent.
+    transmits: u32,
+    /// Newer updates have higher numbers.
+    number: u32,
+}
+
+impl BroadcastQueue {
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.queue.is_empty() && self.backlog.is_none()
+    }
+
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        match &self.backlog {
+            Some(backlog) => prefetch::<Backlog>(backlog),
+            None => self
+                .queue
+                .iter()
+                .take(USUAL_UPDATES)
+                .step_by(BROADCASTS_PER_LINE)
+                .for_each(prefetch),
+        }
+    }
+
+    pub(super) fn add(&mut self, update: Update) {
+        if let Some(backlog) = &mut self.backlog {
+            return backlog.add(update, 0);
+        }
+        self.added = self.added.wrapping_add(1);
+        let broadcast = Broadcast { update, transmits: 0, number: self.added };
+        match self.queue.iter_mut().find(|broadcast| broadcast.update.member == update.member) {
+            Some(older) => *older = broadcast,
+            None => self.queue.push(broadcast),
+        }
+    }
+
+    /// Takes updates for a message with `room` for so many. Those that were sent least often come
+    /// first, then the newest. An update that was sent `limit` times leaves the queue.
+    pub(super) fn take_updates(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+        self.end_backlog_if(|backlog| backlog.limit != limit);
+        if let Some(backlog) = &mut self.backlog {
+            backlog.take_updates(room, taken);
+            self.end_backlog_if(|backlog| {
+                backlog.len() <= SHORT_BACKLOG * room || backlog.is_mostly_empty()
+            });
+        } else {
+            self.take_from_queue(limit, room, taken);
+            if self.queue.len() > LONG_QUEUE * room {
+                self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
+            }
+        }
+    }
+
+    fn take_from_queue(&mut self, limit: u32, room: usize, taken: &mut Updates) {
+        if self.queue.len() > room {
+            self.queue
+                .sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
+        }
+        for broadcast in self.queue.iter_mut().take(room) {
+            taken.push(broadcast.update);
+            broadcast.transmits += 1;
+        }
+        self.queue.retain(|broadcast| broadcast.transmits < limit);
+    }
+
+    fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
+        if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
+            self.queue = backlog.broadcasts();
+            self.added =
+                self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::cluster::NodeId;
+    use crate::protocol::rng::{RandomPurpose, RandomStreams};
+    use crate::topologies::swim::messages::MemberStatus;
+
+    const ROOM: usize = 32;
+
+    fn update(member: u32, status: MemberStatus) -> Update {
+        Update { member: NodeId(member), reported_by: NodeId(0), status, incarnation: 0 }
+    }
+
+    fn take(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<u32> {
+        take_updates(broadcasts, limit).iter().map(|update| update.member.0).collect()
+    }
+
+    fn take_updates(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<Update> {
+        let mut taken = Updates::new();
+        broadcasts.take_updates(limit, ROOM, &mut taken);
+        taken.to_vec()
+    }
+
+    #[test]
+    fn each_update_is_sent_as_often_as_the_limit_says() {
+        let mut broadcasts = BroadcastQueue::default();
+        broadcasts.add(update(1, MemberStatus::Suspect));
+        assert_eq!(take(&mut broadcasts, 3), [1]);
+        broadcasts.add(update(2, MemberStatus::Suspect));
+        assert_eq!(take(&mut broadcasts, 3), [1, 2]);
+        assert_eq!(take(&mut broadcasts, 3), [1, 2]);
+        assert_eq!(take(&mut broadcasts, 3), [2], "the first was sent three times");
+        assert!(broadcasts.is_empty());
+        assert!(take(&mut broadcasts, 3).is_empty());
+    }
+
+    #[test]
+    fn a_new_update_replaces_the_old_one_of_the_same_member() {
+        let mut broadcasts = BroadcastQueue::default();
+        broadcasts.add(update(1, MemberStatus::Suspect));
+        take_updates(&mut broadcasts, 2);
+        broadcasts.add(update(1, MemberStatus::Dead));
+        for _ in 0..2 {
+            assert_eq!(take_updates(&mut broadcasts, 2), [update(1, MemberStatus::Dead)]);
+        }
+        assert!(broadcasts.is_empty());
+    }
+
+    #[test]
+    fn updates_that_were_sent_least_often_come_first_then_the_newest() {
+        let mut broadcasts = BroadcastQueue::default();
+        let all = ROOM as u32 + 2;
+        (0..all).for_each(|member| broadcasts.add(update(member, MemberStatus::Dead)));
+        let first = take(&mut broadcasts, 2);
+        assert!(first.iter().copied().eq((2..all).rev()), "the newest: {first:?}");
+        let second = take(&mut broadcasts, 2);
+        assert_eq!(second[..3], [1, 0, all - 1], "then those that were not sent yet");
+    }
+
+    #[test]
+    fn a_backlog_gives_the_same_messages_as_a_queue() {
+        let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Gossip).at(0, 0);
+        let [mut fast, mut plain] = [(); 2].map(|()| BroadcastQueue::default());
+        let (mut limit, mut with_backlog) = (4, 0);
+        for message in 0..20_000 {
+            // Waves of updates, between which the queue runs empty.
+            let added = if message % 500 < 150 { random.below(30) } else { random.below(2) };
+            for _ in 0..added {
+                let update = Update {
+                    incarnation: message,
+                    ..update(random.below(600), MemberStatus::Dead)
+                };
+                [&mut fast, &mut plain].into_iter().for_each(|queue| queue.add(update));
+            }
+            if random.below(200) == 0 {
+                limit = 1 + random.below(8);
+            }
+            let mut expected = Updates::new();
+            plain.take_from_queue(limit, ROOM, &mut expected);
+            assert_eq!(take_updates(&mut fast, limit), expected[..], "message {message}");
+            assert_eq!(fast.is_empty(), plain.is_empty());
+            with_backlog += u32::from(fast.backlog.is_some());
+        }
+        assert!((2000..18_000).contains(&with_backlog), "{with_backlog}");
+    }
+}

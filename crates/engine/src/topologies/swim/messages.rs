@@ -1,0 +1,212 @@
+//! Messages, timers, and the updates that gossip spreads.
+
+use std::fmt;
+
+use hbsim_base::units::{Span, Time};
+
+use crate::protocol::{NodeId, PayloadId};
+use crate::topologies::DueTime;
+
+/// A message, which can carry updates in a payload.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub(super) kind: MessageKind,
+    /// In a push-pull: whether the sender knows all members. Only then are those without an update
+    /// alive.
+    pub(super) has_joined: bool,
+    /// How many updates the payload contains. Without updates there is no payload.
+    updates: u16,
+    /// The member that the message is about, if it is neither sender nor receiver.
+    pub(super) subject: NodeId,
+    /// The number of the probe at the member that started it. In a push-pull: the millisecond in
+    /// which the wait began.
+    pub(super) probe_number: u32,
+    payload_id: PayloadId,
+}
+
+/// The kinds of messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MessageKind {
+    /// A direct probe.
+    Ping,
+    /// A probe by a helper, on behalf of `subject`.
+    IndirectPing,
+    /// The answer to a direct probe, or an answer that a helper passes on.
+    Ack,
+    /// The answer to a helper, which passes it on to `subject`.
+    IndirectAck,
+    /// Asks a helper to ping `subject`.
+    PingReq,
+    /// The helper got no answer, either.
+    Nack,
+    /// Carries nothing but updates.
+    Gossip,
+    /// The full state of the sender. Asks for that of the receiver.
+    PushPullRequest,
+    /// The full state of the sender, as an answer.
+    PushPullReply,
+    /// Opens a TCP connection to a member that is considered dead.
+    Connect,
+    /// The connection is open, and a push-pull can follow.
+    Accept,
+    /// A direct probe over TCP.
+    TcpPing,
+    /// The answer to a probe over TCP.
+    TcpAck,
+}
+
+/// What one member reports to others about a member. It has no padding, because millions can wait
+/// in queues.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[repr(Rust, packed(4))]
+pub(crate) struct Update {
+    pub(super) member: NodeId,
+    /// The member that found it out.
+    pub(super) reported_by: NodeId,
+    pub(super) status: MemberStatus,
+    /// The incarnation that the status is about.
+    pub(super) incarnation: u64,
+}
+
+/// What a member believes about another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MemberStatus {
+    Alive,
+    Suspect,
+    Dead,
+    /// Dead for so long that it was removed. A real push-pull leaves it out, but here that would
+    /// mean alive.
+    Forgotten,
+}
+
+/// What a member sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next probe is due.
+    Probe(DueTime),
+    /// The probe timeout has expired: other members are asked to ping the target.
+    IndirectProbe(u32),
+    /// The time for this probe has expired, including its indirect probes: the target is suspected.
+    ProbeFailed(u32),
+    /// A ping over TCP was not answered for this long: it is sent again.
+    RetryTcp(u32, Span),
+    /// As a helper: the target has not answered in time. Contains the member that asked for help
+    /// and its probe number.
+    HelperTimeout(NodeId, u32),
+    /// The suspicion of this member has expired: it is declared dead, unless it refuted the
+    /// suspicion.
+    SuspicionTimeout(NodeId),
+    /// Updates are sent to a few random members.
+    Gossip,
+    /// The full state is exchanged with a random member.
+    PushPull,
+    /// The same for the first time.
+    Join,
+    /// A connection to a random dead member may be opened.
+    Reconnect,
+    /// That connection may still not be open, after this many retransmissions.
+    RetryConnect(u8),
+}
+
+impl Message {
+    pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
+        Message {
+            kind,
+            has_joined: true,
+            updates: 0,
+            subject,
+            probe_number,
+            payload_id: PayloadId(0),
+        }
+    }
+
+    /// A part of a push-pull. The member that has started it waits `since` this time.
+    pub(super) fn push_pull(kind: MessageKind, sender: NodeId, since: Time) -> Message {
+        Message::new(kind, sender, wrapping_millis(since))
+    }
+
+    /// How long the member that has started this push-pull has waited by then.
+    pub(super) fn waited_until(&self, time: Time) -> Span {
+        Span::from_millis(wrapping_millis(time).wrapping_sub(self.probe_number).into())
+    }
+
+    /// Attaches a payload with at least one update.
+    pub(super) fn with_updates(self, payload_id: PayloadId, updates: usize) -> Message {
+        Message { updates: updates.min(usize::from(u16::MAX)) as u16, payload_id, ..self }
+    }
+
+    /// The payload, if there is one.
+    #[inline]
+    pub(super) fn payload_id(&self) -> Option<PayloadId> {
+        (self.updates > 0).then_some(self.payload_id)
+    }
+
+    /// The number of updates in the payload.
+    pub(super) fn updates(&self) -> u16 {
+        self.updates
+    }
+}
+
+/// A whole time would make all events larger. This one wraps after 49 days, and no message waits
+/// for so long.
+fn wrapping_millis(time: Time) -> u32 {
+    (time.nanos() / Span::from_millis(1).nanos()) as u32
+}
+
+impl MessageKind {
+    /// The names as tables show them.
+    pub(super) const NAMES: &'static [&'static str] =
+        &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
+    /// How many of the names are in use without `tcp_fallback`.
+    pub(super) const NAMES_WITHOUT_TCP: usize = 6;
+
+    /// The index in [`MessageKind::NAMES`].
+    #[inline]
+    pub(super) fn name_index(self) -> usize {
+        match self {
+            MessageKind::Ping | MessageKind::IndirectPing => 0,
+            MessageKind::Ack | MessageKind::IndirectAck => 1,
+            MessageKind::PingReq => 2,
+            MessageKind::Nack => 3,
+            MessageKind::Gossip => 4,
+            MessageKind::PushPullRequest
+            | MessageKind::PushPullReply
+            | MessageKind::Connect
+            | MessageKind::Accept => 5,
+            MessageKind::TcpPing => 6,
+            MessageKind::TcpAck => 7,
+        }
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Message { kind, subject, probe_number, .. } = self;
+        match kind {
+            MessageKind::Ping
+            | MessageKind::Ack
+            | MessageKind::Nack
+            | MessageKind::TcpPing
+            | MessageKind::TcpAck => {
+                write!(f, "{kind:?} {probe_number}")
+            }
+            MessageKind::IndirectPing | MessageKind::IndirectAck | MessageKind::PingReq => {
+                write!(f, "{kind:?} n{} {probe_number}", subject.0)
+            }
+            MessageKind::Gossip
+            | MessageKind::PushPullRequest
+            | MessageKind::PushPullReply
+            | MessageKind::Connect
+            | MessageKind::Accept => {
+                write!(f, "{kind:?}")
+            }
+        }
+    }
+}
+
+impl fmt::Debug for Update {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Update { member, reported_by, status, incarnation } = *self;
+        write!(f, "n{} {status:?} {incarnation} from n{}", member.0, reported_by.0)
+    }
+}

@@ -1,0 +1,158 @@
+//! What a member knows about the others.
+//!
+//! After a partition, thousands of members have thousands of records each, and nine of ten updates
+//! are old news. Reading a record for each would be a cache miss. So one byte for each member sums
+//! up its record, and these bytes fit into the cache.
+
+use super::messages::{MemberStatus, Update};
+use super::state::{Belief, MemberRecord, Suspicion};
+use crate::protocol::prefetch::prefetch;
+use crate::protocol::{NodeId, NodeMap};
+
+/// Summaries are kept if this part of the members has a record. Then they need about as much memory
+/// as the records.
+const MEMBERS_PER_RECORD: u32 = 64;
+
+/// There is no record of a member that is alive with incarnation 0.
+#[derive(Clone, Debug)]
+pub(super) struct Records {
+    records: NodeMap<MemberRecord>,
+    /// One for each member, or none.
+    summaries: Vec<Summary>,
+    members: u32,
+}
+
+/// The incarnation in the upper bits, and how far a suspicion has got in the lower ones. Newer news
+/// is higher.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Summary(u8);
+
+impl Summary {
+    const ALIVE: u8 = 0;
+    const SUSPECT: u8 = 1;
+    /// Further confirmations change nothing.
+    const CONFIRMED: u8 = 2;
+    const DEAD: u8 = 3;
+    const STAGES: u8 = 4;
+    /// The incarnation is too high for a byte, or the member is forgotten.
+    const UNKNOWN: Summary = Summary(u8::MAX);
+
+    #[inline]
+    fn new(incarnation: u64, stage: u8) -> Summary {
+        Summary(
+            incarnation
+                .saturating_mul(Summary::STAGES.into())
+                .saturating_add(stage.into())
+                .min(u8::MAX.into()) as u8,
+        )
+    }
+
+    fn of(record: &MemberRecord) -> Summary {
+        let stage = match &record.belief {
+            Belief::Alive => Summary::ALIVE,
+            Belief::Suspect(suspicion) if suspicion.is_confirmed() => Summary::CONFIRMED,
+            Belief::Suspect(_) => Summary::SUSPECT,
+            Belief::Dead { .. } => Summary::DEAD,
+            Belief::Forgotten => return Summary::UNKNOWN,
+        };
+        Summary::new(record.incarnation, stage)
+    }
+}
+
+impl Records {
+    pub(super) fn new(members: u32) -> Records {
+        Records { records: NodeMap::default(), summaries: Vec::new(), members }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.records.is_empty()
+    }
+
+    #[inline]
+    pub(super) fn get(&self, member: NodeId) -> Option<&MemberRecord> {
+        self.records.get(member)
+    }
+
+    /// In the order of the members.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (NodeId, &MemberRecord)> {
+        self.records.iter()
+    }
+
+    #[inline]
+    fn summary(&self, member: NodeId) -> Option<Summary> {
+        self.summaries.get(member.index()).copied().filter(|summary| *summary != Summary::UNKNOWN)
+    }
+
+    #[inline]
+    pub(super) fn prefetch_summary(&self, member: NodeId) {
+        if let Some(summary) = self.summaries.get(member.index()) {
+            prefetch(summary);
+        }
+    }
+
+    #[inline]
+    pub(super) fn prefetch_record(&self, member: NodeId) {
+        self.records.prefetch(member);
+    }
+
+    #[inline]
+    pub(super) fn status(&self, member: NodeId) -> MemberStatus {
+        match self.summary(member).map(|summary| summary.0 % Summary::STAGES) {
+            Some(Summary::ALIVE) => MemberStatus::Alive,
+            Some(Summary::DEAD) => MemberStatus::Dead,
+            Some(_) => MemberStatus::Suspect,
+            None => self.get(member).map_or(MemberStatus::Alive, MemberRecord::status),
+        }
+    }
+
+    #[inline]
+    pub(super) fn incarnation(&self, member: NodeId) -> u64 {
+        match self.summary(member) {
+            Some(summary) => (summary.0 / Summary::STAGES).into(),
+            None => self.get(member).map_or(0, |record| record.incarnation),
+        }
+    }
+
+    /// Whether an update surely changes nothing. If not, only the record can tell.
+    #[inline]
+    pub(super) fn is_old_news(&self, update: &Update) -> bool {
+        let stage = match update.status {
+            MemberStatus::Alive => Summary::ALIVE,
+            MemberStatus::Suspect => Summary::CONFIRMED,
+            MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
+        };
+        self.summary(update.member)
+            .is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
+    }
+
+    pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {
+        if let Some(summary) = self.summaries.get_mut(member.index()) {
+            *summary = Summary::of(&record);
+        }
+        self.records.insert(member, record);
+        if self.summaries.is_empty()
+            && self.records.len() as u32 > self.members / MEMBERS_PER_RECORD
+        {
+            self.summaries = vec![Summary::new(0, Summary::ALIVE); self.members as usize];
+            self.records
+                .iter()
+                .for_each(|(member, record)| self.summaries[member.index()] = Summary::of(record));
+        }
+    }
+
+    /// Changes the suspicion of a member, if it is suspected.
+    #[inline]
+    pub(super) fn with_suspicion<R>(
+        &mut self,
+        member: NodeId,
+        change: impl FnOnce(&mut Suspicion) -> R,
+    ) -> Option<R> {
+        let record = self.records.get_mut(member)?;
+        let Belief::Suspect(suspicion) = &mut record.belief else { return None };
+        let result = change(suspicion);
+        if let Some(summary) = self.summaries.get_mut(member.index()) {
+            *summary = Summary::of(record);
+        }
+        Some(result)
+    }
+}

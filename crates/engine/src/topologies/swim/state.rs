@@ -1,0 +1,223 @@
+//! What one member remembers.
+//!
+//! There is no record of a member that is alive with incarnation 0. So memory does not grow with
+//! the size of the cluster as long as nothing happens.
+
+use hbsim_base::units::{Span, Time};
+use smallvec::SmallVec;
+
+use super::broadcasts::BroadcastQueue;
+use super::messages::MemberStatus;
+use super::records::Records;
+use super::timing::SuspicionTimeoutRange;
+use crate::protocol::NodeId;
+
+/// The state of one member.
+#[derive(Clone, Debug)]
+pub(crate) struct MemberState {
+    pub(super) probe: Probe,
+    pub(super) cursor: ProbeCursor,
+    /// My own incarnation. Only I can raise it, to refute a suspicion.
+    pub(super) incarnation: u64,
+    /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval
+    /// longer.
+    pub(super) health_score: u8,
+    /// The number of members, without the forgotten ones.
+    pub(super) members: u32,
+    /// False from a restart until a push-pull has told it which members there are.
+    pub(super) has_joined: bool,
+    /// The dead member to which it is opening a connection.
+    pub(super) connecting_to: Option<NodeId>,
+    pub(super) broadcasts: BroadcastQueue,
+    /// Whether a gossip timer is set.
+    pub(super) gossip_scheduled: bool,
+    /// When the first gossip is due. The others follow at multiples of the gossip interval.
+    pub(super) gossip_phase: Span,
+    pub(super) records: Records,
+    /// Probes of other members that asked me for help, until the target answers.
+    pub(super) relayed_probes: Vec<RelayedProbe>,
+}
+
+/// The current probe, or the last one.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Probe {
+    pub(super) target: NodeId,
+    pub(super) probe_number: u32,
+    pub(super) started: Time,
+    /// When the probe has failed.
+    pub(super) deadline: Time,
+    /// The incarnation of the target when the probe started.
+    pub(super) incarnation: u64,
+    pub(super) in_progress: bool,
+    /// How many members were asked for an indirect probe.
+    pub(super) helpers: u16,
+    /// How many of them sent a nack.
+    pub(super) nacks: u16,
+}
+
+/// The position in the shuffled list of all other members.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProbeCursor {
+    /// Determines the order of the list.
+    pub(super) order_key: u64,
+    pub(super) position: u32,
+}
+
+/// What is known about another member.
+#[derive(Clone, Debug)]
+pub(super) struct MemberRecord {
+    pub(super) incarnation: u64,
+    pub(super) belief: Belief,
+}
+
+/// A status, with what belongs to it.
+#[derive(Clone, Debug)]
+pub(super) enum Belief {
+    Alive,
+    Suspect(Box<Suspicion>),
+    Dead { since: Time },
+    Forgotten,
+}
+
+/// Enough for a `suspicion_mult` of up to 6, as in all presets.
+const USUAL_CONFIRMATIONS: usize = 4;
+
+/// A member that is suspected, and by whom.
+#[derive(Clone, Debug)]
+pub(super) struct Suspicion {
+    timeout: SuspicionTimeoutRange,
+    started: Time,
+    /// Who suspected it first.
+    suspected_by: NodeId,
+    confirmed_by: SmallVec<[NodeId; USUAL_CONFIRMATIONS]>,
+    /// When the member is declared dead.
+    pub(super) deadline: Time,
+    /// Since when my own probe is unanswered; `None` if I only know of the suspicion from others.
+    pub(super) silent_since: Option<Time>,
+}
+
+/// A ping that I sent because `origin` asked for an indirect probe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RelayedProbe {
+    pub(super) origin: NodeId,
+    pub(super) probe_number: u32,
+}
+
+impl MemberState {
+    #[inline]
+    pub(super) fn status(&self, member: NodeId) -> MemberStatus {
+        self.records.status(member)
+    }
+
+    #[inline]
+    pub(super) fn incarnation_of(&self, member: NodeId) -> u64 {
+        self.records.incarnation(member)
+    }
+
+    /// Whether a member is dead or forgotten.
+    #[inline]
+    pub(super) fn is_gone(&self, member: NodeId) -> bool {
+        matches!(self.status(member), MemberStatus::Dead | MemberStatus::Forgotten)
+    }
+
+    /// The members whose record fulfils a condition.
+    pub(super) fn members_with(&self, condition: impl Fn(&MemberRecord) -> bool) -> Vec<NodeId> {
+        self.records
+            .iter()
+            .filter(|(_, record)| condition(record))
+            .map(|(member, _)| member)
+            .collect()
+    }
+
+    /// Forgets the members that have been dead for longer than `gossip_to_dead`, with their
+    /// incarnations.
+    pub(super) fn forget_long_dead(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
+        let long_dead = self.members_with(|record| record.is_long_dead(gossip_to_dead, now));
+        self.members = all - long_dead.len() as u32;
+        for member in long_dead {
+            self.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+        }
+    }
+}
+
+impl MemberRecord {
+    #[inline]
+    pub(super) fn status(&self) -> MemberStatus {
+        match self.belief {
+            Belief::Alive => MemberStatus::Alive,
+            Belief::Suspect(_) => MemberStatus::Suspect,
+            Belief::Dead { .. } => MemberStatus::Dead,
+            Belief::Forgotten => MemberStatus::Forgotten,
+        }
+    }
+
+    /// Whether the member has been dead for longer than `gossip_to_dead`.
+    pub(super) fn is_long_dead(&self, gossip_to_dead: Span, now: Time) -> bool {
+        match self.belief {
+            Belief::Alive | Belief::Suspect(_) => false,
+            Belief::Dead { since } => now - since > gossip_to_dead,
+            Belief::Forgotten => true,
+        }
+    }
+}
+
+impl Probe {
+    /// No probe has run yet. Probe numbers start with the time, so that late acks to probes from
+    /// before a restart do not match.
+    pub(super) fn idle(now: Time) -> Probe {
+        Probe {
+            target: NodeId(0),
+            probe_number: now.nanos() as u32,
+            started: now,
+            deadline: now,
+            incarnation: 0,
+            in_progress: false,
+            helpers: 0,
+            nacks: 0,
+        }
+    }
+
+    /// Whether the probe with this number is still running.
+    #[inline]
+    pub(super) fn is_running(&self, probe_number: u32) -> bool {
+        self.in_progress && self.probe_number == probe_number
+    }
+}
+
+impl Suspicion {
+    /// `from` is the member that suspects.
+    pub(super) fn start(
+        timeout: SuspicionTimeoutRange,
+        from: NodeId,
+        silent_since: Option<Time>,
+        now: Time,
+    ) -> Suspicion {
+        let deadline = now + timeout.after_confirmations(0);
+        Suspicion {
+            timeout,
+            started: now,
+            suspected_by: from,
+            confirmed_by: SmallVec::new(),
+            deadline,
+            silent_since,
+        }
+    }
+
+    /// Whether it has all the confirmations that can shorten it.
+    #[inline]
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.confirmed_by.len() as u32 >= self.timeout.confirmations
+    }
+
+    /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten
+    /// the timeout.
+    pub(super) fn confirm(&mut self, from: NodeId) -> bool {
+        if self.is_confirmed() || self.suspected_by == from || self.confirmed_by.contains(&from) {
+            return false;
+        }
+        self.confirmed_by.push(from);
+        self.deadline =
+            self.started + self.timeout.after_confirmations(self.confirmed_by.len() as u32);
+        true
+    }
+}

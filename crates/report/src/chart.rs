@@ -1,0 +1,305 @@
+//! The data of charts. `svg` and `text_chart` decide how they look.
+
+use serde::{Deserialize, Serialize};
+
+/// A chart of a [`Report`](super::Report).
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Chart {
+    /// What it shows.
+    pub title: String,
+    /// Describes the chart in a sentence, for readers who cannot see it.
+    pub summary: String,
+    /// The data.
+    #[doc(hidden)]
+    pub drawing: Drawing,
+}
+
+impl Chart {
+    /// What stands in place of a chart that would be empty.
+    pub fn sentence(title: String) -> Chart {
+        Chart { title, summary: String::new(), drawing: Drawing::Nothing }
+    }
+
+    pub(crate) fn has_drawing(&self) -> bool {
+        !matches!(self.drawing, Drawing::Nothing)
+    }
+}
+
+/// The kinds of charts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Drawing {
+    /// Curves: a distribution with its theoretical curve, a metric over a swept key, or false
+    /// positives against detection time.
+    Curves {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The vertical axis.
+        y: NumberAxis,
+        /// The curves.
+        curves: Vec<Curve>,
+        /// Vertical lines that mark certain values.
+        vertical_lines: Vec<VerticalLine>,
+    },
+    /// Stacked bars over periods of time: the number of events in each category.
+    StackedBars {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The vertical axis.
+        y: NumberAxis,
+        /// The categories, from bottom to top.
+        categories: Vec<String>,
+        /// The bars.
+        bars: Vec<StackedBar>,
+        /// Vertical lines that mark certain values.
+        vertical_lines: Vec<VerticalLine>,
+    },
+    /// One lane for each node: its faults and the opinions of its observers.
+    Lanes {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The lanes, from top to bottom.
+        lanes: Vec<Lane>,
+        /// The start of the time range.
+        from: f64,
+        /// The end of the time range.
+        until: f64,
+    },
+    /// Values with their intervals, one below the other.
+    ErrorBars {
+        /// The axis of the values.
+        x: NumberAxis,
+        /// The values, from top to bottom.
+        bars: Vec<ErrorBar>,
+    },
+    /// A heatmap.
+    Heatmap {
+        /// The columns.
+        x: CategoryAxis,
+        /// The rows.
+        y: CategoryAxis,
+        /// The scale of the colours.
+        colour: NumberAxis,
+        /// The cells. Missing cells stay empty.
+        cells: Vec<HeatmapCell>,
+    },
+    /// There is nothing to draw, and the title says why.
+    Nothing,
+}
+
+/// An axis of numbers.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct NumberAxis {
+    /// The label, with the unit: `seconds after the crash`.
+    pub label: String,
+    /// The unit, which decides how values are formatted.
+    pub unit: AxisUnit,
+    /// Whether the axis is logarithmic. Such an axis has no zero: a value of zero is drawn at its
+    /// upper limit, or not at all.
+    pub logarithmic: bool,
+}
+
+impl NumberAxis {
+    /// The same axis, logarithmic if the largest of the values is at least 30 times the smallest.
+    pub fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
+        let (min, max) =
+            values.fold((f64::INFINITY, 0.0), |(min, max), value| (value.min(min), value.max(max)));
+        NumberAxis { logarithmic: min > 0.0 && max >= 30.0 * min, ..self }
+    }
+}
+
+/// The unit of the numbers on an axis.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AxisUnit {
+    /// No unit.
+    #[default]
+    Number,
+    /// Seconds, formatted as `250 ms`, `12.6 s`, `3 m`.
+    Seconds,
+    /// A fraction of one, formatted in percent.
+    Share,
+}
+
+/// A curve.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Curve {
+    /// The name in the legend.
+    pub name: String,
+    /// Whether the value stays constant between two points.
+    pub stepped: bool,
+    /// The points of its line, in their order.
+    pub points: Vec<[f64; 2]>,
+    /// The 95 % confidence band: positions, each with the lower and the upper limit there.
+    pub band: Vec<[f64; 3]>,
+    /// More about each point, if they stand for settings. These include the upper limits, which are
+    /// not part of the line.
+    pub marks: Vec<Mark>,
+    /// The name of a colour in the style sheet. Usually it is empty, and the position decides.
+    pub colour: String,
+    /// The title of its panel, if the chart has several. They have the same axes.
+    pub panel: String,
+}
+
+/// A setting on a curve.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Mark {
+    /// The horizontal value.
+    pub x: f64,
+    /// The vertical value.
+    pub y: f64,
+    /// The 95 % interval of `x`, if it is drawn.
+    pub x_range: Option<[f64; 2]>,
+    /// The same for `y`.
+    pub y_range: Option<[f64; 2]>,
+    /// Whether nothing was observed, so that `y` is only an upper limit.
+    pub is_bound: bool,
+    /// Whether the setting has a note in the table.
+    pub has_problem: bool,
+    /// The text beside the point, if any.
+    pub label: String,
+    /// The text that appears when one points at it.
+    pub tooltip: String,
+}
+
+/// A vertical line that marks a value.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct VerticalLine {
+    /// The horizontal position.
+    pub at: f64,
+    /// The label.
+    pub label: String,
+}
+
+/// A stacked bar.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StackedBar {
+    /// The left end.
+    pub from: f64,
+    /// The right end.
+    pub until: f64,
+    /// The height of each category, in their order.
+    pub heights: Vec<f64>,
+}
+
+/// The lane of a node.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Lane {
+    /// The name of the node.
+    pub name: String,
+    /// The heading above this lane and its neighbours of the same group, if there are several
+    /// groups.
+    pub group: String,
+    /// When an observer received its heartbeats, if they are shown.
+    pub heartbeats: Vec<f64>,
+    /// The periods with a fault. At all other times the node was up.
+    pub states: Vec<ConditionPeriod>,
+    /// The periods in which an observer suspected the node or considered it dead.
+    pub opinions: Vec<OpinionPeriod>,
+}
+
+/// A period in which a node had a fault or was the leader.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ConditionPeriod {
+    /// The start.
+    pub from: f64,
+    /// The end.
+    pub until: f64,
+    /// The condition of the node.
+    pub condition: NodeCondition,
+    /// Whether it is the crash by which an action restarts or fences the node.
+    pub by_action: bool,
+    /// Details for the tooltip.
+    pub note: String,
+}
+
+/// A fault or a role of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeCondition {
+    /// The process has crashed.
+    Crashed,
+    /// The node has left as planned, has not joined yet, or is starting.
+    Away,
+    /// The process is paused.
+    Paused,
+    /// A network partition separates the node from others.
+    Partitioned,
+    /// The node is slow, its links lose more messages, or its clock is wrong.
+    Degraded,
+    /// The node acts as the leader.
+    Leader,
+}
+
+impl NodeCondition {
+    /// The condition as an adjective.
+    pub const fn name(self) -> &'static str {
+        match self {
+            NodeCondition::Crashed => "crashed",
+            NodeCondition::Away => "away",
+            NodeCondition::Paused => "paused",
+            NodeCondition::Partitioned => "partitioned",
+            NodeCondition::Degraded => "degraded",
+            NodeCondition::Leader => "leader",
+        }
+    }
+}
+
+/// A period in which an observer did not trust a node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct OpinionPeriod {
+    /// The name of the observer.
+    pub observer: String,
+    /// The start.
+    pub from: f64,
+    /// The end.
+    pub until: f64,
+    /// Whether the observer considered the node dead, instead of only suspecting it.
+    pub dead: bool,
+    /// Whether the node was up at the start of the period.
+    pub wrong: bool,
+}
+
+/// A value with its interval.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ErrorBar {
+    /// The name.
+    pub name: String,
+    /// The group. All values of a group have the same colour.
+    pub group: String,
+    /// The title of its panel, if the chart has several. They have the same axes.
+    pub panel: String,
+    /// The value; `None` if nothing was observed and only the upper limit `high` is known.
+    pub value: Option<f64>,
+    /// The lower end of the 95 % interval.
+    pub low: Option<f64>,
+    /// The upper end of the 95 % interval.
+    pub high: Option<f64>,
+}
+
+/// An axis of categories.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct CategoryAxis {
+    /// The label.
+    pub label: String,
+    /// The names of the categories, in order.
+    pub categories: Vec<String>,
+}
+
+/// A cell of a heatmap.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct HeatmapCell {
+    /// The index of the column.
+    pub column: usize,
+    /// The index of the row.
+    pub row: usize,
+    /// The value, which decides the colour.
+    pub value: f64,
+    /// The text in the cell.
+    pub text: String,
+    /// Whether `value` is only an upper limit.
+    pub is_bound: bool,
+    /// The text of the tooltip.
+    pub tooltip: String,
+}

@@ -1,0 +1,262 @@
+//! Tables for other programs, as CSV and JSON.
+
+use std::io::{self, Write};
+
+use hbsim_base::units::precise_number;
+use serde::{Serialize, Serializer};
+use serde_json::value::RawValue;
+
+/// A table for other programs.
+#[derive(Clone, Debug, Default)]
+pub struct DataTable {
+    /// The columns.
+    pub columns: Vec<DataColumn>,
+    /// The rows. A cell without a value is empty.
+    pub rows: Vec<Vec<String>>,
+}
+
+/// A column of a [`DataTable`].
+#[derive(Clone, Debug)]
+pub struct DataColumn {
+    /// Its name.
+    pub name: String,
+    /// When CSV has it. JSON has all columns.
+    pub presence: Presence,
+    /// Whether any row has a value.
+    pub has_value: bool,
+}
+
+/// When CSV has a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    /// Even if it is empty.
+    Always,
+    /// If any row has a value.
+    WithValue,
+    /// The same, but only with `--all-columns`.
+    OnRequest,
+}
+
+impl DataColumn {
+    /// A column in which no row has a value yet.
+    pub fn new(name: &str, presence: Presence) -> DataColumn {
+        DataColumn { name: name.to_owned(), presence, has_value: false }
+    }
+}
+
+/// The formats of a [`DataTable`].
+#[derive(Clone, Copy, Debug)]
+pub enum DataFormat {
+    /// CSV.
+    Csv {
+        /// Whether it has more than the main columns.
+        all_columns: bool,
+    },
+    /// An array of objects with the column names as keys.
+    Json,
+}
+
+impl DataTable {
+    /// A table in which all columns are main columns.
+    pub fn new(names: &[impl ToString], rows: Vec<Vec<String>>) -> DataTable {
+        let column = |position: usize| DataColumn {
+            name: names[position].to_string(),
+            presence: Presence::WithValue,
+            has_value: rows.is_empty() || rows.iter().any(|row| !row[position].is_empty()),
+        };
+        DataTable { columns: (0..names.len()).map(column).collect(), rows }
+    }
+
+    /// Adds a row.
+    pub fn push(&mut self, row: Vec<String>) {
+        self.note_values(&row);
+        self.rows.push(row);
+    }
+
+    /// Notes which columns a row needs, without keeping it.
+    pub fn note_values(&mut self, row: &[String]) {
+        for (column, cell) in self.columns.iter_mut().zip(row) {
+            column.has_value |= !cell.is_empty();
+        }
+    }
+
+    /// Writes the table.
+    pub fn write(&self, format: DataFormat, to: impl Write) -> io::Result<()> {
+        self.writer(format, to)?.write_all(&self.rows)
+    }
+
+    /// Begins a table with these columns, for rows that come from elsewhere.
+    pub fn writer<'a>(
+        &self,
+        format: DataFormat,
+        to: impl Write + 'a,
+    ) -> io::Result<DataWriter<'a>> {
+        let DataFormat::Csv { all_columns } = format else {
+            return DataWriter::json(self.names(), to);
+        };
+        let kept = self.columns.iter().map(|column| match column.presence {
+            Presence::Always => true,
+            Presence::WithValue => column.has_value,
+            Presence::OnRequest => column.has_value && all_columns,
+        });
+        DataWriter::csv(&self.names(), kept.collect(), to)
+    }
+
+    /// The names of all columns.
+    pub fn names(&self) -> Vec<String> {
+        self.columns.iter().map(|column| column.name.clone()).collect()
+    }
+}
+
+impl Serialize for DataTable {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let columns = &self.names();
+        serializer.collect_seq(self.rows.iter().map(|cells| Row { columns, cells }))
+    }
+}
+
+/// Writes a table row by row, so that it need not fit into memory.
+pub struct DataWriter<'a>(Encoder<'a>);
+
+enum Encoder<'a> {
+    Csv { kept: Vec<bool>, to: Box<csv::Writer<Box<dyn Write + 'a>>> },
+    Json { columns: Vec<String>, has_rows: bool, to: Box<dyn Write + 'a> },
+}
+
+impl<'a> DataWriter<'a> {
+    /// Begins a CSV table. `kept` says for each column whether it is written.
+    fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
+        let to: Box<dyn Write> = Box::new(to);
+        let mut writer =
+            DataWriter(Encoder::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
+        writer.add(&columns.iter().map(|name| column_name(name)).collect::<Vec<_>>())?;
+        Ok(writer)
+    }
+
+    /// Begins a JSON array of objects.
+    fn json(columns: Vec<String>, mut to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
+        write!(to, "[")?;
+        Ok(DataWriter(Encoder::Json { columns, has_rows: false, to: Box::new(to) }))
+    }
+
+    /// Writes a row.
+    pub fn add(&mut self, cells: &[String]) -> io::Result<()> {
+        match &mut self.0 {
+            Encoder::Csv { kept, to } => {
+                let cells = cells.iter().zip(kept.iter()).filter(|(_, is_kept)| **is_kept);
+                Ok(to.write_record(cells.map(|(cell, _)| escape_formula(cell)))?)
+            }
+            Encoder::Json { columns, has_rows, to } => {
+                let row = serde_json::to_string_pretty(&Row { columns, cells })?;
+                let separator = if std::mem::replace(has_rows, true) { "," } else { "" };
+                write!(to, "{separator}\n  {}", row.replace('\n', "\n  "))
+            }
+        }
+    }
+
+    /// Ends the table.
+    pub fn finish(self) -> io::Result<()> {
+        match self.0 {
+            Encoder::Csv { mut to, .. } => to.flush(),
+            Encoder::Json { has_rows, mut to, .. } => {
+                writeln!(to, "{}]", if has_rows { "\n" } else { "" })?;
+                to.flush()
+            }
+        }
+    }
+
+    /// Writes these rows and ends the table.
+    pub(crate) fn write_all(
+        mut self,
+        rows: impl IntoIterator<Item = impl AsRef<[String]>>,
+    ) -> io::Result<()> {
+        rows.into_iter().try_for_each(|row| self.add(row.as_ref()))?;
+        self.finish()
+    }
+}
+
+/// A name that Python, R and SQL accept without quotes.
+pub fn column_name(text: &str) -> String {
+    text.replace(|c: char| !c.is_alphanumeric(), "_")
+}
+
+/// Puts an apostrophe before a text that a spreadsheet would execute as a formula.
+fn escape_formula(cell: &str) -> String {
+    let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@'])
+        && !cell.parse().is_ok_and(f64::is_finite);
+    if is_formula { format!("'{cell}") } else { cell.to_owned() }
+}
+
+/// A row as an object.
+struct Row<'a> {
+    columns: &'a [String],
+    cells: &'a [String],
+}
+
+impl Serialize for Row<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let cells = self.columns.iter().zip(self.cells);
+        serializer.collect_map(cells.map(|(column, cell)| (column, Cell { column, text: cell })))
+    }
+}
+
+/// A cell as a number, a truth value, a text, or null if it is empty or infinite.
+struct Cell<'a> {
+    column: &'a str,
+    text: &'a str,
+}
+
+/// Columns that hold text even if it looks like a number.
+const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "metric", "method", "note"];
+
+impl Serialize for Cell<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Cell { column, text } = *self;
+        let can_be_plain = text.starts_with(|c: char| c.is_ascii_digit() || c == '-')
+            || ["true", "false"].contains(&text);
+        match serde_json::from_str::<&RawValue>(text) {
+            _ if text.is_empty() => serializer.serialize_none(),
+            _ if text == "inf" && !TEXT_COLUMNS.contains(&column) => serializer.serialize_none(),
+            Ok(plain) if can_be_plain && !TEXT_COLUMNS.contains(&column) => {
+                plain.serialize(serializer)
+            }
+            _ => serializer.serialize_str(text),
+        }
+    }
+}
+
+/// Writes a number with the digits of [`precise_number`], or null. For `#[serde(serialize_with)]`.
+pub fn serialize_precisely<S: Serializer>(
+    value: &Option<f64>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    Cell { column: "", text: &value.map(precise_number).unwrap_or_default() }.serialize(serializer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_cells_that_are_json_numbers_become_numbers() {
+        for (column, cell, json) in [
+            ("crashes", "12", "12"),
+            ("crashes", "0.000000000001", "0.000000000001"),
+            ("crashes", "-2.5E-7", "-2.5E-7"),
+            ("crashes", "", "null"),
+            ("detection_s_mean", "inf", "null"),
+            ("chosen", "true", "true"),
+            ("scenario", "12", "\"12\""),
+            ("note", "", "null"),
+        ] {
+            let written = serde_json::to_string(&Cell { column, text: cell }).expect("a text");
+            assert_eq!(written, json, "{column} {cell}");
+        }
+        for text in
+            ["-", "nan", "007", "1.", ".5", "+3", "1e", "5s", "0x1", "1_000", "null", "a\"b\\c\nd"]
+        {
+            let written = serde_json::to_string(&Cell { column: "swept", text }).expect("a text");
+            assert_eq!(written, serde_json::to_string(text).expect("a text"));
+        }
+    }
+}

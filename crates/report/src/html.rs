@@ -1,0 +1,199 @@
+//! Writes a report as an HTML file that needs no script and no network.
+//!
+//! Texts come from scenario files, which are not trusted. Every text is escaped when it is written,
+//! and the content security policy forbids scripts in any case.
+
+use super::chart::Chart;
+use super::text::words;
+use super::{Block, HTML_SIGNATURE, Report, ReportTable, STYLE_SHEET, escaped};
+
+/// A page runs no script, and neither loads nor sends anything.
+const CONTENT_SECURITY_POLICY: &str =
+    "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+
+/// A picture cannot rearrange itself, and its text would be too small if it only shrank. So each
+/// chart is drawn for these two widths, and the style sheet shows the one that fits.
+const CHART_WIDTHS: [(&str, f64); 2] = [("wide", 860.0), ("narrow", 368.0)];
+
+/// Formats a report as HTML.
+pub(crate) fn to_html(report: &Report) -> String {
+    let mut out = String::new();
+    out.push_str("<!doctype html>\n<html lang=\"en\">\n");
+    write_head(&mut out, report);
+    out.push_str("<body>\n<div class=\"sheet\">\n");
+    write_header(&mut out, report);
+    out.push_str("<main>\n");
+    // The chart comes first, so that a small screen shows it together with the answer.
+    let mut overview: Vec<&Block> = report.overview.iter().collect();
+    if let Some(chart) =
+        overview.iter().position(|block| block.as_chart().is_some_and(Chart::has_drawing))
+    {
+        overview[..=chart].rotate_right(1);
+    }
+    let mut numbers = 1..;
+    for (block, number) in overview.into_iter().zip(&mut numbers) {
+        write_block(&mut out, block, number);
+    }
+    for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
+        // Tables and texts are folded, so that the page stays short.
+        let has_chart = section.blocks.iter().any(|block| block.as_chart().is_some());
+        out.push_str(if has_chart {
+            "<section>\n"
+        } else {
+            "<details class=\"section\">\n<summary>"
+        });
+        write_element(&mut out, "h2", "", &section.title);
+        out.push_str(if has_chart { "" } else { "</summary>\n" });
+        for (block, number) in section.blocks.iter().zip(&mut numbers) {
+            write_block(&mut out, block, number);
+        }
+        out.push_str(if has_chart { "</section>\n" } else { "</details>\n" });
+    }
+    out.push_str("</main>\n<footer>\n");
+    write_paragraph(&mut out, "", &report.command);
+    report.footer.iter().for_each(|line| write_paragraph(&mut out, "", line));
+    write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
+    out.push_str("</footer>\n</div>\n");
+    out.push_str("</body>\n</html>\n");
+    out
+}
+
+fn write_head(out: &mut String, report: &Report) {
+    out.push_str(&format!(
+        "<head>\n<meta charset=\"utf-8\">\n{HTML_SIGNATURE}\n\
+         <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\">\n\
+         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
+         <meta name=\"color-scheme\" content=\"light dark\">\n"
+    ));
+    write_element(out, "title", "", &report.title);
+    out.push_str(&format!("<style>\n{STYLE_SHEET}</style>\n</head>\n"));
+}
+
+fn write_header(out: &mut String, report: &Report) {
+    out.push_str("<header>\n");
+    if report.question.is_empty() {
+        write_element(out, "h1", "", &report.title);
+    } else {
+        write_paragraph(out, "name", &report.title);
+        write_element(out, "h1", "", &report.question);
+    }
+    report.grade.iter().for_each(|block| write_block(out, block, 0));
+    let class = if report.answer.contains('\n') { "answer lines" } else { "answer" };
+    write_paragraph(out, class, &with_attached_units(&report.answer));
+    write_paragraph(out, "setup", &with_attached_units(&report.setup));
+    out.push_str("</header>\n");
+}
+
+/// Prevents line breaks between a number and its unit.
+fn with_attached_units(text: &str) -> String {
+    let line = |line| {
+        words(line).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ")
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
+}
+
+/// Writes a block. Each chart of a page has another `number`.
+fn write_block(out: &mut String, block: &Block, number: usize) {
+    match block {
+        Block::Paragraph(text) => write_paragraph(out, "", text),
+        Block::Note(text) => write_paragraph(out, "note", text),
+        Block::Code(code) | Block::Lines(code) => write_element(out, "pre", "", code),
+        Block::Facts(facts) => {
+            out.push_str("<dl class=\"facts\">\n");
+            for (name, value) in facts {
+                write_element(out, "dt", "", name);
+                write_element(out, "dd", "", value);
+            }
+            out.push_str("</dl>\n");
+        }
+        Block::Table(table) => write_table(out, table),
+        Block::Chart(chart) => write_chart(out, chart, number),
+    }
+}
+
+fn write_chart(out: &mut String, chart: &Chart, number: usize) {
+    if !chart.has_drawing() {
+        return write_paragraph(out, "instead-of-chart", &chart.title);
+    }
+    out.push_str("<figure class=\"chart\">\n");
+    write_element(out, "figcaption", "", &with_attached_units(&chart.title));
+    for (class, width) in CHART_WIDTHS {
+        let (label, svg) =
+            (escaped(&chart.summary), chart.to_inline_svg(width, &format!("{class}-{number}")));
+        out.push_str(&format!(
+            "\n<div class=\"{class}\" role=\"img\" aria-label=\"{label}\">{svg}</div>"
+        ));
+    }
+    out.push_str("\n</figure>\n");
+}
+
+fn write_table(out: &mut String, table: &ReportTable) {
+    if table.collapsed {
+        let rows = table.rows.len();
+        let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
+        out.push_str(&format!("<details>\n<summary>Table with {rows}</summary>\n"));
+    }
+    // Print long narrow tables in two columns.
+    let class =
+        if table.rows.len() > 40 && table.columns.len() <= 4 { "table long" } else { "table" };
+    // Elements that can be scrolled must be reachable with the keyboard.
+    out.push_str(&format!(
+        "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n\
+         <thead><tr>"
+    ));
+    let class = |column: usize| match table.columns.get(column) {
+        Some(column) if column.is_numeric => "",
+        _ => "text",
+    };
+    for (position, column) in table.columns.iter().enumerate() {
+        let class = match class(position) {
+            "" => String::new(),
+            names => format!(" class=\"{names}\""),
+        };
+        // Screen readers should not announce an empty heading.
+        let (tag, scope) =
+            if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
+        out.push_str(&format!("<{tag}{scope}{class}>"));
+        out.push_str(&escaped(&column.name));
+        out.push_str(&format!("</{tag}>"));
+    }
+    out.push_str("</tr></thead>\n<tbody>\n");
+    for row in &table.rows {
+        out.push_str("<tr>");
+        // The note of a row without results takes their place.
+        let (keys, others) = row.split_at(table.key_columns);
+        let note = table.note_of(row);
+        let has_only_note = !note.is_empty() && others.concat() == note;
+        for (position, cell) in if has_only_note { keys } else { row }.iter().enumerate() {
+            write_element(out, "td", class(position), cell);
+        }
+        if has_only_note {
+            out.push_str(&format!("<td class=\"text\" colspan=\"{}\">", others.len()));
+            out.push_str(&escaped(note));
+            out.push_str("</td>");
+        }
+        out.push_str("</tr>\n");
+    }
+    out.push_str("</tbody>\n</table>\n</div>\n");
+    if table.collapsed {
+        out.push_str("</details>\n");
+    }
+}
+
+fn write_paragraph(out: &mut String, class: &str, text: &str) {
+    if !text.is_empty() {
+        write_element(out, "p", class, text);
+        out.push('\n');
+    }
+}
+
+/// Writes an element with a text. `name` and `class` must be constants of this file.
+fn write_element(out: &mut String, name: &str, class: &str, content: &str) {
+    if class.is_empty() {
+        out.push_str(&format!("<{name}>"));
+    } else {
+        out.push_str(&format!("<{name} class=\"{class}\">"));
+    }
+    out.push_str(&escaped(content));
+    out.push_str(&format!("</{name}>"));
+}

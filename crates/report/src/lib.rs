@@ -1,0 +1,342 @@
+//! A [`Report`] holds the sentences, tables and charts of an answer as data. This crate writes it as
+//! text, HTML, SVG, JSON or CSV.
+//!
+//! It knows nothing about simulations, so every command of hbsim gets all formats.
+
+pub mod chart;
+mod csv_and_json;
+mod html;
+mod screen;
+mod svg;
+#[cfg(test)]
+mod tests;
+mod text;
+mod text_chart;
+mod text_table;
+
+pub use csv_and_json::{
+    DataColumn, DataFormat, DataTable, DataWriter, Presence, column_name, serialize_precisely,
+};
+pub use screen::{Screen, WIDTH};
+pub use text::{push_wrapped, wrap_text};
+
+use std::{fmt, io};
+
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use chart::Chart;
+
+/// The style of reports. It also defines the colours of charts.
+const STYLE_SHEET: &str = include_str!("page.css");
+
+/// Every page has this text near its beginning. Only such a file may be
+/// replaced by a new one.
+pub const HTML_SIGNATURE: &str = r#"<meta name="generator" content="hbsim">"#;
+/// The same for pictures. Drawing programs reformat the start of a picture when they save it.
+pub const SVG_SIGNATURE: &str = r#"<svg data-generator="hbsim""#;
+
+/// The mark of a goal that is met.
+pub const MET: &str = "✓";
+/// The mark of a goal that is missed.
+pub const MISSED: &str = "✗";
+
+/// The answer to a request.
+///
+/// It displays as the command line prints it. Serialising it gives all of its texts, tables and
+/// charts, for a program that shows them in its own way. All texts are plain text, never HTML.
+#[derive(Clone, Debug, Serialize, Default)]
+pub struct Report {
+    /// The name of the scenario. Only HTML shows it.
+    pub title: String,
+    /// The question. Only HTML shows it.
+    pub question: String,
+    /// The goals of the scenario with their results, and the task or the lesson of an exercise.
+    #[doc(hidden)]
+    pub grade: Vec<Block>,
+    /// The answer, in a few short sentences. If it lists several results, each has a line.
+    pub answer: String,
+    /// What was simulated.
+    pub setup: String,
+    /// The main figures, and the chart that answers the question.
+    #[doc(hidden)]
+    pub overview: Vec<Block>,
+    /// How many of the first charts show metrics that the user has chosen.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub chosen_charts: usize,
+    /// Everything else. Text shows it only on request.
+    #[doc(hidden)]
+    pub details: Vec<Section>,
+    /// The last lines: the number of runs and the digest.
+    #[doc(hidden)]
+    pub footer: Vec<String>,
+    /// The command that reproduces the result. Only HTML shows it.
+    pub command: String,
+    /// The numbers for other programs: the content of JSON and CSV.
+    #[doc(hidden)]
+    pub data: DataTable,
+    /// The content of JSON instead of `data`, where the result is more than a table.
+    #[doc(hidden)]
+    pub object: Option<Box<RawValue>>,
+    /// What is doubtful about the scenarios. This is known before they are simulated.
+    pub warnings: Vec<String>,
+    /// Remarks that belong to no format. The command line prints them to standard error.
+    pub remarks: Vec<Remark>,
+    /// Whether a goal or an `[[expect]]` was not shown to be met.
+    pub missed_goal: bool,
+}
+
+impl Report {
+    /// The answer and the main figures as text, and with `all` also the details.
+    pub fn to_text(&self, all: bool) -> String {
+        text::to_text(self, all, Screen::FILE)
+    }
+
+    /// What the command line prints: the text, and without `all` a line on how to see more.
+    pub fn on_screen(&self, screen: Screen, all: bool) -> String {
+        let text = text::to_text(self, all, screen);
+        let has_keys =
+            |block: &Block| matches!(block, Block::Table(table) if table.key_columns > 0);
+        // The details may not have been computed. If they were, they may consist of charts that
+        // only HTML shows.
+        let has_all_text = || !self.details.is_empty() && text::to_text(self, true, screen) == text;
+        let more = if all || self.command.is_empty() {
+            ""
+        } else if self.overview.first().is_some_and(has_keys) {
+            "More metrics with --all or --show NAME,NAME; charts with --report FILE.html.\n"
+        } else if has_all_text() {
+            "Charts with --report FILE.html.\n"
+        } else {
+            "More with --all, charts with --report FILE.html.\n"
+        };
+        text + &screen.paint(screen::FAINT, more)
+    }
+
+    /// A page with all details and charts that works offline.
+    pub fn to_html(&self) -> String {
+        html::to_html(self)
+    }
+
+    /// The main chart as a picture, with its title and legend. If metrics were chosen, it has a
+    /// chart for each. A report without a chart gives a picture of its answer.
+    pub fn to_svg(&self) -> String {
+        let mut charts = self.charts();
+        if self.chosen_charts > 0 {
+            return svg::to_file(&Vec::from_iter(charts.take(self.chosen_charts)));
+        }
+        match charts.find(|chart| chart.has_drawing()) {
+            Some(chart) => chart.to_svg(),
+            None => Chart::sentence(self.answer.clone()).to_svg(),
+        }
+    }
+
+    /// All of its charts, in their order.
+    pub fn charts(&self) -> impl Iterator<Item = &Chart> {
+        let details = self.details.iter().flat_map(|section| &section.blocks);
+        self.overview.iter().chain(details).filter_map(Block::as_chart)
+    }
+
+    /// The main columns of its table, or all that have a value. It is empty for explanations, which
+    /// have no table.
+    pub fn to_csv(&self, all_columns: bool) -> String {
+        self.data_text(DataFormat::Csv { all_columns })
+    }
+
+    /// The numbers as `--format json` prints them.
+    pub fn to_json(&self) -> String {
+        self.data_text(DataFormat::Json)
+    }
+
+    fn data_text(&self, format: DataFormat) -> String {
+        let mut bytes = Vec::new();
+        self.write_data(format, &mut bytes).expect("memory can be written");
+        String::from_utf8(bytes).expect("CSV and JSON are UTF-8")
+    }
+
+    /// Writes its numbers for other programs.
+    pub fn write_data(&self, format: DataFormat, mut to: impl io::Write) -> io::Result<()> {
+        match (format, &self.object) {
+            (DataFormat::Json, Some(object)) => writeln!(to, "{object}").and_then(|()| to.flush()),
+            (DataFormat::Csv { .. }, _) if self.data.columns.is_empty() => Ok(()),
+            _ => self.data.write(format, to),
+        }
+    }
+
+    /// The same report with this content of JSON.
+    pub fn with_object(self, object: &impl Serialize) -> Report {
+        let json = serde_json::to_string_pretty(object).and_then(RawValue::from_string);
+        Report { object: Some(json.expect("all keys are texts")), ..self }
+    }
+
+    /// A report that consists of these blocks.
+    pub fn of_blocks(overview: Vec<Block>) -> Report {
+        Report { overview, ..Report::default() }
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.on_screen(Screen::FILE, false))
+    }
+}
+
+/// A remark beside a result.
+#[derive(Clone, Debug, Serialize)]
+pub struct Remark {
+    /// What it says.
+    pub text: String,
+    /// Whether it is shown even with `--quiet`.
+    pub is_important: bool,
+    /// Whether the text of the report says the same, so that only readers of CSV and JSON need it.
+    pub is_in_text: bool,
+}
+
+impl Remark {
+    /// A remark for all formats.
+    pub fn new(text: impl Into<String>) -> Remark {
+        Remark { text: text.into(), is_important: false, is_in_text: false }
+    }
+
+    /// A remark for readers of CSV and JSON.
+    pub fn for_data(text: impl Into<String>) -> Remark {
+        Remark { is_in_text: true, ..Remark::new(text) }
+    }
+}
+
+/// A part of a report with a heading.
+#[derive(Clone, Debug, Serialize)]
+pub struct Section {
+    /// The heading.
+    pub(crate) title: String,
+    /// The content. A section without any is left out.
+    pub(crate) blocks: Vec<Block>,
+}
+
+impl Section {
+    /// A section with this heading and content.
+    pub fn new(title: impl Into<String>, blocks: impl IntoIterator<Item = Block>) -> Section {
+        Section { title: title.into(), blocks: blocks.into_iter().collect() }
+    }
+}
+
+/// A piece of content.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", content = "content", rename_all = "kebab-case")]
+pub enum Block {
+    /// Sentences.
+    Paragraph(String),
+    /// Sentences in small print.
+    Note(String),
+    /// Lines to copy, which are never wrapped.
+    Code(String),
+    /// Lines that are neither wrapped nor indented.
+    Lines(String),
+    /// Names with a value each.
+    Facts(Vec<(String, String)>),
+    /// A table.
+    Table(ReportTable),
+    /// A chart.
+    Chart(Chart),
+}
+
+impl Block {
+    fn as_chart(&self) -> Option<&Chart> {
+        if let Block::Chart(chart) = self { Some(chart) } else { None }
+    }
+}
+
+/// A table for people.
+#[derive(Clone, Debug, Serialize, Default)]
+pub struct ReportTable {
+    /// The columns.
+    pub columns: Vec<TableColumn>,
+    /// The rows. Each has one text for each column.
+    pub rows: Vec<Vec<String>>,
+    /// How many of the first columns tell the rows apart.
+    pub key_columns: usize,
+    /// Whether HTML hides the table until the reader opens it.
+    pub collapsed: bool,
+    /// Whether the last column has sentences, which are wrapped.
+    pub ends_in_sentences: bool,
+}
+
+/// A column of a table.
+#[derive(Clone, Debug, Serialize)]
+pub struct TableColumn {
+    /// The heading. It can have several lines.
+    pub name: String,
+    /// Whether it contains numbers, which are aligned to the right.
+    pub(crate) is_numeric: bool,
+    /// Whether a table that is too wide for a terminal had best be divided before this column.
+    pub starts_part: bool,
+    /// Whether it has notes on some rows. In text, they stand at the end of their rows.
+    pub(crate) has_notes: bool,
+}
+
+impl ReportTable {
+    /// A table with these columns. A leading `#` in a name marks a column of numbers.
+    pub fn new(columns: &[impl AsRef<str>], rows: Vec<Vec<String>>) -> ReportTable {
+        let column = |name: &str| TableColumn {
+            name: name.strip_prefix('#').unwrap_or(name).to_owned(),
+            is_numeric: name.starts_with('#'),
+            starts_part: false,
+            has_notes: false,
+        };
+        ReportTable {
+            columns: columns.iter().map(|name| column(name.as_ref())).collect(),
+            rows,
+            ..ReportTable::default()
+        }
+    }
+
+    /// Adds a column with a cell for each row, unless all are empty.
+    pub fn add_column(&mut self, name: &str, cells: impl Iterator<Item = String>) {
+        let cells = Vec::from_iter(cells.take(self.rows.len()));
+        if cells.iter().all(String::is_empty) {
+            return;
+        }
+        self.columns.extend(ReportTable::new(&[name], Vec::new()).columns);
+        for (row, cell) in self.rows.iter_mut().zip(cells) {
+            row.push(cell);
+        }
+    }
+
+    /// Adds a column with a note for each row, unless all are empty.
+    pub fn add_notes(&mut self, notes: impl Iterator<Item = String>) {
+        let position = self.columns.len();
+        self.add_column("note", notes);
+        if let Some(column) = self.columns.get_mut(position) {
+            column.has_notes = true;
+        }
+    }
+
+    fn note_of<'a>(&self, row: &'a [String]) -> &'a str {
+        self.columns.iter().position(|column| column.has_notes).map_or("", |notes| &row[notes])
+    }
+    /// The same table, hidden until the reader opens it.
+    pub fn collapsed(self) -> ReportTable {
+        ReportTable { collapsed: true, ..self }
+    }
+}
+
+/// A text that contains no markup. Characters that are invalid in HTML or XML are replaced by
+/// visible symbols.
+fn escaped(text: &str) -> String {
+    let mut out = String::new();
+    for c in text.chars() {
+        match c {
+            '&' => out.push_str("&amp;"),
+            '<' => out.push_str("&lt;"),
+            '>' => out.push_str("&gt;"),
+            '"' => out.push_str("&quot;"),
+            '\'' => out.push_str("&#39;"),
+            '\n' | '\t' => out.push(c),
+            '\0'..='\x1f' => out.extend(char::from_u32(0x2400 + c as u32)),
+            '\x7f' => out.push('\u{2421}'),
+            '\u{80}'..='\u{9f}' | '\u{fffe}' | '\u{ffff}' => out.push(char::REPLACEMENT_CHARACTER),
+            c => out.push(c),
+        }
+    }
+    out
+}

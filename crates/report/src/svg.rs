@@ -1,0 +1,82 @@
+//! Draws charts as SVG. Reports, files and the playground all use this one implementation.
+//!
+//! A chart is drawn from top to bottom on a [`Canvas`]: its legend, the name of its vertical axis,
+//! its marks, and the name of its horizontal axis. Each kind of chart has a file here.
+//!
+//! Plotting crates would bring either the platform's mathematics, which changes random numbers, or
+//! minutes of compile time. And little of this code is generic: most of it places labels, upper
+//! limits and lanes.
+
+mod canvas;
+mod curves;
+mod error_bars;
+mod frame;
+mod heatmap;
+mod labels;
+mod lanes;
+mod legend;
+mod scale;
+mod stacked_bars;
+mod style;
+#[cfg(test)]
+mod tests;
+
+use super::chart::{Chart, Drawing};
+use canvas::{Canvas, Destination, Text};
+
+/// The width of a file in pixels. Its text is as large as that of a README around it.
+const FILE_WIDTH: f64 = 800.0;
+/// Less room would leave none for the marks.
+const MIN_WIDTH: f64 = 240.0;
+/// The space between two charts of a file.
+const CHART_DISTANCE: f64 = 24.0;
+
+impl Chart {
+    /// A file with the title, the legend and the drawing, in light colours on a white background.
+    pub fn to_svg(&self) -> String {
+        to_file(&[self])
+    }
+
+    /// The legend and the drawing as an element of a page that has the style sheet of reports, so
+    /// that it follows the page between light and dark. No other element may have the same `id`.
+    pub fn to_inline_svg(&self, width: f64, id: &str) -> String {
+        let mut canvas = Canvas::new(width.max(MIN_WIDTH), Destination::Page { id });
+        draw(&mut canvas, &self.drawing);
+        canvas.finish()
+    }
+}
+
+/// A file with these charts, one below the other.
+pub(crate) fn to_file(charts: &[&Chart]) -> String {
+    let summaries = Vec::from_iter(charts.iter().map(|chart| chart.summary.as_str()));
+    let title = charts.first().map_or("", |chart| &chart.title);
+    let destination = Destination::File { title, description: &summaries.join(" ") };
+
+    let mut canvas = Canvas::new(FILE_WIDTH, destination);
+    for (number, chart) in charts.iter().enumerate() {
+        if number > 0 {
+            canvas.advance(CHART_DISTANCE);
+        }
+        canvas.paragraph(&chart.title, Text::TITLE);
+        draw(&mut canvas, &chart.drawing);
+    }
+    canvas.finish()
+}
+
+fn draw(canvas: &mut Canvas<'_>, drawing: &Drawing) {
+    let drawn = match drawing {
+        Drawing::Curves { x, y, curves, vertical_lines } => {
+            curves::draw(canvas, [x, y], curves, vertical_lines)
+        }
+        Drawing::StackedBars { x, y, categories, bars, vertical_lines } => {
+            stacked_bars::draw(canvas, [x, y], categories, bars, vertical_lines)
+        }
+        Drawing::Lanes { x, lanes, from, until } => lanes::draw(canvas, x, lanes, *from..*until),
+        Drawing::ErrorBars { x, bars } => error_bars::draw(canvas, x, bars),
+        Drawing::Heatmap { x, y, colour, cells } => heatmap::draw(canvas, [x, y], colour, cells),
+        Drawing::Nothing => Some(()),
+    };
+    if drawn.is_none() {
+        canvas.paragraph("No data.", Text::MUTED);
+    }
+}

@@ -1,0 +1,313 @@
+//! Writes SVG elements. No other file knows the syntax, and every text is escaped here.
+
+use std::f64::consts::TAU;
+
+use super::labels::wrap;
+use super::style::{Colour, Fill, INK, LineKind, MUTED, PAPER, Stroke, Symbol};
+use crate::{SVG_SIGNATURE, escaped};
+
+/// A position in pixels from the left and from the top.
+pub(super) type Point = [f64; 2];
+
+const FONTS: &str = "system-ui, 'Segoe UI', Roboto, Helvetica, Arial, sans-serif";
+/// The white border of a file.
+const FILE_MARGIN: f64 = 16.0;
+/// The height of a line of text, relative to the size of its font.
+const LINE_HEIGHT: f64 = 1.45;
+
+/// Where the picture will be shown.
+pub(super) enum Destination<'a> {
+    /// Colours are variables of the page. `id` keeps its patterns apart from those of other charts.
+    Page { id: &'a str },
+    /// Programs for slides know no variables, so colours are written out.
+    File { title: &'a str, description: &'a str },
+}
+
+/// A rectangle in pixels.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Rect {
+    pub left: f64,
+    pub top: f64,
+    pub right: f64,
+    pub bottom: f64,
+}
+
+impl Rect {
+    pub(super) fn around([x, y]: Point, width: f64, height: f64) -> Rect {
+        let (across, down) = (width / 2.0, height / 2.0);
+        Rect { left: x - across, top: y - down, right: x + across, bottom: y + down }
+    }
+
+    pub(super) fn width(self) -> f64 {
+        self.right - self.left
+    }
+
+    pub(super) fn centre(self) -> Point {
+        [self.left.midpoint(self.right), self.top.midpoint(self.bottom)]
+    }
+}
+
+/// Which part of a text lies at its position.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Anchor {
+    Start,
+    Middle,
+    End,
+}
+
+/// How a text looks.
+#[derive(Clone, Copy)]
+pub(super) struct Text {
+    pub size: f64,
+    pub colour: Colour,
+    pub anchor: Anchor,
+    pub is_bold: bool,
+    /// A border in the colour of the paper keeps a text readable on top of lines.
+    pub has_halo: bool,
+}
+
+impl Text {
+    pub(super) const PLAIN: Text =
+        Text { size: 12.0, colour: INK, anchor: Anchor::Start, is_bold: false, has_halo: false };
+    pub(super) const MUTED: Text = Text { colour: MUTED, ..Text::PLAIN };
+    pub(super) const BOLD: Text = Text { is_bold: true, ..Text::PLAIN };
+    pub(super) const TITLE: Text = Text { size: 16.0, ..Text::BOLD };
+    pub(super) const LABEL: Text = Text { has_halo: true, ..Text::PLAIN };
+
+    pub(super) const fn at(self, anchor: Anchor) -> Text {
+        Text { anchor, ..self }
+    }
+}
+
+/// A picture of fixed width that grows downwards.
+pub(super) struct Canvas<'a> {
+    destination: Destination<'a>,
+    pub width: f64,
+    /// How much of the height is used so far.
+    pub top: f64,
+    elements: String,
+    /// The fills with a pattern. Each needs a definition.
+    patterns: Vec<Fill>,
+}
+
+impl<'a> Canvas<'a> {
+    pub(super) fn new(width: f64, destination: Destination<'a>) -> Canvas<'a> {
+        let margin = if let Destination::File { .. } = destination { FILE_MARGIN } else { 0.0 };
+        let width = width - 2.0 * margin;
+        Canvas { destination, width, top: 0.0, elements: String::new(), patterns: Vec::new() }
+    }
+
+    /// Reserves this much of the height, and returns where it begins.
+    pub(super) fn advance(&mut self, height: f64) -> f64 {
+        self.top += height;
+        self.top - height
+    }
+
+    /// Writes a text below all that is drawn so far, in as many lines as it needs.
+    pub(super) fn paragraph(&mut self, text: &str, style: Text) {
+        let x = if style.anchor == Anchor::Middle { self.width / 2.0 } else { 0.0 };
+        let height = style.size * LINE_HEIGHT;
+        for line in wrap(text, self.width, style) {
+            let top = self.advance(height);
+            self.text([x, top + height / 2.0], &line, style);
+        }
+    }
+
+    /// Writes one line of text, whose middle is at the height of the point.
+    pub(super) fn text(&mut self, [x, y]: Point, text: &str, style: Text) {
+        // Not every program supports `dominant-baseline`, so the baseline is calculated.
+        let (x, baseline) = (pixels(x), pixels(y + 0.35 * style.size));
+        let mut tag =
+            format!(r#"<text x="{x}" y="{baseline}" fill="{}""#, self.paint(style.colour));
+        tag += match style.anchor {
+            Anchor::Start => "",
+            Anchor::Middle => r#" text-anchor="middle""#,
+            Anchor::End => r#" text-anchor="end""#,
+        };
+        if style.size != Text::PLAIN.size {
+            tag += &format!(r#" font-size="{}""#, pixels(style.size));
+        }
+        if style.is_bold {
+            tag += r#" font-weight="600""#;
+        }
+        if style.has_halo {
+            tag += &format!(r#" stroke="{}" stroke-width="3""#, self.paint(PAPER));
+        }
+        self.elements += &format!("{tag}>{}</text>", escaped(text));
+    }
+
+    pub(super) fn line(&mut self, points: &[Point], stroke: Stroke) {
+        self.lines([points], stroke);
+    }
+
+    /// Several lines in one element, which keeps the picture small.
+    pub(super) fn lines(
+        &mut self,
+        lines: impl IntoIterator<Item = impl AsRef<[Point]>>,
+        Stroke { colour, width, kind }: Stroke,
+    ) {
+        let path = String::from_iter(lines.into_iter().map(|line| path_through(line.as_ref())));
+        if path.is_empty() {
+            return;
+        }
+        let (colour, width) = (self.paint(colour), pixels(width));
+        let kind = match kind {
+            LineKind::Solid => "",
+            LineKind::Dashed => r#" stroke-dasharray="3 4""#,
+            LineKind::Faint => r#" stroke-opacity="0.4""#,
+        };
+        self.elements +=
+            &format!(r#"<path d="{path}" stroke="{colour}" stroke-width="{width}"{kind}/>"#);
+    }
+
+    pub(super) fn area(&mut self, corners: &[Point], fill: Fill) {
+        let fill = self.fill(fill);
+        self.elements += &format!(r#"<path d="{}Z"{fill}/>"#, path_through(corners));
+    }
+
+    pub(super) fn rect(&mut self, rect: Rect, fill: Fill) {
+        let fill = self.fill(fill);
+        self.elements += &format!(r#"<path d="{}"{fill}/>"#, path_around(rect));
+    }
+
+    /// A point. Its border keeps it apart from the line on which it lies.
+    pub(super) fn symbol(&mut self, at: Point, symbol: Symbol, radius: f64, colour: Colour) {
+        // Shapes with few corners need a larger radius to look as large as a circle.
+        let shape = match symbol {
+            Symbol::Circle => circle(at, radius),
+            Symbol::Polygon { corners, turn } => {
+                polygon(at, corners, turn, &[radius * (1.0 + 1.2 / f64::from(corners))])
+            }
+            Symbol::Star { rays, turn } => polygon(at, rays, turn, &[1.6 * radius, 0.7 * radius]),
+        };
+        let (colour, paper) = (self.paint(colour), self.paint(PAPER));
+        self.elements += &format!(r#"<{shape} fill="{colour}" stroke="{paper}"/>"#);
+    }
+
+    pub(super) fn ring(&mut self, at: Point, radius: f64) {
+        self.elements += &format!(r#"<{} stroke="{}"/>"#, circle(at, radius), self.paint(INK));
+    }
+
+    /// A horizontal or vertical arrow.
+    pub(super) fn arrow(&mut self, from: Point, to: Point, colour: Colour) {
+        const HEAD: f64 = 4.0;
+        let length = (to[0] - from[0]).abs() + (to[1] - from[1]).abs();
+        let [x, y] = [0, 1].map(|axis| HEAD * (from[axis] - to[axis]) / length);
+        let head = [[to[0] + x + y, to[1] + y + x], to, [to[0] + x - y, to[1] + y - x]];
+        self.lines([&[from, to][..], &head], Stroke::solid(colour, 1.6));
+    }
+
+    /// Shows a text while the pointer is in this rectangle. It must be drawn after the marks there.
+    pub(super) fn tooltip(&mut self, rect: Rect, text: &str) {
+        let (path, text) = (path_around(rect), escaped(text));
+        self.elements += &format!(r#"<path d="{path}" class="tip"><title>{text}</title></path>"#);
+    }
+
+    pub(super) fn finish(self) -> String {
+        let mut definitions = String::new();
+        for (number, fill) in self.patterns.iter().enumerate() {
+            let (colour, paper) = (self.paint(fill.colour), self.paint(PAPER));
+            let (id, lines) = (self.pattern_id(number), fill.pattern.unwrap_or_default());
+            definitions += &format!(
+                "<pattern id=\"{id}\" width=\"8\" height=\"8\" patternUnits=\"userSpaceOnUse\">\
+                 <path d=\"M0 0h8v8H0Z\" fill=\"{colour}\"/><path d=\"{lines}\" stroke=\"{paper}\" \
+                 stroke-width=\"1.3\" stroke-opacity=\"0.75\" stroke-linecap=\"round\"/></pattern>"
+            );
+        }
+
+        let (margin, start, background) = match self.destination {
+            Destination::Page { .. } => {
+                (0.0, r#"<svg class="plot" aria-hidden="true""#.to_owned(), String::new())
+            }
+            Destination::File { title, description } => (
+                FILE_MARGIN,
+                format!(r#"{SVG_SIGNATURE} xmlns="http://www.w3.org/2000/svg" role="img""#),
+                format!(
+                    "<title>{}</title><desc>{}</desc><style>.tip{{pointer-events:all}}</style>\
+                     <rect x=\"-{FILE_MARGIN}\" y=\"-{FILE_MARGIN}\" width=\"100%\" \
+                     height=\"100%\" fill=\"{}\"/>",
+                    escaped(title),
+                    escaped(description),
+                    self.paint(PAPER),
+                ),
+            ),
+        };
+        let [width, height] = [self.width, self.top].map(|size| (size + 2.0 * margin).ceil());
+        let corner = pixels(-margin);
+        format!(
+            "{start} width=\"{width}\" height=\"{height}\" viewBox=\"{corner} {corner} {width} \
+             {height}\" font-family=\"{FONTS}\" font-size=\"{}\" fill=\"none\" \
+             stroke-linejoin=\"round\" paint-order=\"stroke\">{background}<defs>{definitions}</defs>\
+             {}</svg>\n",
+            Text::PLAIN.size,
+            self.elements,
+        )
+    }
+
+    fn paint(&self, colour: Colour) -> String {
+        match self.destination {
+            Destination::Page { .. } => format!("var(--{})", colour.0),
+            // A slide or a paper is pure white.
+            Destination::File { .. } if colour == PAPER => "#fff".to_owned(),
+            Destination::File { .. } => colour.light_value().to_owned(),
+        }
+    }
+
+    /// The attributes for a fill.
+    fn fill(&mut self, fill: Fill) -> String {
+        let mut paint = self.paint(fill.colour);
+        if fill.pattern.is_some() {
+            let known = self.patterns.iter().position(|other| *other == fill);
+            paint = format!("url(#{})", self.pattern_id(known.unwrap_or(self.patterns.len())));
+            if known.is_none() {
+                self.patterns.push(fill);
+            }
+        }
+        match fill.opacity {
+            1.0 => format!(r#" fill="{paint}""#),
+            opacity => format!(r#" fill="{paint}" fill-opacity="{opacity:.2}""#),
+        }
+    }
+
+    fn pattern_id(&self, number: usize) -> String {
+        match self.destination {
+            Destination::Page { id } => format!("{}-{number}", escaped(id)),
+            Destination::File { .. } => format!("pattern-{number}"),
+        }
+    }
+}
+
+/// A length, rounded to a tenth of a pixel. More cannot be seen.
+fn pixels(length: f64) -> f64 {
+    // Adding zero turns -0 into 0.
+    (length * 10.0).round() / 10.0 + 0.0
+}
+
+fn path_through(points: &[Point]) -> String {
+    let mut path = String::new();
+    for [x, y] in points {
+        let separator = if path.is_empty() { 'M' } else { ' ' };
+        path += &format!("{separator}{} {}", pixels(*x), pixels(*y));
+    }
+    path
+}
+
+fn path_around(Rect { left, top, right, bottom }: Rect) -> String {
+    let [left, top, right, bottom] = [left, top, right, bottom].map(pixels);
+    format!("M{left} {top}H{right}V{bottom}H{left}Z")
+}
+
+fn circle([x, y]: Point, radius: f64) -> String {
+    format!(r#"circle cx="{}" cy="{}" r="{}""#, pixels(x), pixels(y), pixels(radius))
+}
+
+/// A shape whose corners have these distances from its centre, repeated `count` times.
+fn polygon([x, y]: Point, count: u8, turn: f64, radii: &[f64]) -> String {
+    let corners = usize::from(count) * radii.len();
+    let corner = |number: usize| {
+        let angle = TAU * (number as f64 / corners as f64 + turn / f64::from(count));
+        let radius = radii[number % radii.len()];
+        [x + radius * libm::sin(angle), y - radius * libm::cos(angle)]
+    };
+    format!(r#"path d="{}Z""#, path_through(&Vec::from_iter((0..corners).map(corner))))
+}

@@ -1,0 +1,322 @@
+//! Lines through points, with their intervals and upper limits.
+
+use hbsim_base::units::sort_by_number;
+
+use super::canvas::{Canvas, Point, Rect, Text};
+use super::frame::{Frame, GAP, name_below, panels};
+use super::labels::{FreeSpace, shorten};
+use super::legend;
+use super::legend::{Sample, UPPER_LIMIT};
+use super::scale::Domain;
+use super::style::{Colour, Fill, Group, LineKind, Stroke};
+use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
+
+/// A curve with more points only has a few symbols, and with many more only a few tooltips.
+const MAX_SYMBOLS: usize = 16;
+const FEW_SYMBOLS: usize = 6;
+const MAX_TOOLTIPS: usize = 40;
+/// On a curve with more points, only every second or third has its label.
+const MAX_LABELS: usize = 12;
+/// With more points in a panel, the lines of their intervals would hide them.
+const MAX_INTERVALS: usize = 60;
+/// The diameter of the area in which a point shows its tooltip.
+const POINTER_REACH: f64 = 18.0;
+const ARROW_LENGTH: f64 = 16.0;
+const MAX_LABEL_WIDTH: f64 = 200.0;
+/// Lines are sampled at this distance. It is so short that no label fits between two samples.
+const SAMPLE_DISTANCE: f64 = 6.0;
+/// A line gets its name only where all others are this far away.
+const MIN_ROOM_FOR_NAME: f64 = 24.0;
+/// So many places along a line are tried for its name. More would only take longer.
+const PLACES_FOR_NAME: usize = 40;
+
+/// A curve with its look.
+struct Styled<'a> {
+    curve: &'a Curve,
+    group: Group<'a>,
+    width: f64,
+    /// Its points and marks that the axes can show.
+    points: Vec<[f64; 2]>,
+    marks: Vec<&'a Mark>,
+}
+
+pub(super) fn draw(
+    canvas: &mut Canvas<'_>,
+    axes @ [x, y]: [&NumberAxis; 2],
+    curves: &[Curve],
+    lines: &[VerticalLine],
+) -> Option<()> {
+    let groups = Group::all(curves.iter().map(|curve| curve.name.as_str()));
+    let curves = Vec::from_iter(curves.iter().map(|curve| Styled::new(curve, &groups, axes)));
+    let domains = domains(&curves, axes, lines)?;
+
+    draw_legend(canvas, &curves, groups.len());
+    canvas.paragraph(&y.label, Text::MUTED);
+    panels(canvas, curves.iter().map(|one| one.curve.panel.as_str()), |canvas, panel| {
+        let frame = Frame::draw(canvas, panel, domains, lines);
+        let shown = Vec::from_iter(curves.iter().filter(|one| one.curve.panel == panel.title));
+        let has_intervals = shown.iter().map(|one| one.marks.len()).sum::<usize>() <= MAX_INTERVALS;
+
+        // Bands add up where they overlap, and all lines must lie on top of them.
+        let opacity = (0.5 / groups.len() as f64).min(0.16);
+        for one in &shown {
+            one.draw_band(canvas, &frame, opacity);
+        }
+        frame.draw_lines(canvas, lines);
+        for one in &shown {
+            one.draw_line(canvas, &frame, has_intervals);
+        }
+        for one in &shown {
+            one.draw_points(canvas, &frame, groups.len() > 1);
+        }
+        draw_labels(canvas, &frame, &shown);
+        for one in &shown {
+            one.add_tooltips(canvas, &frame);
+        }
+    });
+    name_below(canvas, &x.label);
+    Some(())
+}
+
+/// All panels have the same axes. `None` if there is nothing to draw.
+fn domains<'a>(
+    curves: &[Styled<'_>],
+    [x, y]: [&'a NumberAxis; 2],
+    lines: &[VerticalLine],
+) -> Option<[Domain<'a>; 2]> {
+    let points = curves.iter().flat_map(|one| &one.points);
+    let marks = curves.iter().flat_map(|one| &one.marks);
+    let bands = curves.iter().flat_map(|one| &one.curve.band);
+
+    let across = points.clone().map(|[x, _]| *x).chain(marks.clone().map(|mark| mark.x));
+    let across = lines.iter().map(|line| line.at).fold(Domain::of(x, across)?, Domain::including);
+    let across = across.with_intervals(marks.clone().filter_map(|mark| mark.x_range).flatten());
+
+    // On a linear axis, an upper limit far above all values could flatten them like an interval.
+    let values = marks.clone().filter(|mark| !mark.is_bound || y.logarithmic).map(|mark| mark.y);
+    let heights = marks.clone().map(|mark| mark.y);
+    let up =
+        Domain::of(y, points.map(|[_, y]| *y).chain(values)).or(Domain::of(y, heights.clone()))?;
+    let ends =
+        marks.filter_map(|mark| mark.y_range).chain(bands.map(|[_, low, high]| [*low, *high]));
+    let up = up.with_intervals(ends.flatten().chain(heights));
+
+    Some([across.with_zero_within(0.3).padded(0.03), up.including(0.0).padded(0.08)])
+}
+
+fn draw_legend(canvas: &mut Canvas<'_>, curves: &[Styled<'_>], group_count: usize) {
+    let mut entries: Vec<(Sample<'_>, &str)> = Vec::new();
+    for Styled { group, .. } in curves.iter().filter(|_| group_count > 1) {
+        if entries.iter().all(|(_, name)| *name != group.name) {
+            let has_line = |one: &Styled<'_>| one.group.name == group.name && one.points.len() > 1;
+            let sample = if curves.iter().any(has_line) { Sample::Line } else { Sample::Point };
+            entries.push((sample(*group), group.name));
+        }
+    }
+    let mut marks = curves.iter().flat_map(|one| &one.marks);
+    if marks.clone().any(|mark| mark.has_problem) {
+        entries.push((Sample::Ring, "has a note in the table"));
+    }
+    if marks.any(|mark| mark.is_bound) {
+        entries.push((Sample::Arrow([0.0, 1.0]), UPPER_LIMIT));
+    }
+    legend::draw(canvas, &entries);
+}
+
+impl<'a> Styled<'a> {
+    fn new(curve: &'a Curve, groups: &[Group<'a>], [x, y]: [&NumberAxis; 2]) -> Styled<'a> {
+        let position = Group::position(groups, &curve.name);
+        let mut group = groups[position];
+        let chosen = Colour::named(&curve.colour);
+        group.colour = chosen.unwrap_or(group.colour);
+
+        // Lines often coincide. Each is thinner than the one below it, so that all stay visible.
+        let (usual, thickest, thinnest) = (2.4, 3.8, 1.4);
+        let width = match groups.len() {
+            count @ 3.. if !curve.stepped && chosen.is_none() => {
+                thickest - (thickest - thinnest) * position as f64 / (count - 1) as f64
+            }
+            _ => usual,
+        };
+
+        let can_show = |[across, up]: [f64; 2]| x.can_show(across) && y.can_show(up);
+        let points = curve.points.iter().copied().filter(|point| can_show(*point)).collect();
+        let marks = curve.marks.iter().filter(|mark| can_show([mark.x, mark.y])).collect();
+        Styled { curve, group, width, points, marks }
+    }
+
+    /// The corners of the line through some points.
+    fn corners(&self, frame: &Frame<'_>, points: impl Iterator<Item = [f64; 2]>) -> Vec<Point> {
+        let mut corners: Vec<Point> = Vec::new();
+        for point @ [x, _] in points.map(|point| frame.pixel(point)) {
+            if self.curve.stepped
+                && let Some(&[_, level]) = corners.last()
+            {
+                corners.push([x, level]);
+            }
+            corners.push(point);
+        }
+        // A distribution has hundreds of steps, most of them too small to be seen.
+        let end = corners.pop();
+        corners.dedup_by(|next, last| distance(*next, *last) < 1.0);
+        corners.extend(end);
+        corners
+    }
+
+    fn draw_band(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, opacity: f64) {
+        let band = self.curve.band.iter().filter(|[x, ..]| frame.x.domain.axis.can_show(*x));
+        let mut outline = self.corners(frame, band.clone().map(|[x, _, high]| [*x, *high]));
+        outline.extend(self.corners(frame, band.map(|[x, low, _]| [*x, *low])).iter().rev());
+        if outline.len() > 2 {
+            canvas.area(&outline, Fill::faint(self.group.colour, opacity));
+        }
+    }
+
+    fn draw_line(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, has_intervals: bool) {
+        let (colour, mut intervals) = (self.group.colour, Vec::new());
+        for &&Mark { x, y, x_range, y_range, .. } in
+            self.marks.iter().filter(|mark| has_intervals && !mark.is_bound)
+        {
+            intervals.extend(x_range.map(|ends| ends.map(|x| frame.pixel([x, y]))));
+            intervals.extend(y_range.map(|ends| ends.map(|y| frame.pixel([x, y]))));
+        }
+        canvas.lines(intervals, Stroke { colour, width: 1.2, kind: LineKind::Faint });
+
+        // An upper limit is no measured value, so the line to it is dashed.
+        let steps = self.marks.windows(2).filter(|ends| ends.iter().any(|mark| mark.is_bound));
+        let steps = steps.map(|ends| [0, 1].map(|end| frame.pixel([ends[end].x, ends[end].y])));
+        canvas.lines(steps, Stroke::dashed(colour, 1.2));
+        let mut parts = Vec::from_iter(
+            self.marks
+                .split(|mark| mark.is_bound)
+                .map(|measured| self.corners(frame, measured.iter().map(|mark| [mark.x, mark.y]))),
+        );
+        if self.marks.is_empty() {
+            parts = vec![self.corners(frame, self.points.iter().copied())];
+        }
+        parts.retain(|corners| corners.len() > 1);
+        canvas.lines(parts, Stroke::solid(colour, self.width));
+    }
+
+    fn draw_points(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, is_one_of_several: bool) {
+        let Group { symbol, colour, .. } = self.group;
+        let radius = 2.2 + 0.7 * self.width;
+        let count = self.points.len();
+        let step = match count {
+            _ if self.marks.iter().any(|mark| !mark.label.is_empty()) => Some(1),
+            _ if count <= MAX_SYMBOLS && (!self.curve.stepped || count == 1) => Some(1),
+            _ => is_one_of_several.then_some(count.div_ceil(FEW_SYMBOLS).max(1)),
+        };
+        if let Some(step) = step {
+            for point in self.points.iter().skip(step / 2).step_by(step) {
+                canvas.symbol(frame.pixel(*point), symbol, radius, colour);
+            }
+        }
+
+        for mark in &self.marks {
+            let at @ [x, y] = frame.pixel([mark.x, mark.y]);
+            if mark.is_bound {
+                canvas.arrow(at, [x, y + ARROW_LENGTH], colour);
+                canvas.symbol(at, symbol, 0.7 * radius, colour);
+            }
+            if mark.has_problem {
+                canvas.ring(at, radius + 4.0);
+            }
+        }
+    }
+
+    fn add_tooltips(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>) {
+        let reach = |point| Rect::around(frame.pixel(point), POINTER_REACH, POINTER_REACH);
+        for mark in &self.marks {
+            canvas.tooltip(reach([mark.x, mark.y]), &mark.tooltip);
+        }
+        if self.marks.is_empty() {
+            for &point @ [x, y] in
+                self.points.iter().step_by(self.points.len().div_ceil(MAX_TOOLTIPS).max(1))
+            {
+                let (x, y) = (frame.x.domain.axis.format(x), frame.y.domain.axis.format(y));
+                canvas.tooltip(reach(point), &format!("{}\n{x}: {y}", self.group.name));
+            }
+        }
+    }
+
+    /// Pixels along its line.
+    fn samples(&self, frame: &Frame<'_>) -> Vec<Point> {
+        let corners = self.corners(frame, self.points.iter().copied());
+        let mut samples = Vec::from_iter(corners.first().copied());
+        for ends in corners.windows(2) {
+            let count = (distance(ends[0], ends[1]) / SAMPLE_DISTANCE).ceil();
+            for share in (1..=count as usize).map(|number| number as f64 / count) {
+                samples.push(
+                    [0, 1].map(|axis| ends[0][axis] + share * (ends[1][axis] - ends[0][axis])),
+                );
+            }
+        }
+        samples
+    }
+}
+
+/// Writes the labels of the points, or else the name of each line beside it.
+fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&Styled<'_>]) {
+    let lines = Vec::from_iter(curves.iter().map(|one| one.samples(frame)));
+    let all_lines = lines.concat();
+    let area = Rect {
+        left: frame.x.from,
+        top: frame.y.to - GAP,
+        right: frame.x.to + 2.0 * GAP,
+        bottom: frame.y.from,
+    };
+    let mut space = FreeSpace { area, occupied: Vec::new() };
+    for mark in curves.iter().flat_map(|one| &one.marks) {
+        let mut used = Rect::around(frame.pixel([mark.x, mark.y]), GAP, GAP);
+        used.bottom += if mark.is_bound { ARROW_LENGTH - GAP / 2.0 } else { 0.0 };
+        space.occupied.push(used);
+    }
+
+    let mut has_labels = false;
+    for one in curves {
+        let style = Text { colour: one.group.colour, ..Text::LABEL };
+        for mark in one.marks.iter().step_by(one.marks.len().div_ceil(MAX_LABELS).max(1)) {
+            // An upper limit that is drawn lower than it is must say so.
+            let is_beyond = mark.y > frame.y.domain.high;
+            let limit = if is_beyond {
+                format!(" <{}", frame.y.domain.axis.format(mark.y))
+            } else {
+                String::new()
+            };
+            let text = shorten(&mark.label, MAX_LABEL_WIDTH, style) + &limit;
+            if !text.is_empty() {
+                // A label across a line is better than none.
+                let (at, label) = (frame.pixel([mark.x, mark.y]), (text.trim(), style));
+                _ = space.place(canvas, at, label, &all_lines)
+                    || space.place(canvas, at, label, &[]);
+            }
+            has_labels |= !mark.label.is_empty();
+        }
+    }
+
+    if has_labels || curves.len() < 2 || curves.iter().any(|one| one.curve.stepped) {
+        return;
+    }
+
+    for (number, one) in curves.iter().enumerate() {
+        // A name beside two lines would mislead, so it goes where the others are farthest away.
+        let others = [&lines[..number], &lines[number + 1..]].concat().concat();
+        let room =
+            |at: &Point| others.iter().map(|other| distance(*at, *other)).fold(f64::MAX, f64::min);
+        let stride = lines[number].len().div_ceil(PLACES_FOR_NAME).max(1);
+        let mut places =
+            Vec::from_iter(lines[number].iter().step_by(stride).map(|at| (*at, room(at))));
+        places.retain(|(_, room)| *room >= MIN_ROOM_FOR_NAME);
+        sort_by_number(&mut places, |(_, room)| -room);
+
+        let style = Text { colour: one.group.colour, ..Text::LABEL };
+        let name = shorten(one.group.name, MAX_LABEL_WIDTH, style);
+        _ = places.iter().any(|(at, _)| space.place(canvas, *at, (&name, style), &all_lines));
+    }
+}
+
+fn distance(one: Point, other: Point) -> f64 {
+    let (across, down) = (one[0] - other[0], one[1] - other[1]);
+    (across * across + down * down).sqrt()
+}

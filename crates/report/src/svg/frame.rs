@@ -1,0 +1,186 @@
+//! What surrounds the marks: panels, axes with their grid, and vertical lines with labels.
+
+use hbsim_base::units::sort_by_number;
+
+use super::canvas::{Anchor, Canvas, Point, Rect, Text};
+use super::labels::{shorten, widest, width_of};
+use super::scale::{Domain, Scale};
+use super::style::{GRID, INK, Stroke, distinct};
+use crate::chart::{NumberAxis, VerticalLine};
+
+/// A narrower panel has too few ticks.
+const MIN_PANEL_WIDTH: f64 = 300.0;
+/// The height of a line of small text, such as the ticks below a chart.
+pub(super) const ROW_HEIGHT: f64 = 18.0;
+/// The space between a text and what it belongs to.
+pub(super) const GAP: f64 = 8.0;
+/// The least distances between ticks.
+const HORIZONTAL_TICKS: f64 = 56.0;
+const VERTICAL_TICKS: f64 = 36.0;
+/// However long an axis is, more ticks would only be noise.
+const MOST_TICKS: f64 = 10.0;
+/// Labels of vertical lines that would need more rows only appear in their tooltips.
+const MAX_LABEL_ROWS: usize = 6;
+const MAX_LABEL_WIDTH: f64 = 220.0;
+const VERTICAL_LINE: Stroke = Stroke::dashed(INK, 1.2);
+
+/// The horizontal extent of a panel.
+#[derive(Clone, Copy)]
+pub(super) struct Panel<'a> {
+    pub title: &'a str,
+    pub left: f64,
+    pub right: f64,
+}
+
+/// Calls `draw` for each of the different titles. Panels fill the rows from left to right.
+pub(super) fn panels<'a>(
+    canvas: &mut Canvas<'_>,
+    titles: impl Iterator<Item = &'a str>,
+    mut draw: impl FnMut(&mut Canvas<'_>, Panel<'a>),
+) {
+    let titles = distinct(titles);
+    // Rows of equal length put panels with the same value of a key below each other.
+    let rows = titles.len().div_ceil(((canvas.width / MIN_PANEL_WIDTH) as usize).max(1));
+    let columns = titles.len().div_ceil(rows);
+    let width = canvas.width / columns as f64;
+
+    for row in titles.chunks(columns) {
+        let (top, mut bottom) = (canvas.top, canvas.top);
+        for (column, title) in row.iter().enumerate() {
+            let left = column as f64 * width;
+            canvas.top = top;
+            if !title.is_empty() {
+                let middle = [left + width / 2.0, canvas.advance(ROW_HEIGHT) + ROW_HEIGHT / 2.0];
+                let title = shorten(title, width - GAP, Text::BOLD);
+                canvas.text(middle, &title, Text::BOLD.at(Anchor::Middle));
+            }
+            draw(canvas, Panel { title, left, right: left + width });
+            bottom = bottom.max(canvas.top);
+        }
+        canvas.top = bottom;
+    }
+}
+
+/// Draws the ticks of a horizontal axis below all that is drawn so far, and its grid from `top`
+/// down to them.
+pub(super) fn horizontal_axis(
+    canvas: &mut Canvas<'_>,
+    scale: Scale<'_>,
+    panel: Panel<'_>,
+    top: f64,
+) {
+    let bottom = canvas.advance(ROW_HEIGHT + GAP / 2.0);
+    // Long texts, such as "2 min 30 s", need fewer ticks.
+    let texts = scale.ticks(HORIZONTAL_TICKS).into_iter().map(|(_, text)| text);
+    let distance = HORIZONTAL_TICKS.max(widest(texts, Text::MUTED) + 2.0 * GAP);
+    let ticks = scale.ticks(distance.max((scale.to - scale.from) / MOST_TICKS));
+    canvas.lines(
+        ticks.iter().map(|(x, _)| [[*x, top], [*x, bottom + GAP / 2.0]]),
+        Stroke::solid(GRID, 1.0),
+    );
+
+    let mut used_until = f64::MIN;
+    for (x, text) in ticks {
+        // A text at an end of the axis moves inwards, rather than be cut off.
+        let half = width_of(&text, Text::MUTED) / 2.0;
+        let x = x.max(panel.left + half).min(panel.right - half);
+        if x - half >= used_until {
+            canvas.text(
+                [x, bottom + GAP / 2.0 + ROW_HEIGHT / 2.0],
+                &text,
+                Text::MUTED.at(Anchor::Middle),
+            );
+            used_until = x + half + GAP / 2.0;
+        }
+    }
+}
+
+/// Writes the name of a horizontal axis below the chart.
+pub(super) fn name_below(canvas: &mut Canvas<'_>, name: &str) {
+    canvas.paragraph(name, Text::MUTED.at(Anchor::Middle));
+}
+
+/// The area between two axes of numbers.
+pub(super) struct Frame<'a> {
+    pub x: Scale<'a>,
+    pub y: Scale<'a>,
+}
+
+impl<'a> Frame<'a> {
+    /// Draws both axes with their grid, and the labels of these vertical lines above them.
+    pub(super) fn draw(
+        canvas: &mut Canvas<'_>,
+        panel: Panel<'_>,
+        [x, y]: [Domain<'a>; 2],
+        lines: &[VerticalLine],
+    ) -> Frame<'a> {
+        let height = if panel.right - panel.left < 2.0 * MIN_PANEL_WIDTH { 220.0 } else { 280.0 };
+        let texts = Scale { domain: y, from: height, to: 0.0 }.ticks(VERTICAL_TICKS);
+        let left = panel.left + widest(texts.iter().map(|(_, text)| text), Text::MUTED) + GAP;
+        let x = Scale { domain: x, from: left, to: panel.right - 2.0 * GAP };
+
+        label_lines(canvas, x, lines);
+        let top = canvas.advance(height + GAP) + GAP;
+        let y = Scale { domain: y, from: top + height, to: top };
+        let ticks = y.ticks(VERTICAL_TICKS);
+        canvas
+            .lines(ticks.iter().map(|(y, _)| [[x.from, *y], [x.to, *y]]), Stroke::solid(GRID, 1.0));
+        for (y, text) in ticks {
+            canvas.text([left - GAP, y], &text, Text::MUTED.at(Anchor::End));
+        }
+        horizontal_axis(canvas, x, panel, top);
+        Frame { x, y }
+    }
+
+    /// The lines themselves lie on top of the marks.
+    pub(super) fn draw_lines(&self, canvas: &mut Canvas<'_>, lines: &[VerticalLine]) {
+        let shown = lines.iter().filter(|line| self.x.domain.axis.can_show(line.at));
+        let pixels = shown.map(|line| self.x.pixel(line.at));
+        canvas.lines(pixels.map(|x| [[x, self.y.to], [x, self.y.from]]), VERTICAL_LINE);
+    }
+
+    pub(super) fn pixel(&self, [x, y]: [f64; 2]) -> Point {
+        [self.x.pixel(x), self.y.pixel(y)]
+    }
+}
+
+/// Writes the labels of vertical lines in as many rows as they need.
+fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
+    let axis: &NumberAxis = x.domain.axis;
+    let mut lines = Vec::from_iter(lines.iter().filter(|line| axis.can_show(line.at)));
+    sort_by_number(&mut lines, |line| line.at);
+
+    // Each row is used up to a pixel.
+    let mut rows: Vec<f64> = Vec::new();
+    let (mut starts, mut texts) = (Vec::new(), Vec::new());
+    for VerticalLine { at, label } in lines {
+        let pixel = x.pixel(*at);
+        let room = (x.to - pixel).max(pixel - x.from).min(MAX_LABEL_WIDTH);
+        let text = shorten(label, room, Text::LABEL);
+        let width = width_of(&text, Text::LABEL) + GAP / 2.0;
+        let (left, anchor, side) = match pixel + width <= x.to + GAP {
+            true => (pixel, Anchor::Start, 1.0),
+            false => (pixel - width, Anchor::End, -1.0),
+        };
+
+        let row = rows.iter().position(|used| used + GAP <= left).unwrap_or(rows.len());
+        let top = canvas.top + row.min(MAX_LABEL_ROWS) as f64 * ROW_HEIGHT;
+        if row < MAX_LABEL_ROWS {
+            rows.resize(rows.len().max(row + 1), 0.0);
+            rows[row] = left + width;
+            let at = [pixel + side * GAP / 2.0, top + ROW_HEIGHT / 2.0];
+            texts.push((at, text, anchor));
+        }
+        let tooltip = format!("{label}\n{}", axis.format(*at));
+        canvas.tooltip(Rect { left, top, right: left + width, bottom: top + ROW_HEIGHT }, &tooltip);
+        starts.push([pixel, top + GAP / 2.0]);
+    }
+
+    // A line can pass behind the labels of lower rows.
+    canvas.advance(rows.len() as f64 * ROW_HEIGHT);
+    let end = canvas.top + GAP;
+    canvas.lines(starts.into_iter().map(|start @ [x, _]| [start, [x, end]]), VERTICAL_LINE);
+    for (at, text, anchor) in texts {
+        canvas.text(at, &text, Text::LABEL.at(anchor));
+    }
+}

@@ -1,0 +1,117 @@
+//! A grid whose colours show a value.
+
+use super::canvas::{Anchor, Canvas, Rect, Text};
+use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below};
+use super::labels::{shorten, widest, width_of};
+use super::legend;
+use super::legend::Sample;
+use super::scale::{Domain, Scale};
+use super::style::{Colour, Fill, INK, RISING};
+use crate::chart::{CategoryAxis, HeatmapCell, NumberAxis};
+
+/// The colours of the lowest, the middle and the highest value, each with that of a text on it.
+const HEAT: [(Colour, Colour); 3] = [
+    (Colour("heat-0"), Colour("heat-text-0")),
+    (Colour("heat-1"), Colour("heat-text-1")),
+    (Colour("heat-2"), Colour("heat-text-2")),
+];
+/// A cell that only has an upper limit.
+const HATCHED: Fill = Fill::patterned(Colour("line"), RISING);
+const MAX_CELL_HEIGHT: f64 = 30.0;
+/// The names of the rows get at most this share of the width.
+const MAX_SHARE_OF_NAMES: f64 = 0.25;
+/// A cell that is too narrow for a text of this size has none.
+const SMALLEST_TEXT: f64 = 9.0;
+/// The width of the scale of colours, and the number of its steps.
+const LEGEND_WIDTH: f64 = 360.0;
+const LEGEND_STEPS: u32 = 18;
+
+pub(super) fn draw(
+    canvas: &mut Canvas<'_>,
+    [x, y]: [&CategoryAxis; 2],
+    colour: &NumberAxis,
+    cells: &[HeatmapCell],
+) -> Option<()> {
+    cells.first()?;
+    let values = cells.iter().filter(|cell| !cell.is_bound).map(|cell| cell.value);
+    let domain = Domain::of(colour, values).map(|domain| domain.padded(0.0));
+    if let Some(domain) = domain {
+        draw_scale(canvas, domain);
+    }
+    if cells.iter().any(|cell| cell.is_bound) {
+        legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
+    }
+    canvas.paragraph(&y.label, Text::MUTED);
+
+    let left = widest(&y.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
+    let width = (canvas.width - left) / x.categories.len() as f64;
+    let height = (0.6 * width).clamp(ROW_HEIGHT, MAX_CELL_HEIGHT);
+    let top = canvas.advance(height * y.categories.len() as f64);
+    let centre = |column: usize, row: usize| {
+        [left + (column as f64 + 0.5) * width, top + (row as f64 + 0.5) * height]
+    };
+
+    for cell in cells {
+        let rect = Rect::around(centre(cell.column, cell.row), width - 1.0, height - 1.0);
+        let colour = match domain {
+            Some(domain) if !cell.is_bound => draw_heat(canvas, rect, domain.share(cell.value)),
+            _ => {
+                canvas.rect(rect, HATCHED);
+                INK
+            }
+        };
+        let size = Text::PLAIN.size * (rect.width() / width_of(&cell.text, Text::PLAIN)).min(1.0);
+        if size >= SMALLEST_TEXT {
+            let style = Text { size, colour, ..Text::PLAIN.at(Anchor::Middle) };
+            canvas.text(rect.centre(), &cell.text, style);
+        }
+        canvas.tooltip(rect, &cell.tooltip);
+    }
+
+    for (row, name) in y.categories.iter().enumerate() {
+        let name = shorten(name, left - GAP, Text::MUTED);
+        canvas.text([left - GAP, centre(0, row)[1]], &name, Text::MUTED.at(Anchor::End));
+    }
+    // Where the names of the columns do not fit, only every second or third is shown.
+    let needed = widest(&x.categories, Text::MUTED).min(MAX_SHARE_OF_NAMES * canvas.width);
+    let step = ((needed + GAP) / width).ceil();
+    let middle = canvas.advance(ROW_HEIGHT + GAP / 2.0) + GAP / 2.0 + ROW_HEIGHT / 2.0;
+    for (column, name) in x.categories.iter().enumerate().step_by(step as usize) {
+        let (name, x) = (shorten(name, step * width - GAP, Text::MUTED), centre(column, 0)[0]);
+        let half = width_of(&name, Text::MUTED) / 2.0;
+        if x >= half && x + half <= canvas.width {
+            canvas.text([x, middle], &name, Text::MUTED.at(Anchor::Middle));
+        }
+    }
+    name_below(canvas, &x.label);
+    Some(())
+}
+
+/// Fills a rectangle with the colour for a share of the scale. Returns the colour for a text on it.
+fn draw_heat(canvas: &mut Canvas<'_>, rect: Rect, share: f64) -> Colour {
+    // One colour shines through the next. So the page can change both between light and dark.
+    let (lower, mix) = if share < 0.5 { (0, 2.0 * share) } else { (1, 2.0 * share - 1.0) };
+    canvas.rect(rect, Fill::solid(HEAT[lower].0));
+    canvas.rect(rect, Fill::faint(HEAT[lower + 1].0, mix));
+
+    // The middle colour takes a dark text in both styles, and that is readable only close to it.
+    let nearest = match share {
+        ..0.39 => 0,
+        0.39..0.61 => 1,
+        _ => 2,
+    };
+    HEAT[nearest].1
+}
+
+fn draw_scale(canvas: &mut Canvas<'_>, domain: Domain<'_>) {
+    canvas.paragraph(&domain.axis.label, Text::PLAIN);
+    let width = LEGEND_WIDTH.min(canvas.width);
+    let (top, step) = (canvas.advance(Text::PLAIN.size), width / f64::from(LEGEND_STEPS));
+    for number in (0..LEGEND_STEPS).map(f64::from) {
+        let rect =
+            Rect { left: number * step, top, right: (number + 1.0) * step, bottom: canvas.top };
+        draw_heat(canvas, rect, (number + 0.5) / f64::from(LEGEND_STEPS));
+    }
+    let panel = Panel { title: "", left: 0.0, right: canvas.width };
+    horizontal_axis(canvas, Scale { domain, from: 0.0, to: width }, panel, canvas.top);
+}

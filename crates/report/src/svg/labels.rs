@@ -1,0 +1,119 @@
+//! Makes texts fit: measures, shortens and wraps them, and finds free places for labels.
+
+use super::canvas::{Anchor, Canvas, Point, Rect, Text};
+use crate::text::words;
+
+/// The width of a text in pixels. The font is up to the viewer, so this is an estimate for a wide
+/// one, DejaVu Sans.
+pub(super) fn width_of(text: &str, style: Text) -> f64 {
+    let width = |c: char| match c {
+        ' ' | '.' | ',' | ':' | ';' | '\'' | 'i' | 'j' | 'l' | 'I' => 0.32,
+        'f' | 'r' | 't' | '-' | '/' | '(' | ')' => 0.41,
+        'c' | 's' | 'z' | '_' => 0.55,
+        'm' | 'w' | 'M' | 'W' | '%' | '@' | '\u{2000}'.. => 1.0,
+        'a'..='z' | '0'..='9' => 0.64,
+        _ => 0.84,
+    };
+    let weight = if style.is_bold { 1.15 } else { 1.0 };
+    text.chars().map(width).sum::<f64>() * style.size * weight
+}
+
+/// The widest of these texts.
+pub(super) fn widest(texts: impl IntoIterator<Item = impl AsRef<str>>, style: Text) -> f64 {
+    texts.into_iter().map(|text| width_of(text.as_ref(), style)).fold(0.0, f64::max)
+}
+
+/// A text that fits into a width. If it is too long, its middle is left out, because the names of
+/// settings often differ only at their end.
+pub(super) fn shorten(text: &str, width: f64, style: Text) -> String {
+    let characters = Vec::from_iter(text.chars());
+    let mut short = text.to_owned();
+    // No character is narrower than a quarter of the font's size.
+    let mut kept = characters.len().min((4.0 * width / style.size) as usize + 1);
+    while width_of(&short, style) > width && kept > 0 {
+        kept -= 1;
+        let (start, end) =
+            (&characters[..kept.div_ceil(2)], &characters[characters.len() - kept / 2..]);
+        short = start.iter().chain(&['…']).chain(end).collect();
+    }
+    short
+}
+
+/// The lines of a text that is broken at spaces, but not between a number and its unit.
+pub(super) fn wrap(text: &str, width: f64, style: Text) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in words(text) {
+        match lines.last_mut() {
+            Some(line) if width_of(&format!("{line} {word}"), style) <= width => {
+                *line += &format!(" {word}")
+            }
+            _ => lines.push(shorten(&word, width, style)),
+        }
+    }
+    lines
+}
+
+/// Where a label can be, in pixels from its point, with the end of it that lies there. The best
+/// place comes first.
+const PLACES: [(Point, Anchor); 8] = [
+    ([7.0, -11.0], Anchor::Start),
+    ([-7.0, 12.0], Anchor::End),
+    ([10.0, 0.0], Anchor::Start),
+    ([-10.0, 0.0], Anchor::End),
+    ([-7.0, -11.0], Anchor::End),
+    ([7.0, 12.0], Anchor::Start),
+    ([0.0, -15.0], Anchor::Middle),
+    ([0.0, 16.0], Anchor::Middle),
+];
+
+/// The room in a panel that is still free for labels.
+pub(super) struct FreeSpace {
+    pub area: Rect,
+    /// Points and earlier labels.
+    pub occupied: Vec<Rect>,
+}
+
+impl FreeSpace {
+    /// Writes a label beside a point, where it covers nothing and touches none of `lines`. Returns
+    /// false if there is no such place.
+    pub(super) fn place(
+        &mut self,
+        canvas: &mut Canvas<'_>,
+        at: Point,
+        (text, style): (&str, Text),
+        lines: &[Point],
+    ) -> bool {
+        let width = width_of(text, style);
+        for ([right, down], anchor) in PLACES {
+            let [x, y] = [at[0] + right, at[1] + down];
+            let middle = match anchor {
+                Anchor::Start => x + width / 2.0,
+                Anchor::Middle => x,
+                Anchor::End => x - width / 2.0,
+            };
+            let label = Rect::around([middle, y], width, style.size);
+
+            let corners = [[label.left, label.top], [label.right, label.bottom]];
+            if corners.iter().all(|corner| contains(self.area, *corner))
+                && !self.occupied.iter().any(|other| overlap(label, *other))
+                && !lines.iter().any(|point| contains(label, *point))
+            {
+                self.occupied.push(label);
+                canvas.text([x, y], text, style.at(anchor));
+                return true;
+            }
+        }
+        false
+    }
+}
+
+fn contains(rect: Rect, [x, y]: Point) -> bool {
+    (rect.left..=rect.right).contains(&x) && (rect.top..=rect.bottom).contains(&y)
+}
+
+fn overlap(one: Rect, other: Rect) -> bool {
+    one.left < other.right
+        && other.left < one.right
+        && one.top < other.bottom
+        && other.top < one.bottom
+}

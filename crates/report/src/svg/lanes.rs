@@ -1,0 +1,216 @@
+//! One lane for each node: its faults and, below them, the opinions of its observers.
+
+use std::ops::Range;
+
+use super::canvas::{Anchor, Canvas, Rect, Text};
+use super::frame::{GAP, Panel, horizontal_axis, name_below};
+use super::labels::{shorten, widest, width_of};
+use super::legend;
+use super::legend::Sample;
+use super::scale::{Domain, Scale, format_duration};
+use super::style::{
+    Colour, DIAMOND, DOTS, FALLING, Fill, HORIZONTAL, MUTED, RISING, VERTICAL, distinct,
+};
+use crate::chart::{Lane, NodeCondition, NumberAxis, OpinionPeriod};
+
+/// The heights of the rows for a node and for one of its observers.
+const NODE_ROW: f64 = 19.0;
+const OBSERVER_ROW: f64 = 13.0;
+/// It keeps the observers closer to their own node than to the next one.
+const LANE_DISTANCE: f64 = 6.0;
+/// A shorter period could not be seen.
+const MIN_BAR_WIDTH: f64 = 2.5;
+/// The names of the nodes get at most this share of the width.
+const MAX_SHARE_OF_NAMES: f64 = 0.2;
+const OBSERVER_NAME: Text = Text { size: 11.0, colour: MUTED, ..Text::LABEL.at(Anchor::End) };
+
+/// A kind of bar.
+#[derive(Clone, Copy, PartialEq)]
+struct Look {
+    name: &'static str,
+    fill: Fill,
+    height: f64,
+}
+
+const UP: Look = Look { name: "up", fill: Fill::solid(Colour("line")), height: 3.0 };
+const HEARTBEAT: Look =
+    Look { name: "heartbeat", fill: Fill::solid(Colour("accent")), height: 16.0 };
+const SUSPECTED: Look =
+    Look { name: "suspected", fill: Fill::solid(Colour("suspected")), height: 3.0 };
+const DEAD: Look = Look { name: "declared dead", fill: Fill::solid(Colour("dead")), height: 9.0 };
+/// It has a colour, a pattern and a symbol of its own, because the difference from a right verdict
+/// is the whole subject.
+const FALSE_POSITIVE: Look = Look {
+    name: "declared dead while alive",
+    fill: Fill::patterned(Colour("false-positive"), FALLING),
+    height: 9.0,
+};
+
+impl Look {
+    fn of_condition(condition: NodeCondition) -> Look {
+        let fault = |fill| Look { name: condition.name(), fill, height: 16.0 };
+        match condition {
+            NodeCondition::Crashed => fault(Fill::solid(Colour("crashed"))),
+            NodeCondition::Away => Look {
+                name: "away as planned",
+                ..fault(Fill::patterned(Colour("colour-6"), HORIZONTAL))
+            },
+            NodeCondition::Paused => fault(Fill::patterned(Colour("colour-3"), VERTICAL)),
+            NodeCondition::Partitioned => fault(Fill::patterned(Colour("colour-0"), RISING)),
+            NodeCondition::Degraded => fault(Fill::patterned(Colour("colour-5"), DOTS)),
+            NodeCondition::Leader => Look { height: 8.0, ..fault(Fill::solid(Colour("colour-2"))) },
+        }
+    }
+
+    fn of_opinion(opinion: &OpinionPeriod) -> Look {
+        match (opinion.dead, opinion.wrong) {
+            (false, _) => SUSPECTED,
+            (true, false) => DEAD,
+            (true, true) => FALSE_POSITIVE,
+        }
+    }
+
+    fn draw(self, canvas: &mut Canvas<'_>, scale: Scale<'_>, period: [f64; 2], y: f64) -> Rect {
+        let [left, right] = period.map(|end| scale.pixel(end));
+        let right = right.max(left + MIN_BAR_WIDTH);
+        let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, self.height) };
+        canvas.rect(rect, self.fill);
+        rect
+    }
+}
+
+pub(super) fn draw(
+    canvas: &mut Canvas<'_>,
+    axis: &NumberAxis,
+    lanes: &[Lane],
+    window: Range<f64>,
+) -> Option<()> {
+    if lanes.is_empty() || window.is_empty() {
+        return None;
+    }
+    let is_shown = |from: f64, until: f64| until > window.start && from < window.end;
+    let mut lanes = lanes.to_vec();
+    for lane in &mut lanes {
+        lane.states.retain(|state| is_shown(state.from, state.until));
+        lane.opinions.retain(|opinion| is_shown(opinion.from, opinion.until));
+        // The narrow bar of a leader lies on top of its faults.
+        lane.states.sort_by_key(|state| state.condition == NodeCondition::Leader);
+    }
+    draw_legend(canvas, &lanes);
+
+    let names = widest(lanes.iter().map(|lane| &lane.name), Text::PLAIN);
+    let left = names.min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
+    let domain = Domain { axis, low: window.start, high: window.end };
+    let scale = Scale { domain, from: left, to: canvas.width - 2.0 * GAP };
+
+    // The grid lies below the lanes, so their height must be known first.
+    let has_groups = lanes.iter().any(|lane| lane.group != lanes[0].group);
+    let mut tops = Vec::new();
+    let top = canvas.top;
+    for (number, lane) in lanes.iter().enumerate() {
+        let has_heading = has_groups && (number == 0 || lanes[number - 1].group != lane.group);
+        let heading = has_heading.then(|| canvas.advance(NODE_ROW));
+        tops.push((
+            heading,
+            canvas
+                .advance(NODE_ROW + observers_of(lane).len() as f64 * OBSERVER_ROW + LANE_DISTANCE),
+        ));
+    }
+    horizontal_axis(canvas, scale, Panel { title: "", left: 0.0, right: canvas.width }, top);
+
+    for (lane, (heading, top)) in lanes.iter().zip(tops) {
+        if let Some(top) = heading {
+            let style = Text { has_halo: true, ..Text::BOLD };
+            canvas.text(
+                [left, top + NODE_ROW / 2.0],
+                &shorten(&lane.group, scale.to - left, style),
+                style,
+            );
+        }
+        draw_node(canvas, scale, lane, top + NODE_ROW / 2.0);
+        for (row, observer) in observers_of(lane).into_iter().enumerate() {
+            draw_opinions(
+                canvas,
+                scale,
+                lane,
+                observer,
+                top + NODE_ROW + (row as f64 + 0.5) * OBSERVER_ROW,
+            );
+        }
+    }
+    name_below(canvas, &axis.label);
+    Some(())
+}
+
+fn observers_of(lane: &Lane) -> Vec<&str> {
+    let mut observers = distinct(lane.opinions.iter().map(|opinion| opinion.observer.as_str()));
+    // With the shorter names first, n2 comes before n10.
+    observers.sort_by_key(|name| (name.len(), *name));
+    observers
+}
+
+fn draw_legend(canvas: &mut Canvas<'_>, lanes: &[Lane]) {
+    let heartbeats = lanes.iter().flat_map(|lane| &lane.heartbeats).map(|_| HEARTBEAT);
+    let states =
+        lanes.iter().flat_map(|lane| &lane.states).map(|state| Look::of_condition(state.condition));
+    let opinions =
+        Vec::from_iter(lanes.iter().flat_map(|lane| &lane.opinions).map(Look::of_opinion));
+    let opinions =
+        [SUSPECTED, DEAD, FALSE_POSITIVE].into_iter().filter(|look| opinions.contains(look));
+
+    let mut entries = Vec::new();
+    for look @ Look { name, fill, height } in
+        [UP].into_iter().chain(heartbeats).chain(states).chain(opinions)
+    {
+        if entries.iter().all(|(_, known)| *known != name) {
+            let width = if look == HEARTBEAT { MIN_BAR_WIDTH } else { 18.0 };
+            entries.push((Sample::Bar { fill, width, height: height.min(12.0) }, name));
+        }
+    }
+    legend::draw(canvas, &entries);
+}
+
+fn draw_node(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, y: f64) {
+    let name = shorten(&lane.name, scale.from - GAP, Text::PLAIN);
+    canvas.text([scale.from - GAP, y], &name, Text::PLAIN.at(Anchor::End));
+    UP.draw(canvas, scale, [scale.domain.low, scale.domain.high], y);
+    for at in &lane.heartbeats {
+        HEARTBEAT.draw(canvas, scale, [*at; 2], y);
+    }
+
+    for state in &lane.states {
+        let (look, period) = (Look::of_condition(state.condition), [state.from, state.until]);
+        let rect = look.draw(canvas, scale, period, y);
+        let text = format!("{} {}\n{}\n{}", lane.name, look.name, period_text(period), state.note);
+        canvas.tooltip(within_reach(rect), text.trim_end());
+    }
+}
+
+fn draw_opinions(canvas: &mut Canvas<'_>, scale: Scale<'_>, lane: &Lane, observer: &str, y: f64) {
+    let mut first = scale.to;
+    for opinion in lane.opinions.iter().filter(|opinion| opinion.observer == observer) {
+        let (look, period) = (Look::of_opinion(opinion), [opinion.from, opinion.until]);
+        let rect = look.draw(canvas, scale, period, y);
+        if look == FALSE_POSITIVE {
+            canvas.symbol([rect.left, y], DIAMOND, 4.5, look.fill.colour);
+        }
+        let text = format!("{observer}: {} {}\n{}", lane.name, look.name, period_text(period));
+        canvas.tooltip(within_reach(rect), &text);
+        first = first.min(rect.left);
+    }
+
+    // The name stands before the first bar, or on it if there is no room.
+    let name =
+        format!("by {}", shorten(observer, MAX_SHARE_OF_NAMES * canvas.width, OBSERVER_NAME));
+    canvas.text([(first - GAP).max(width_of(&name, OBSERVER_NAME)), y], &name, OBSERVER_NAME);
+}
+
+/// A bar, made large enough to point at.
+fn within_reach(bar: Rect) -> Rect {
+    Rect::around(bar.centre(), bar.width().max(GAP), (bar.bottom - bar.top).max(OBSERVER_ROW))
+}
+
+fn period_text([from, until]: [f64; 2]) -> String {
+    let [from, until, length] = [from, until, until - from].map(format_duration);
+    format!("{from} to {until}: {length}")
+}

@@ -1,0 +1,218 @@
+//! Which values an axis shows, where each of them lies, and which get a tick.
+
+use hbsim_base::units::{format_number, format_seconds};
+
+use crate::chart::{AxisUnit, NumberAxis};
+
+const MINUTE: f64 = 60.0;
+const HOUR: f64 = 60.0 * MINUTE;
+const DAY: f64 = 24.0 * HOUR;
+
+/// Round durations from a second on. They are steps of a linear axis, or ticks of a logarithmic one.
+const ROUND_DURATIONS: [f64; 17] = [
+    1.0,
+    2.0,
+    5.0,
+    10.0,
+    30.0,
+    MINUTE,
+    2.0 * MINUTE,
+    5.0 * MINUTE,
+    10.0 * MINUTE,
+    30.0 * MINUTE,
+    HOUR,
+    2.0 * HOUR,
+    6.0 * HOUR,
+    12.0 * HOUR,
+    DAY,
+    2.0 * DAY,
+    7.0 * DAY,
+];
+
+/// An interval widens an axis by at most this share of the largest value, or by this factor if the
+/// axis is logarithmic. Otherwise one wide interval would flatten all curves.
+const INTERVAL_REACH: f64 = 0.5;
+const LOGARITHMIC_REACH: f64 = 3.0;
+/// Errors of rounding up to this share must not cost an axis its last tick.
+const ROUNDING: f64 = 1e-9;
+
+/// The values that an axis shows.
+#[derive(Clone, Copy)]
+pub(super) struct Domain<'a> {
+    pub axis: &'a NumberAxis,
+    pub low: f64,
+    pub high: f64,
+}
+
+impl NumberAxis {
+    /// Whether a value has a place on this axis.
+    pub(super) fn can_show(&self, value: f64) -> bool {
+        value.is_finite() && (value > 0.0 || !self.logarithmic)
+    }
+
+    /// A value with its unit.
+    pub(super) fn format(&self, value: f64) -> String {
+        match (self.unit, value.abs()) {
+            (AxisUnit::Share, _) => format!("{} %", format_number(value * 100.0)),
+            (_, 0.0) => "0".to_owned(),
+            (AxisUnit::Seconds, _) => format_duration(value),
+            (AxisUnit::Number, 1e6..1e9) => format!("{} million", format_number(value / 1e6)),
+            (AxisUnit::Number, 1e9..1e12) => format!("{} billion", format_number(value / 1e9)),
+            (AxisUnit::Number, _) => format_number(value).replace(".00e", "e"),
+        }
+    }
+}
+
+/// A duration as a clock would show it: `250 ms`, `12.6 s`, `25 min 10 s`, `2 h`.
+pub(super) fn format_duration(seconds: f64) -> String {
+    let (unit, name) = match seconds {
+        _ if seconds >= 2.0 * DAY => (DAY, "d"),
+        _ if seconds >= HOUR => (HOUR, "h"),
+        _ if seconds >= MINUTE => (MINUTE, "min"),
+        _ => return format_seconds(seconds).replace("us", "µs"),
+    };
+    let whole = (seconds / unit + ROUNDING).floor();
+    let rest = ((seconds - whole * unit) * 1000.0).round() / 1000.0;
+    let start = format!("{} {name}", format_number(whole));
+    if rest > 0.0 { format!("{start} {}", format_duration(rest)) } else { start }
+}
+
+impl<'a> Domain<'a> {
+    /// From the lowest to the highest of these values. `None` if none of them can be shown.
+    pub(super) fn of(axis: &'a NumberAxis, values: impl IntoIterator<Item = f64>) -> Option<Self> {
+        let mut values = values.into_iter().filter(|value| axis.can_show(*value));
+        let first = values.next()?;
+        Some(values.fold(Domain { axis, low: first, high: first }, Domain::including))
+    }
+
+    pub(super) fn including(self, value: f64) -> Self {
+        if !self.axis.can_show(value) {
+            return self;
+        }
+        Domain { low: self.low.min(value), high: self.high.max(value), ..self }
+    }
+
+    /// Makes room for the ends of intervals, but only for as much of them as leaves the values
+    /// readable.
+    pub(super) fn with_intervals(self, ends: impl IntoIterator<Item = f64>) -> Self {
+        let reach = INTERVAL_REACH * self.low.abs().max(self.high.abs());
+        let (lowest, highest) = match self.axis.logarithmic {
+            true => (self.low / LOGARITHMIC_REACH, self.high * LOGARITHMIC_REACH),
+            // If all values are zero, there is nothing to flatten.
+            false if reach == 0.0 => (f64::MIN, f64::MAX),
+            false => (self.low - reach, self.high + reach),
+        };
+        let ends = ends.into_iter().filter(|end| self.axis.can_show(*end));
+        ends.map(|end| end.clamp(lowest, highest)).fold(self, Domain::including)
+    }
+
+    /// Begins at zero if the lowest value is below this share of the highest.
+    pub(super) fn with_zero_within(self, share: f64) -> Self {
+        if self.low <= share * self.high { self.including(0.0) } else { self }
+    }
+
+    /// Adds this share of its length at both ends, but does not go beyond zero or 100 %.
+    pub(super) fn padded(self, share: f64) -> Self {
+        let Domain { axis, low, high } = self;
+        if axis.logarithmic {
+            let factor = if low < high { libm::pow(high / low, share) } else { 2.0 };
+            return Domain { axis, low: low / factor, high: high * factor };
+        }
+        let padding = match high - low {
+            0.0 if high == 0.0 => 1.0,
+            0.0 => 0.1 * high.abs(),
+            length => share * length,
+        };
+        let floor = if low >= 0.0 { 0.0 } else { f64::MIN };
+        let ceiling = if axis.unit == AxisUnit::Share && high <= 1.0 { 1.0 } else { f64::MAX };
+        Domain { axis, low: (low - padding).max(floor), high: (high + padding).min(ceiling) }
+    }
+
+    /// Where a value lies, from 0 at the low end to 1 at the high end. What lies beyond an end is
+    /// drawn at that end.
+    pub(super) fn share(self, value: f64) -> f64 {
+        let place = |value| if self.axis.logarithmic { libm::log(value) } else { value };
+        let (low, high) = (place(self.low), place(self.high));
+        if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 }
+    }
+
+    /// Round values, with at most about `most` steps between them.
+    pub(super) fn ticks(self, most: usize) -> Vec<f64> {
+        if self.axis.logarithmic {
+            let fine = self.logarithmic_ticks(&[1.0, 2.0, 5.0], 1);
+            if fine.len() > most + 1 {
+                // The factor between every third round duration is about ten, too.
+                let coarse = self.logarithmic_ticks(&[1.0], 3);
+                let step = coarse.len().div_ceil(most + 1).max(1);
+                return if coarse.len() > 1 {
+                    coarse.into_iter().step_by(step).collect()
+                } else {
+                    fine.into_iter().step_by(2).collect()
+                };
+            } else if fine.len() > 1 {
+                return fine;
+            }
+        }
+
+        let least = (self.high - self.low) / most as f64 * (1.0 - ROUNDING);
+        let decimal = |least: f64| {
+            let power = libm::exp10(libm::log10(least).floor());
+            let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);
+            steps.into_iter().find(|step| *step >= least).unwrap_or(10.0 * power)
+        };
+        let step = if self.axis.unit == AxisUnit::Seconds && least > 1.0 {
+            let round = ROUND_DURATIONS.into_iter().find(|step| *step >= least);
+            round.unwrap_or_else(|| DAY * decimal(least / DAY))
+        } else {
+            decimal(least)
+        };
+        let first = (self.low / step - ROUNDING).ceil();
+        let ticks = (0..=most).map(|number| (first + number as f64) * step);
+        ticks.filter(|tick| self.contains(*tick)).collect()
+    }
+
+    /// These multiples of the powers of ten. From a second on, durations are every `nth` round one.
+    fn logarithmic_ticks(self, factors: &[f64], nth: usize) -> Vec<f64> {
+        let [first, last] = [self.low, self.high].map(|end| libm::log10(end).floor() as i32);
+        let mut ticks = Vec::new();
+        for power in first..=last + 1 {
+            ticks.extend(factors.iter().map(|factor| factor * libm::exp10(power.into())));
+        }
+        if self.axis.unit == AxisUnit::Seconds {
+            ticks.retain(|tick| *tick < 1.0);
+            ticks.extend(ROUND_DURATIONS.into_iter().step_by(nth));
+        }
+        ticks.retain(|tick| self.contains(*tick));
+        ticks
+    }
+
+    fn contains(self, value: f64) -> bool {
+        value >= self.low - ROUNDING * self.low.abs()
+            && value <= self.high + ROUNDING * self.high.abs()
+    }
+}
+
+/// A domain that lies between two pixels.
+#[derive(Clone, Copy)]
+pub(super) struct Scale<'a> {
+    pub domain: Domain<'a>,
+    /// The pixels of the low and the high end.
+    pub from: f64,
+    pub to: f64,
+}
+
+impl Scale<'_> {
+    pub(super) fn pixel(self, value: f64) -> f64 {
+        self.from + self.domain.share(value) * (self.to - self.from)
+    }
+
+    /// The pixel and the text of each tick. They are at least about `distance` apart.
+    pub(super) fn ticks(self, distance: f64) -> Vec<(f64, String)> {
+        let most = (((self.to - self.from).abs() / distance) as usize).max(2);
+        let tick = |value| (self.pixel(value), self.domain.axis.format(value));
+        let mut ticks = Vec::from_iter(self.domain.ticks(most).into_iter().map(tick));
+        // On a very short axis, neighbours differ only in digits that are not shown.
+        ticks.dedup_by(|one, other| one.1 == other.1);
+        ticks
+    }
+}

@@ -1,0 +1,193 @@
+//! Colours, patterns and symbols. A colour is never the only difference between two marks: lines
+//! also have symbols, and areas have patterns.
+
+use crate::STYLE_SHEET;
+
+/// A colour of the style sheet, by the name of its variable.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Colour(pub &'static str);
+
+pub(super) const PAPER: Colour = Colour("paper");
+pub(super) const INK: Colour = Colour("ink");
+pub(super) const MUTED: Colour = Colour("muted");
+pub(super) const GRID: Colour = Colour("grid");
+
+/// The colours that tell groups apart, each with the topology that has it in every chart.
+/// `results/plot.py` uses them, too.
+const GROUP_COLOURS: [(Colour, &str); 10] = [
+    (Colour("colour-0"), "centralized"),
+    (Colour("colour-1"), "pull"),
+    (Colour("colour-2"), "gossip"),
+    (Colour("colour-3"), "hierarchical"),
+    (Colour("colour-4"), "swim"),
+    (Colour("colour-5"), "peers"),
+    (Colour("colour-6"), "pairs"),
+    (Colour("colour-7"), "leader"),
+    (Colour("colour-8"), "lease"),
+    (INK, "yours"),
+];
+
+impl Colour {
+    /// The colour of this name, if the style sheet has it.
+    pub(super) fn named(name: &str) -> Option<Colour> {
+        definitions().find(|(known, _)| *known == name).map(|(known, _)| Colour(known))
+    }
+
+    /// Its value on a light page, such as `#0072b2`.
+    pub(super) fn light_value(self) -> &'static str {
+        definitions().find(|(name, _)| *name == self.0).expect("the style sheet defines it").1
+    }
+
+    fn at(position: usize) -> Colour {
+        GROUP_COLOURS[position % GROUP_COLOURS.len()].0
+    }
+}
+
+/// The name and the light value in each line such as `--ink: light-dark(#1c2430, #e7eaef);`.
+fn definitions() -> impl Iterator<Item = (&'static str, &'static str)> {
+    STYLE_SHEET.lines().filter_map(|line| {
+        let (name, values) = line.trim().strip_prefix("--")?.split_once(": light-dark(")?;
+        Some((name, values.split_once(',')?.0))
+    })
+}
+
+/// How the marks of one group look, such as those of one curve.
+#[derive(Clone, Copy)]
+pub(super) struct Group<'a> {
+    pub name: &'a str,
+    pub colour: Colour,
+    pub symbol: Symbol,
+}
+
+impl<'a> Group<'a> {
+    /// A group for each of the different names, in their order.
+    pub(super) fn all(names: impl Iterator<Item = &'a str>) -> Vec<Group<'a>> {
+        let names = distinct(names);
+        let of_topology = |name: &&str| {
+            let first_word = name.split([' ', ',']).next();
+            GROUP_COLOURS.iter().find(|(_, kind)| first_word == Some(kind)).map(|found| found.0)
+        };
+        // Variants of a single topology need colours to tell them apart.
+        let of_topologies =
+            names.iter().map(of_topology).collect::<Option<Vec<_>>>().filter(|colours| {
+                colours.len() == 1 || colours.iter().any(|other| *other != colours[0])
+            });
+
+        let mut groups = Vec::new();
+        for (position, name) in names.into_iter().enumerate() {
+            let colour = of_topologies.as_ref().map_or(Colour::at(position), |all| all[position]);
+            groups.push(Group { name, colour, symbol: SYMBOLS[position % SYMBOLS.len()] });
+        }
+        groups
+    }
+
+    pub(super) fn position(groups: &[Group<'_>], name: &str) -> usize {
+        groups.iter().position(|group| group.name == name).expect("each name has a group")
+    }
+}
+
+/// The different texts, in the order in which they first occur.
+pub(super) fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut found = Vec::new();
+    for text in texts {
+        if !found.contains(&text) {
+            found.push(text);
+        }
+    }
+    found
+}
+
+/// The shape of a point.
+#[derive(Clone, Copy)]
+pub(super) enum Symbol {
+    Circle,
+    /// `turn` rotates it by this share of the angle between two corners.
+    Polygon {
+        corners: u8,
+        turn: f64,
+    },
+    Star {
+        rays: u8,
+        turn: f64,
+    },
+}
+
+pub(super) const DIAMOND: Symbol = Symbol::Polygon { corners: 4, turn: 0.0 };
+
+/// There are fewer symbols than colours, so that groups with the same colour differ in their symbols.
+const SYMBOLS: [Symbol; 8] = [
+    Symbol::Circle,
+    Symbol::Polygon { corners: 4, turn: 0.5 },
+    Symbol::Polygon { corners: 3, turn: 0.0 },
+    DIAMOND,
+    Symbol::Polygon { corners: 3, turn: 0.5 },
+    Symbol::Star { rays: 5, turn: 0.0 },
+    Symbol::Star { rays: 4, turn: 0.0 },
+    Symbol::Star { rays: 4, turn: 0.5 },
+];
+
+/// Thin lines on an area, as a path in a tile of 8 by 8 pixels.
+pub(super) type Pattern = &'static str;
+
+pub(super) const RISING: Pattern = "M-2 2L2 -2M0 8L8 0M6 10L10 6";
+pub(super) const DOTS: Pattern = "M1.5 2h1M5.5 6h1";
+pub(super) const FALLING: Pattern = "M-2 6L2 10M0 0L8 8M6 -2L10 2";
+pub(super) const HORIZONTAL: Pattern = "M0 2h8M0 6h8";
+pub(super) const VERTICAL: Pattern = "M2 0v8M6 0v8";
+const CHEQUERED: Pattern = "M0 4h8M4 0v8";
+const CROSSED: Pattern = "M0 8L8 0M0 0L8 8";
+
+/// How an area is filled.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Fill {
+    pub colour: Colour,
+    pub opacity: f64,
+    pub pattern: Option<Pattern>,
+}
+
+impl Fill {
+    pub(super) const fn solid(colour: Colour) -> Fill {
+        Fill { colour, opacity: 1.0, pattern: None }
+    }
+
+    pub(super) const fn faint(colour: Colour, opacity: f64) -> Fill {
+        Fill { opacity, ..Fill::solid(colour) }
+    }
+
+    pub(super) const fn patterned(colour: Colour, pattern: Pattern) -> Fill {
+        Fill { pattern: Some(pattern), ..Fill::solid(colour) }
+    }
+
+    /// The fill of one of several categories. The first has no pattern.
+    pub(super) fn at(position: usize) -> Fill {
+        let patterns = [RISING, DOTS, FALLING, HORIZONTAL, VERTICAL, CHEQUERED, CROSSED];
+        let pattern = position.checked_sub(1).map(|number| patterns[number % patterns.len()]);
+        Fill { pattern, ..Fill::solid(Colour::at(position)) }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum LineKind {
+    Solid,
+    Dashed,
+    /// For intervals, which must not outweigh the values.
+    Faint,
+}
+
+/// How a line is drawn.
+#[derive(Clone, Copy)]
+pub(super) struct Stroke {
+    pub colour: Colour,
+    pub width: f64,
+    pub kind: LineKind,
+}
+
+impl Stroke {
+    pub(super) const fn solid(colour: Colour, width: f64) -> Stroke {
+        Stroke { colour, width, kind: LineKind::Solid }
+    }
+
+    pub(super) const fn dashed(colour: Colour, width: f64) -> Stroke {
+        Stroke { colour, width, kind: LineKind::Dashed }
+    }
+}

@@ -1,0 +1,252 @@
+use super::canvas::Text;
+use super::labels::width_of;
+use crate::chart::{
+    AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
+    Mark, NodeCondition, NumberAxis, OpinionPeriod, StackedBar, VerticalLine,
+};
+use crate::tests::HOSTILE;
+
+const LONG_NAME: &str = "a name that is much longer than any screen of a phone is wide, and then \
+    goes on with topology.maximum_wait_for_an_acknowledgement_from_a_member_in_another_region";
+
+/// Values that are hard to draw. Each list is drawn as it is, and twelve times over.
+const VALUES: [&[f64]; 8] = [
+    &[],
+    &[0.0],
+    &[7.0],
+    &[3.0, 3.0],
+    &[1e-9, 2e-9],
+    &[1000.0, 1000.001],
+    &[0.0, 1.0, 5000.0, 1e9],
+    &[f64::NAN, 1.0, f64::INFINITY, 2.0],
+];
+
+/// A chart of each kind with `count` groups of these values, in which every text begins with `text`.
+fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Chart> {
+    let names = Vec::from_iter((0..count).map(|number| format!("{text} {number}")));
+    let axis = || NumberAxis { label: text.to_owned(), ..axis.clone() };
+    let text = || text.to_owned();
+    let each = || names.iter().flat_map(|name| values.iter().map(move |value| (name, *value)));
+    let lines = || each().map(|(name, at)| VerticalLine { at, label: name.clone() }).collect();
+
+    let mark = |&x: &f64| Mark {
+        x,
+        y: x,
+        y_range: Some([x / 2.0, x * 2.0]),
+        is_bound: x == 1.0,
+        label: text(),
+        tooltip: text(),
+        ..Mark::default()
+    };
+    let curve = |name: &String| Curve {
+        name: name.clone(),
+        points: values.iter().map(|value| [*value; 2]).collect(),
+        marks: values.iter().map(mark).collect(),
+        panel: if name.ends_with('1') { name.clone() } else { text() },
+        ..Curve::default()
+    };
+    let stacked = |&from: &f64| StackedBar { from, until: from * 2.0, heights: vec![from; count] };
+    let bar = |(name, value): (&String, f64)| ErrorBar {
+        name: name.clone(),
+        group: text() + name,
+        panel: text(),
+        value: Some(value).filter(|value| *value != 1.0),
+        low: Some(value / 2.0),
+        high: Some(value * 2.0),
+    };
+    let lane = |(name, from): (&String, f64)| {
+        let (until, condition) = (from + 1.0, NodeCondition::Paused);
+        Lane {
+            name: name.clone(),
+            group: name.clone(),
+            heartbeats: vec![from],
+            states: vec![ConditionPeriod {
+                from,
+                until,
+                condition,
+                by_action: false,
+                note: text(),
+            }],
+            opinions: vec![OpinionPeriod {
+                observer: text(),
+                from,
+                until,
+                dead: true,
+                wrong: true,
+            }],
+        }
+    };
+    let categories = || CategoryAxis { label: text(), categories: names.clone() };
+    let cell = |(number, (_, value)): (usize, (_, f64))| HeatmapCell {
+        column: number % count,
+        row: number / values.len(),
+        value,
+        text: text(),
+        is_bound: value == 1.0,
+        tooltip: text(),
+    };
+
+    let (x, y) = (axis, axis);
+    let drawings = [
+        Drawing::Curves {
+            x: x(),
+            y: y(),
+            curves: names.iter().map(curve).collect(),
+            vertical_lines: lines(),
+        },
+        Drawing::StackedBars {
+            x: x(),
+            y: y(),
+            categories: names.clone(),
+            bars: values.iter().map(stacked).collect(),
+            vertical_lines: lines(),
+        },
+        Drawing::ErrorBars { x: x(), bars: each().map(bar).collect() },
+        Drawing::Lanes {
+            x: NumberAxis { logarithmic: false, ..x() },
+            lanes: each().map(lane).collect(),
+            from: 0.0,
+            until: 9.0,
+        },
+        Drawing::Heatmap {
+            x: categories(),
+            y: categories(),
+            colour: axis(),
+            cells: each().enumerate().map(cell).collect(),
+        },
+    ];
+    drawings.map(|drawing| Chart { title: text(), summary: text(), drawing }).into()
+}
+
+/// A start tag, and the text after it.
+struct Element<'a> {
+    tag: &'a str,
+    text: &'a str,
+}
+
+fn elements(svg: &str) -> impl Iterator<Item = Element<'_>> {
+    let parts = svg.split('<').skip(1).map(|part| part.split_once('>').expect("a tag ends"));
+    parts.map(|(tag, text)| Element { tag, text })
+}
+
+impl Element<'_> {
+    fn name(&self) -> &str {
+        self.tag.split(' ').next().unwrap_or_default().trim_start_matches('/')
+    }
+
+    fn attribute(&self, name: &str) -> Option<&str> {
+        self.tag.split_once(&format!(" {name}=\""))?.1.split('"').next()
+    }
+
+    fn number(&self, name: &str) -> Option<f64> {
+        self.attribute(name)?.parse().ok()
+    }
+}
+
+/// Checks that all coordinates are numbers, and that all texts lie inside the picture.
+/// The widths of texts are estimates here. The tests in browsers measure them with real fonts.
+fn assert_nothing_is_cut_off(svg: &str, case: &str) {
+    let picture = elements(svg).next().expect("a picture");
+    let view = picture.attribute("viewBox").expect("a size").split(' ');
+    let view = Vec::from_iter(view.map(|number| number.parse::<f64>().expect("a number")));
+    let [left, top, width, height] = view[..] else { panic!("{view:?}") };
+
+    for element in elements(svg) {
+        let Element { tag, text } = element;
+        assert!(!tag.contains("NaN") && !tag.contains("inf"), "{case}: <{tag}>");
+        let (Some(x), Some(y), "text") = (element.number("x"), element.number("y"), element.name())
+        else {
+            continue;
+        };
+        let size = element.number("font-size").unwrap_or(Text::PLAIN.size);
+        let is_bold = element.attribute("font-weight").is_some();
+        let length = width_of(&text.replace("&lt;", "<"), Text { size, is_bold, ..Text::PLAIN });
+        let start = match element.attribute("text-anchor") {
+            Some("middle") => x - length / 2.0,
+            Some(_) => x - length,
+            None => x,
+        };
+        // Positions and sizes are rounded.
+        let fits_across = start > left - 1.0 && start + length < left + width + 1.0;
+        assert!(fits_across && y - 0.8 * size >= top && y < top + height, "{case}: <{tag}>{text}");
+    }
+}
+
+#[test]
+fn nothing_is_cut_off_whatever_the_names_the_values_and_the_width() {
+    let units = [AxisUnit::Number, AxisUnit::Seconds, AxisUnit::Share];
+    let axes = units.map(|unit| {
+        [false, true].map(|logarithmic| NumberAxis { label: String::new(), unit, logarithmic })
+    });
+    for axis in axes.as_flattened() {
+        for values in VALUES {
+            for (text, count) in [("a", 1), ("a", 12), (LONG_NAME, 1), (LONG_NAME, 12)] {
+                for (kind, chart) in charts(text, values, count, axis).iter().enumerate() {
+                    let case = format!("chart {kind}, {count} times {values:?} on {axis:?}");
+                    assert_nothing_is_cut_off(&chart.to_svg(), &case);
+                    assert_nothing_is_cut_off(&chart.to_inline_svg(320.0, "id"), &case);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_name_cannot_become_markup() {
+    let known = "svg title desc style rect defs pattern path circle text";
+    for text in HOSTILE {
+        for chart in charts(text, &[1.0, 2.0], 3, &NumberAxis::default()) {
+            for svg in [chart.to_svg(), chart.to_inline_svg(860.0, text)] {
+                assert!(svg.chars().all(|c| !c.is_control() || c == '\n'), "{text:?}");
+                assert_eq!(svg.matches("<svg").count(), 1, "{text:?}");
+                for element in elements(&svg) {
+                    assert!(known.split(' ').any(|name| name == element.name()), "{}", element.tag);
+                    let mut outside_quotes = element.tag.split('"').step_by(2);
+                    assert!(!outside_quotes.any(|part| part.contains("onload")), "{}", element.tag);
+                    assert!(!element.text.contains(['>', '"']), "{}", element.text);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn every_value_has_a_tooltip() {
+    for chart in charts("a", &[2.0, 3.0], 3, &NumberAxis::default()) {
+        let tooltips = chart.to_inline_svg(860.0, "id").matches("<title>").count();
+        let expected = match chart.drawing {
+            // Each vertical line has one, too.
+            Drawing::Curves { .. } => 6 + 2 * 6,
+            Drawing::StackedBars { .. } => 2 + 6,
+            Drawing::Lanes { .. } => 2 * 6,
+            _ => 6,
+        };
+        assert_eq!(tooltips, expected, "{:?}", chart.drawing);
+    }
+}
+
+#[test]
+fn one_wide_interval_does_not_flatten_the_curve() {
+    for logarithmic in [false, true] {
+        let points = vec![[1.0, 1.0], [2.0, 10.0]];
+        let curve = Curve { points, band: vec![[1.0, 1e-6, 1e6]], ..Curve::default() };
+        let drawing = Drawing::Curves {
+            x: NumberAxis::default(),
+            y: NumberAxis { logarithmic, ..NumberAxis::default() },
+            curves: vec![curve],
+            vertical_lines: Vec::new(),
+        };
+        let svg = Chart { drawing, ..Chart::sentence(String::new()) }.to_svg();
+
+        let heights = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
+        assert!(heights[0] - heights[1] > 100.0, "the points are at {heights:?}");
+    }
+}
+
+#[test]
+fn a_topology_has_the_same_colour_in_every_chart() {
+    for names in [&["gossip"][..], &["pull", "gossip"], &["swim", "lease", "gossip, loss 0.1"]] {
+        let groups = super::style::Group::all(names.iter().copied());
+        assert_eq!(groups.last().expect("gossip").colour.0, "colour-2", "{names:?}");
+    }
+}

@@ -1,0 +1,153 @@
+//! Formats a report as text.
+
+use super::screen::{FAINT, FIGURE, GOOD, NAME, STRONG, Screen, WIDTH};
+use super::text_chart::chart_text;
+use super::{Block, Report};
+
+/// Formats the answer and the overview of a report, and with `all` also its details.
+pub(crate) fn to_text(report: &Report, all: bool, screen: Screen) -> String {
+    let answer: String = report.answer.lines().map(sentence_lines).collect();
+    let mut parts = Vec::from_iter(report.grade.iter().map(|block| block_text(block, screen)));
+    parts.push(answer_text(&answer, screen) + &sentence_lines(&report.setup));
+    parts.extend(report.overview.iter().map(|block| block_text(block, screen)));
+    for section in report.details.iter().filter(|_| all) {
+        let blocks = Vec::from_iter(section.blocks.iter().map(|block| block_text(block, screen)));
+        if blocks.iter().any(|block| !block.is_empty()) {
+            let underline = "-".repeat(section.title.chars().count().min(WIDTH));
+            parts.push(screen.paint(STRONG, &(wrapped(&section.title) + &wrapped(&underline))));
+            parts.extend(blocks);
+        }
+    }
+    // A command in the footer must stay in one line.
+    parts.push(report.footer.iter().map(|line| screen.paint(FAINT, line) + "\n").collect());
+    parts.retain(|part| !part.is_empty());
+    // `join` would copy the first part, which can be a table of 100,000 cells.
+    parts.into_iter().reduce(|text, part| text + "\n" + &part).unwrap_or_default()
+}
+
+/// The answer stands out from the rest, and its figures stand out from the answer.
+fn answer_text(answer: &str, screen: Screen) -> String {
+    let paint = |word: &String| {
+        let is_figure = word.starts_with(|c: char| c.is_ascii_digit());
+        screen.paint(if is_figure { FIGURE } else { STRONG }, word)
+    };
+    let line_text = |line| Vec::from_iter(words(line).iter().map(paint)).join(" ") + "\n";
+    answer.lines().map(line_text).collect()
+}
+
+fn block_text(block: &Block, screen: Screen) -> String {
+    match block {
+        Block::Paragraph(text) => wrapped(text),
+        Block::Note(text) => screen.paint(FAINT, &sentence_lines(text)),
+        Block::Code(code) => {
+            code.lines().map(|line| format!("    {}\n", screen.paint(GOOD, line))).collect()
+        }
+        Block::Lines(lines) => lines.lines().map(|line| format!("{line}\n")).collect(),
+        Block::Facts(facts) => facts_text(facts, screen),
+        Block::Table(table) => table.to_text(screen),
+        Block::Chart(chart) => chart_text(chart, screen),
+    }
+}
+
+/// Names and values in two columns. A very long name has a line of its own.
+fn facts_text(facts: &[(String, String)], screen: Screen) -> String {
+    let lengths = facts.iter().map(|(name, _)| name.chars().count());
+    let width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
+    let mut text = String::new();
+    for (name, value) in facts {
+        let mut name = name.as_str();
+        if name.chars().count() > width {
+            text += &screen.paint(NAME, &wrapped(std::mem::take(&mut name)));
+        }
+        let mut lines = String::new();
+        push_wrapped(&mut lines, &format!("{name:<width$}   "), value);
+        text += &lines.replacen(name, &screen.paint(NAME, name), 1);
+    }
+    text
+}
+
+/// Wraps a text between sentences where possible.
+fn sentence_lines(text: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for sentence in text.split_inclusive(". ") {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + sentence.trim_end().chars().count() <= WIDTH => {
+                line.push_str(sentence)
+            }
+            _ => lines.push(sentence.to_owned()),
+        }
+    }
+    lines.iter().map(|line| wrapped(line)).collect()
+}
+
+fn wrapped(text: &str) -> String {
+    wrap_text(text, WIDTH).into_iter().map(|line| line + "\n").collect()
+}
+
+/// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others
+/// with as many spaces.
+pub fn push_wrapped(page: &mut String, margin: &str, text: &str) {
+    let indent = margin.chars().count();
+    let mut margin = margin.to_owned();
+    for line in wrap_text(text, WIDTH - indent) {
+        page.push_str(&margin);
+        page.push_str(&line);
+        page.push('\n');
+        margin = " ".repeat(indent);
+    }
+}
+
+/// Breaks a text into lines of at most `width` characters. Longer words are split.
+pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in words(text).iter().flat_map(|word| split_word(word, width)) {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= width => {
+                line.push(' ');
+                line.push_str(&word);
+            }
+            _ => lines.push(word),
+        }
+    }
+    lines
+}
+
+/// The words of a text. A number and its unit are one word.
+pub(crate) fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let is_unit = ["s", "ms", "us", "min", "h", "%"]
+            .contains(&word.trim_end_matches(['.', ',', ';', ':', ')']));
+        match words.last_mut() {
+            Some(number) if is_unit && number.ends_with(|c: char| c.is_ascii_digit()) => {
+                number.push(' ');
+                number.push_str(word);
+            }
+            _ => words.push(word.to_owned()),
+        }
+    }
+    words
+}
+
+/// Splits a word into pieces of at most `width` characters.
+fn split_word(word: &str, width: usize) -> Vec<String> {
+    let letters: Vec<char> = word.chars().collect();
+    letters.chunks(width).map(String::from_iter).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_end_between_words_but_not_between_a_number_and_its_unit() {
+        for (text, width, lines) in [
+            ("", 10, &[][..]),
+            ("one two  three", 8, &["one two", "three"]),
+            ("after 12.5 s, then", 10, &["after", "12.5 s,", "then"]),
+            ("abcdefgh", 5, &["abcde", "fgh"]),
+        ] {
+            assert_eq!(wrap_text(text, width), lines, "{text}");
+        }
+    }
+}

@@ -1,0 +1,323 @@
+//! Estimates the events, the memory and the time of a run before it starts.
+
+mod detector;
+mod tables;
+#[cfg(test)]
+mod tests;
+mod updates;
+
+use hbsim_base::units::{Span, format_bytes};
+use hbsim_engine::faults::FaultConfig;
+use hbsim_engine::latencies::LatencyDistribution;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::{CrashRecord, Scorer};
+use hbsim_engine::protocol::{FollowedMembers, Latency};
+use hbsim_engine::topologies::Cost;
+
+use crate::scenario::{NetworkConfig, Scenario};
+use crate::single_run::footprint_of;
+pub(crate) use detector::DetectorCost;
+
+/// The estimated cost of the runs of a scenario.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct RunCost {
+    /// Messages of one run without packet loss and crashes.
+    pub messages: f64,
+    /// Events of one run without the fast path.
+    pub events: f64,
+    /// The share of the time for these events that the fast path saves.
+    pub(crate) fast_path_saving: f64,
+    /// The time that TCP, bursts and other features of links need without the fast path.
+    pub(crate) network_seconds: f64,
+    /// The time that the detectors need for more than the events.
+    pub(crate) detector_seconds: f64,
+    /// The time in which SWIM spreads the suspicions that the faults cause.
+    pub(crate) update_seconds: f64,
+    /// Bytes of message payload that are read in one run.
+    pub(crate) payload_bytes: f64,
+    /// Bytes of memory that one run needs while it lasts.
+    pub memory_bytes: f64,
+    /// Pairs of observer and subject.
+    pub pairs: f64,
+    /// Bytes of memory for each pair.
+    pub pair_bytes: f64,
+    /// Bytes that remain in memory for each finished run.
+    pub(crate) kept_bytes: f64,
+}
+
+/// Events per second of one core, for a rough estimate of the run time.
+const EVENTS_PER_S: f64 = 15e6;
+
+/// The share of time that the fast path saves if all messages take it.
+const FULL_SAVING: f64 = 0.8;
+
+/// Payload bytes that one core reads and merges per second.
+const PAYLOAD_BYTES_PER_S: f64 = 3e9;
+
+/// More events than this in one run would take days, which is almost certainly a typing error.
+const MAX_EVENTS: f64 = 1e13;
+
+impl RunCost {
+    /// Estimates the cost of one run.
+    pub fn of(scenario: &Scenario) -> RunCost {
+        RunCost::with_detector_cost(scenario, false).0
+    }
+
+    /// The cost of a run and, of that, the cost of its detector.
+    pub(crate) fn with_detector_cost(
+        scenario: &Scenario,
+        counts_by_second: bool,
+    ) -> (RunCost, DetectorCost) {
+        let cluster = scenario.cluster();
+        let topology = scenario.topology_model();
+        let interval = scenario.heartbeat_timing().interval.seconds()
+            * (1.0 + topology.heartbeat_schedule.mean_jitter());
+        let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
+        let mut cost = cost_of_member(scenario);
+        if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX)
+        {
+            // The heartbeat counters in tables need 32 bits instead of 16.
+            (cost.bytes, cost.payload_bytes) = (2.0 * cost.bytes, 2.0 * cost.payload_bytes);
+        }
+        let heartbeats = members * (scenario.duration.seconds() / interval);
+        let fault_changes = expected_fault_changes(scenario);
+        let footprint = footprint_of(scenario);
+        let kinds = scenario.topology.message_kinds().len() as f64;
+        let copies = MessageCopies::of(&scenario.network);
+        let in_flight = cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
+        // Most topologies use the same links in every interval. Those with random targets may use
+        // the links of all pairs.
+        let heartbeat_messages = heartbeats * cost.messages;
+        let fixed_links = members * cost.messages * 2.0;
+        let links = if scenario.topology_properties().detects_failures_itself()
+            || cost.table_entries > 0.0
+        {
+            (nodes * nodes).min(heartbeat_messages)
+        } else {
+            fixed_links
+        };
+        let handshake_events = if scenario.has_handshakes() { 2.0 * cost.watches } else { 0.0 };
+        let queued_events = members * (cost.timers + in_flight) + fault_changes;
+        let seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
+        let detector_cost = DetectorCost::of(scenario);
+        let memory_bytes = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64
+            + members * footprint.periodic_timer as f64
+            + members * cost.bytes
+            + members * in_flight * cost.payload_bytes * QUEUE_SLACK
+            + queued_events * footprint.event as f64 * QUEUE_SLACK
+            + copies.link_state_bytes(links, nodes)
+            + copies.connection_bytes(links.min(members * in_flight))
+            + fault_changes * BYTES_PER_CHANGE
+            + seconds * (kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
+            + FIXED_BYTES
+            + detector_cost.memory_bytes;
+        let total = RunCost {
+            messages: heartbeat_messages * copies.sent,
+            events: heartbeats
+                * (cost.events + handshake_events + cost.messages * (copies.sent - 1.0))
+                + detector_cost.deadline_checks
+                + fault_changes
+                + members
+                    * scenario
+                        .clients
+                        .map_or(0.0, |clients| clients.backlog_steps(scenario.duration)),
+            fast_path_saving: fast_path_saving(scenario, cost.messages),
+            network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
+            detector_seconds: detector_cost.seconds,
+            update_seconds: updates::update_seconds(scenario),
+            payload_bytes: heartbeat_messages * copies.sent * cost.payload_bytes,
+            memory_bytes,
+            pairs: detector_cost.pairs,
+            pair_bytes: detector_cost.pair_bytes,
+            kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
+                + size_of::<RunRecord>() as f64
+                + COUNTS_BY_KIND * kinds * BYTES_PER_COUNT,
+        };
+        (total, detector_cost)
+    }
+
+    /// The cost of simulations that share their traffic.
+    pub(crate) fn combined(alone: impl Iterator<Item = (RunCost, DetectorCost)>) -> RunCost {
+        let add = |(sum, _): (RunCost, DetectorCost),
+                   (one, detector_cost): (RunCost, DetectorCost)| {
+            let sum = RunCost {
+                events: sum.events + detector_cost.deadline_checks,
+                detector_seconds: sum.detector_seconds + detector_cost.seconds,
+                memory_bytes: sum.memory_bytes + detector_cost.memory_bytes,
+                pair_bytes: sum.pair_bytes + one.pair_bytes,
+                kept_bytes: sum.kept_bytes + one.kept_bytes,
+                ..sum
+            };
+            (sum, detector_cost)
+        };
+        alone.reduce(add).map_or(RunCost::default(), |(sum, _)| sum)
+    }
+
+    /// A rough estimate of the time that `replications` runs take on `threads` cores.
+    pub fn seconds(&self, replications: u32, threads: usize) -> f64 {
+        let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
+        let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
+        let network = self.network_seconds * (1.0 - self.fast_path_saving / FULL_SAVING);
+        let payloads = self.payload_bytes / PAYLOAD_BYTES_PER_S + self.update_seconds;
+        (events + network + payloads + self.detector_seconds) * rounds
+    }
+
+    /// How many runs fit into `memory` bytes at once; at least one.
+    pub fn max_parallel_runs(&self, replications: u32, memory: f64) -> usize {
+        let left = memory - self.kept_bytes * f64::from(replications);
+        ((left / self.memory_bytes) as usize).max(1)
+    }
+
+    /// An error message if a run needs too many events.
+    pub fn too_many_events(&self) -> Option<String> {
+        (self.events > MAX_EVENTS).then(|| {
+            format!(
+                "one run would take about {:.1e} events, more than the limit of {MAX_EVENTS:.0e}; \
+                 use fewer nodes, a longer interval or a shorter duration",
+                self.events
+            )
+        })
+    }
+
+    /// An error message if `threads` runs at once, and the records of `kept` runs, need more than
+    /// `memory` bytes.
+    pub fn too_much_memory(&self, kept: u32, threads: usize, memory: f64) -> Option<String> {
+        let needed = self.memory_bytes * threads as f64 + self.kept_bytes * f64::from(kept);
+        (needed > memory).then(|| {
+            format!(
+                "{threads} parallel run(s) need about {} of memory, but only {} are free; use \
+                 fewer nodes or --threads 1, or raise the limit with --memory",
+                format_bytes(needed),
+                format_bytes(memory)
+            )
+        })
+    }
+}
+
+/// The cost of a member in the simulation. Its tables may only have a sample of the others.
+fn cost_of_member(scenario: &Scenario) -> Cost {
+    let cost = scenario.topology_model().cost;
+    if !scenario.topology_properties().speed.follows_sample {
+        return cost;
+    }
+    let cluster = scenario.cluster();
+    let members = f64::from(cluster.members);
+    let (crashes, others): (Vec<_>, Vec<_>) =
+        scenario.faults.iter().partition(|fault| fault.stops_nodes());
+    let events =
+        |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+    let followed = crashes.iter().map(events).sum::<f64>() / 2.0
+        + FollowedMembers::expected_sample(
+            members,
+            others.iter().filter(|fault| events(fault) > 1.0).count(),
+        );
+    let share = (followed / members).min(1.0);
+    let [table_entries, bytes, payload_bytes] =
+        [cost.table_entries, cost.bytes, cost.payload_bytes].map(|all| share * all);
+    Cost { table_entries, bytes, payload_bytes, ..cost }
+}
+
+/// The share of time that the fast path saves. Each lost message sends a round through the event
+/// queue.
+fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
+    /// What an interruption of the fast path costs, in rounds of the event queue.
+    const COST_OF_LOSS: f64 = 5.0;
+    /// It is of little use unless this share of the exchanges ends before the next one.
+    const USUAL_LATENCIES: f64 = 0.99;
+    let has_exchanges =
+        scenario.topology_properties().speed.has_exchanges && !scenario.has_unplanned_changes();
+    let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
+    let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
+    if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {
+        return 0.0;
+    }
+    (FULL_SAVING - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)
+}
+
+/// The expected number of state changes that faults cause.
+fn expected_fault_changes(scenario: &Scenario) -> f64 {
+    let cluster = scenario.cluster();
+    let of =
+        |fault: &FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+    scenario.faults.iter().map(of).sum()
+}
+
+/// How many copies of one message travel through the network.
+struct MessageCopies<'a> {
+    /// Copies that are sent: one on each channel.
+    sent: f64,
+    network: &'a NetworkConfig,
+}
+
+impl MessageCopies<'_> {
+    fn of(network: &NetworkConfig) -> MessageCopies<'_> {
+        MessageCopies { sent: network.channels.len().max(1) as f64, network }
+    }
+
+    /// The time for a copy beyond that on a plain link. It was measured in generated scenarios.
+    fn seconds_per_copy(&self) -> f64 {
+        const WITH_TCP: f64 = 400e-9;
+        const WITH_OTHER_FEATURES: f64 = 150e-9;
+        if self.network.has_tcp() {
+            WITH_TCP
+        } else if !self.network.has_special_links() && self.network.to_network().is_stable() {
+            0.0
+        } else {
+            WITH_OTHER_FEATURES
+        }
+    }
+
+    /// How many histories a pair has in addition to its own: one for each channel, if there are
+    /// several.
+    fn channel_histories(&self) -> f64 {
+        self.network.channels.len() as f64
+    }
+
+    /// The mean time that all copies together travel. Where links differ, the slowest link counts.
+    fn time_in_flight_s(&self, duration: Span) -> f64 {
+        let deliveries = self.network.deliveries();
+        let travels = deliveries.map(|delivery| mean_latency_within(&delivery.latency, duration));
+        if self.network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
+    }
+
+    /// Memory for TCP connections. Only those with messages in flight need any.
+    fn connection_bytes(&self, busy_links: f64) -> f64 {
+        const BYTES_PER_CONNECTION: f64 = 700.0;
+        if self.network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
+    }
+
+    /// Memory for the state of links with bursts and, for each node, whether its links have
+    /// overrides.
+    fn link_state_bytes(&self, links: f64, nodes: f64) -> f64 {
+        let network = self.network;
+        const BYTES_PER_NAME: f64 = 48.0;
+        const BYTES_PER_CHAIN: f64 = 2.0 + BYTES_PER_NAME;
+        const BYTES_PER_NODE: f64 = 16.0;
+        let has_chains = network.deliveries().any(|delivery| delivery.bursts.is_some());
+        let each = if has_chains { BYTES_PER_CHAIN } else { 0.0 };
+        let overrides = if network.has_special_links() { nodes * BYTES_PER_NODE } else { 0.0 };
+        links * self.sent * each + overrides
+    }
+}
+
+/// The mean latency, where a message travels until the end of the run at most. Computed from 20
+/// quantiles, because the mean of a distribution can be infinite.
+fn mean_latency_within(latency: &LatencyDistribution, duration: Span) -> f64 {
+    const SHARES: u32 = 20;
+    let longest = duration.seconds();
+    let share = |number| (f64::from(number) + 0.5) / f64::from(SHARES);
+    let delay = |number| latency.quantile(share(number)).min(longest);
+    (0..SHARES).map(delay).sum::<f64>() / f64::from(SHARES)
+}
+
+/// Unused capacity in the queues for events and for messages in flight.
+const QUEUE_SLACK: f64 = 1.4;
+/// A planned state change: once while the list is sorted, once as an event, and once as a recorded
+/// crash.
+const BYTES_PER_CHANGE: f64 = 400.0;
+/// One message counter.
+const BYTES_PER_COUNT: f64 = 8.0;
+/// Counters of each message kind in a record: sent, delivered, lost, dropped.
+const COUNTS_BY_KIND: f64 = 4.0;
+/// Memory of a simulation without nodes.
+const FIXED_BYTES: f64 = 6e6;

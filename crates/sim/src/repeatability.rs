@@ -1,0 +1,50 @@
+//! Finds out whether a protocol of the user's own is deterministic.
+
+use std::sync::Arc;
+
+use hbsim_base::error::Error;
+use hbsim_base::units::{Span, Time};
+use hbsim_engine::control::RunControl;
+use hbsim_engine::event_log::{EventFilter, TimedEvent};
+
+use super::single_run::run_in_detail;
+use crate::scenario::Scenario;
+use crate::short_runs::short_runs;
+
+/// So many events are compared one by one. The digest covers the later ones.
+const COMPARED_EVENTS: usize = 200_000;
+/// The run lasts for this many timeouts after its first crashes. The nodes are back by then.
+const TIMEOUTS: f64 = 3.0;
+
+/// Simulates a short run with crashes twice. Returns an error if the two differ.
+pub fn check_repeatable(scenario: &Scenario, control: &RunControl) -> Result<(), Error> {
+    let mut short = short_runs(scenario, 1.0);
+    let after_crashes = Span::from_seconds(TIMEOUTS * scenario.time_scale().longest_timeout);
+    (short.duration, short.warmup) = (short.warmup + after_crashes, Span::ZERO);
+
+    let (from, until) = (Time::ZERO, Time::NEVER);
+    let filter =
+        EventFilter { from, until, max_events: COMPARED_EVENTS, selects: Arc::new(|_| true) };
+    let run = || {
+        run_in_detail(&short, 0, Some(filter.clone()), control)
+            .ok_or_else(|| control.reason_to_stop())
+    };
+    let (first, second) = (run()?, run()?);
+
+    let mut events = first.event_log.events.iter().zip(&second.event_log.events);
+    let differ =
+        |(one, other): &(&TimedEvent, &TimedEvent)| format!("{one:?}") != format!("{other:?}");
+    let difference = match events.find(differ) {
+        Some((one, other)) => format!("differ from {} on", one.at.min(other.at)),
+        None if first.digest != second.digest => "have different results".to_owned(),
+        None => return Ok(()),
+    };
+    let kind = scenario.topology.kind();
+    let reason = format!(
+        "the protocol {kind} is not deterministic: two runs with the same seed {difference}"
+    );
+    Err(Error::invalid(reason).with_help(
+        "take time and random numbers only from the host, do not rely on the order of a hash map \
+         or a set, and keep no state outside the node",
+    ))
+}

@@ -1,0 +1,14 @@
+//! What runs have measured. Each run leaves a [`RunRecord`], and several of these give the
+//! [`Estimates`] of all metrics.
+
+pub use hbsim_engine::clients::FailureCause;
+pub use hbsim_engine::metrics::{
+    CrashDuration, DetectedBy, Estimates, Metric, MetricFormula, PossibleEvents, RunRecord,
+    RunSink, Statistic,
+};
+pub use hbsim_engine::network::WaitTimes;
+pub use hbsim_engine::outcome::{
+    Cause, CrashOutcome, CrashRecord, Digest, FLAP_WITHIN, History, Load, MAX_WRONG_OPINIONS,
+    MessageCounts, Outcome, Status, WrongOpinion, WrongOpinionEnd,
+};
+pub use hbsim_engine::simulation::EngineOutput;

@@ -1,0 +1,149 @@
+//! Writes the files of a run record by record, so that they need not fit into memory.
+
+use std::io;
+
+use hbsim_base::files::{ResultFile, ResultsFolder};
+use hbsim_base::units::{Time, exact_seconds, precise_number};
+use hbsim_engine::metrics::{RunRecord, RunSink};
+use hbsim_engine::outcome::WrongOpinion;
+
+use crate::scenario::Scenario;
+
+/// The CSV files with the details of each run.
+pub struct RunFiles<'a> {
+    scenario: &'a Scenario,
+    wrong_opinions: CsvTable,
+    messages: CsvTable,
+    traffic: Option<CsvTable>,
+    /// The number of wrong opinions that are counted but not listed.
+    pub wrong_opinions_left_out: u64,
+}
+
+type CsvTable = csv::Writer<ResultFile>;
+
+impl<'a> RunFiles<'a> {
+    /// Creates all files in `folder`. `with_traffic` says whether there are message counts for each
+    /// second.
+    pub fn create(
+        folder: &ResultsFolder,
+        scenario: &'a Scenario,
+        with_traffic: bool,
+    ) -> io::Result<RunFiles<'a>> {
+        let wrong_opinions = [
+            "run",
+            "observer",
+            "subject",
+            "start_s",
+            "end_s",
+            "ending",
+            "cause",
+            "last_heartbeat_s",
+            "missing_lost",
+            "missing_blocked",
+            "missing_waiting",
+            "missing_not_sent",
+            "late_s",
+        ];
+        let messages = [
+            "run",
+            "kind",
+            "messages_sent",
+            "messages_delivered",
+            "messages_lost",
+            "messages_blocked",
+            "messages_dropped",
+            "messages_per_node_per_s",
+        ];
+        let mut traffic = vec!["run".to_owned(), "second".to_owned()];
+        traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
+        Ok(RunFiles {
+            scenario,
+            wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
+            messages: table(folder, "messages.csv", &messages)?,
+            traffic: with_traffic.then(|| table(folder, "traffic.csv", &traffic)).transpose()?,
+            wrong_opinions_left_out: 0,
+        })
+    }
+
+    /// Writes buffered rows.
+    pub fn finish(self) -> io::Result<()> {
+        let tables = [self.wrong_opinions, self.messages];
+        tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
+    }
+}
+
+impl RunSink for RunFiles<'_> {
+    fn add(&mut self, record: &RunRecord) -> io::Result<()> {
+        let (scenario, run) = (self.scenario, record.number.to_string());
+        for wrong_opinion in &record.outcome.wrong_opinions {
+            self.wrong_opinions.write_record(wrong_opinion_cells(scenario, &run, wrong_opinion))?;
+        }
+        self.wrong_opinions_left_out +=
+            record.outcome.wrong_opinions_total() - record.outcome.wrong_opinions.len() as u64;
+        for kind in 0..record.traffic.kinds.len() {
+            self.messages.write_record(message_cells(record, kind))?;
+        }
+        if let Some(traffic) = &mut self.traffic {
+            for (second, counts) in record.traffic.by_second.iter().enumerate() {
+                let mut cells = vec![run.clone(), second.to_string()];
+                cells.extend(counts.iter().map(u64::to_string));
+                traffic.write_record(cells)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Creates a table with these columns.
+fn table(folder: &ResultsFolder, name: &str, columns: &[impl AsRef<[u8]>]) -> io::Result<CsvTable> {
+    let mut table = csv::Writer::from_writer(folder.file(name)?);
+    table.write_record(columns)?;
+    Ok(table)
+}
+
+fn wrong_opinion_cells(
+    scenario: &Scenario,
+    run: &str,
+    wrong_opinion: &WrongOpinion,
+) -> [String; 13] {
+    let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } =
+        *wrong_opinion;
+    [
+        run.to_owned(),
+        scenario.node_name(pair.observer),
+        scenario.node_name(pair.subject),
+        time_cell(Some(start)),
+        time_cell(Some(end)),
+        ending.name().to_owned(),
+        cause.name().to_owned(),
+        time_cell(last_heartbeat),
+        missing.lost.to_string(),
+        missing.blocked.to_string(),
+        missing.waiting().to_string(),
+        missing.not_sent.to_string(),
+        late.map_or(String::new(), exact_seconds),
+    ]
+}
+
+fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {
+    let traffic = &record.traffic;
+    let count_if = |is_possible: bool, counts: &[u64]| match is_possible {
+        true => counts[kind].to_string(),
+        false => String::new(),
+    };
+    [
+        record.number.to_string(),
+        traffic.kinds[kind].to_owned(),
+        traffic.sent[kind].to_string(),
+        traffic.delivered[kind].to_string(),
+        traffic.lost[kind].to_string(),
+        count_if(record.can_block_messages(), &traffic.blocked),
+        count_if(record.can_drop_messages(), &traffic.dropped),
+        precise_number(traffic.sent[kind] as f64 / (record.counted_s * record.nodes)),
+    ]
+}
+
+/// A time in seconds, or an empty cell.
+pub fn time_cell(time: Option<Time>) -> String {
+    time.map_or(String::new(), |time| exact_seconds(time.since_start()))
+}

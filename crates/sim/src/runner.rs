@@ -1,0 +1,22 @@
+//! Simulates experiments: plans their runs, executes them on several threads, and stores the
+//! results, so that an interrupted experiment can be continued.
+
+mod cell_result;
+mod execute;
+mod journal;
+mod memory;
+mod plan;
+mod plausibility;
+mod shard;
+
+pub use hbsim_engine::control::{Progress, ProgressCallback, RunControl};
+pub use hbsim_engine::simulation::RunDetails;
+
+pub use cell_result::missing_runs;
+pub use execute::{Runner, lock, on_threads, work_of};
+pub use journal::{Journal, JournalHeader, RunId, encode_block};
+pub use memory::available_memory;
+pub(crate) use plan::WorkUnit;
+pub use plan::{Plan, Row};
+pub use plausibility::is_plausible;
+pub use shard::Shard;

@@ -1,0 +1,232 @@
+//! Simulates the runs of a plan on several threads and stores them in a journal. They are read back
+//! in the order of the plan, so the results do not depend on the number of threads.
+
+use std::collections::BTreeMap;
+use std::panic::resume_unwind;
+use std::sync::{Mutex, MutexGuard};
+
+use hbsim_base::error::Error;
+use hbsim_engine::control::RunControl;
+use hbsim_engine::detectors::AnyDetector;
+use hbsim_engine::metrics::{RunRecord, RunSink};
+
+use super::{Journal, Plan, Shard, WorkUnit};
+use crate::scenario::Scenario;
+use crate::single_run::run_together;
+
+/// A plan, or one shard of it, ready to run.
+pub struct Runner<'a> {
+    /// The plan.
+    pub plan: &'a Plan,
+    /// The shard to execute.
+    pub shard: Shard,
+    /// The number of threads.
+    pub threads: usize,
+    /// Replaces the detectors of the scenarios.
+    pub detector: Option<AnyDetector<'a>>,
+    /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
+    /// an error.
+    pub marks_too_large: bool,
+}
+
+/// What all threads share.
+struct SharedState<'a, 's> {
+    plan: &'a Plan,
+    journal: &'a mut Journal,
+    sinks: &'a mut [&'s mut dyn RunSink],
+    /// The units to simulate.
+    units: std::vec::IntoIter<WorkUnit>,
+    /// How many runs the sinks have received.
+    delivered: u32,
+    /// Finished runs that the sinks have not received yet.
+    early: BTreeMap<u32, RunRecord>,
+    error: Option<Error>,
+}
+
+impl Runner<'_> {
+    /// Runs the whole plan on one thread.
+    pub fn new(plan: &Plan) -> Runner<'_> {
+        Runner {
+            plan,
+            shard: Shard::ALL,
+            threads: 1,
+            detector: None,
+            marks_too_large: plan.cells() > 1,
+        }
+    }
+
+    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the
+    /// journal then contains the details, too.
+    pub fn run(
+        &self,
+        journal: &mut Journal,
+        control: &RunControl,
+        sinks: &mut [&mut dyn RunSink],
+    ) -> Result<(), Error> {
+        let units: Vec<WorkUnit> = self.missing_units(journal).collect();
+        control.plan(units.iter().map(|unit| self.work(unit.group)).sum());
+
+        let mut state = SharedState { units: units.into_iter(), ..self.state(journal, sinks) };
+        // The runs of an interrupted command come first.
+        state.deliver()?;
+
+        let state = Mutex::new(state);
+        on_threads(self.threads, || self.simulate_units(&state, control));
+        lock(&state).error.take().map_or(Ok(()), Err)
+    }
+
+    /// Passes the finished runs to the sinks, without simulating any.
+    pub fn deliver_finished(
+        &self,
+        journal: &mut Journal,
+        sinks: &mut [&mut dyn RunSink],
+    ) -> Result<(), Error> {
+        self.state(journal, sinks).deliver()
+    }
+
+    fn state<'a, 's>(
+        &'a self,
+        journal: &'a mut Journal,
+        sinks: &'a mut [&'s mut dyn RunSink],
+    ) -> SharedState<'a, 's> {
+        let (units, early) = (Vec::new().into_iter(), BTreeMap::new());
+        SharedState { plan: self.plan, journal, sinks, units, delivered: 0, early, error: None }
+    }
+
+    /// The units of the shard that are not finished.
+    pub fn missing_units(&self, journal: &Journal) -> impl Iterator<Item = WorkUnit> {
+        let plan = self.plan;
+        plan.units().filter(move |unit| {
+            let mut cells = plan.cells_in_group(unit.group).iter();
+            plan.shard_of(*unit, self.shard.count) == self.shard
+                && cells.any(|cell| !journal.contains(plan.run_id(*cell, unit.run)))
+        })
+    }
+
+    /// The estimated work of one run of a group.
+    fn work(&self, group: u32) -> u64 {
+        work_of(self.plan.cost(group).seconds(1, 1))
+    }
+
+    /// Simulates units until none is left.
+    fn simulate_units(&self, state: &Mutex<SharedState<'_, '_>>, control: &RunControl) {
+        let _others_stop = StopOnPanic(control);
+        // Keep the scenarios of the last group: neighbouring units are mostly of the same group.
+        let mut current_group = None;
+        loop {
+            let Some(unit) = lock(state).units.next() else { return };
+            let simulated = self.simulate_unit(unit, &mut current_group, control);
+            let mut state = lock(state);
+            if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
+                // Keep the first error; later ones follow from it.
+                state.error.get_or_insert(error);
+                control.stop();
+                return;
+            }
+        }
+    }
+
+    fn simulate_unit(
+        &self,
+        unit: WorkUnit,
+        current_group: &mut Option<(u32, Vec<Scenario>)>,
+        control: &RunControl,
+    ) -> Result<Vec<RunRecord>, Error> {
+        // Units of one group follow each other, so their scenarios are read only once.
+        let scenarios = match current_group {
+            Some((group, scenarios)) if *group == unit.group => scenarios,
+            _ => {
+                let cells = self.plan.cells_in_group(unit.group).iter();
+                let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>()?;
+                &mut current_group.insert((unit.group, read)).1
+            }
+        };
+        let scenarios = Vec::from_iter(&*scenarios);
+
+        let control = control.with_work(self.work(unit.group));
+        let records =
+            run_together(&scenarios, self.detector, self.plan.details(), unit.run, &control);
+        let records = records.ok_or_else(|| control.reason_to_stop())?;
+        match records[0].traffic.too_large {
+            Some(bytes) if !self.marks_too_large => Err(scenarios[0].too_large_error(bytes)),
+            _ => Ok(records),
+        }
+    }
+}
+
+impl SharedState<'_, '_> {
+    /// Stores the runs of a unit.
+    fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
+        for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
+            let id = self.plan.run_id(*cell, unit.run);
+            if self.sinks.is_empty() {
+                record.drop_details();
+            }
+            let is_needed = self.sinks.is_empty() || self.journal.is_on_disk();
+            if is_needed && !self.journal.contains(id) {
+                self.journal.add(id, &record)?;
+            }
+            if !self.sinks.is_empty() {
+                self.early.insert(unit.run, record);
+            }
+        }
+        self.deliver()
+    }
+
+    /// Passes all runs to the sinks that are next in order.
+    fn deliver(&mut self) -> Result<(), Error> {
+        while !self.sinks.is_empty() {
+            let id = self.plan.run_id(0, self.delivered);
+            let mut record = match self.early.remove(&self.delivered) {
+                Some(record) => record,
+                None if self.journal.contains(id) => {
+                    self.journal.record(id, &self.plan.scenario(0)?)?
+                }
+                None => break,
+            };
+            self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
+            if !self.journal.is_on_disk() {
+                // Only files keep the details.
+                record.drop_details();
+                self.journal.add(id, &record)?;
+            }
+            self.delivered += 1;
+        }
+        Ok(())
+    }
+}
+
+/// The unit of progress is an estimated microsecond.
+pub fn work_of(seconds: f64) -> u64 {
+    (seconds * 1e6).max(1.0) as u64
+}
+
+/// Stops the other threads if this one panics.
+struct StopOnPanic<'a>(&'a RunControl);
+
+impl Drop for StopOnPanic<'_> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.0.stop();
+        }
+    }
+}
+
+/// Does the same work on several threads. If the system does not allow so many, on as many as it
+/// allows.
+pub fn on_threads(threads: usize, work: impl Fn() + Sync) {
+    std::thread::scope(|scope| {
+        let start = |_| std::thread::Builder::new().spawn_scoped(scope, &work).ok();
+        let workers: Vec<_> = (1..threads).map_while(start).collect();
+        work();
+        for worker in workers {
+            // Pass a panic of the worker on.
+            worker.join().unwrap_or_else(|cause| resume_unwind(cause));
+        }
+    });
+}
+
+/// A panic of another thread is reported where the threads are joined.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+}

@@ -1,0 +1,373 @@
+//! Stores the records of finished runs, so that no simulation has to be repeated.
+//!
+//! A journal starts with a line of text and a [`JournalHeader`]. Each finished run adds a block
+//! with a checksum. If a process is killed while it writes a block, only this block is lost.
+//! Damaged blocks are never used.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+
+use hbsim_base::error::Error;
+use hbsim_base::files;
+use hbsim_base::files::shown;
+use hbsim_engine::metrics::RunRecord;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::{Shard, is_plausible};
+use crate::scenario::Scenario;
+
+/// The version of the file format: blocks, header and records.
+const FORMAT: u32 = 17;
+/// A file starts with this text and the version.
+const MAGIC: &str = "hbsim records, format ";
+
+/// Identifies a run of an experiment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct RunId {
+    /// The number of the combination of settings, from 0.
+    pub combination: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
+}
+
+/// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are
+/// kept in memory.
+pub struct Journal {
+    storage: Box<dyn Storage>,
+    /// The file; `None` for a journal in memory.
+    path: Option<PathBuf>,
+    /// The position of the block of each run.
+    runs: BTreeMap<RunId, u64>,
+    /// The position for the next block.
+    end: u64,
+    /// The checksum of the header. It is part of all other checksums, so that blocks of another
+    /// file never match.
+    seed: u32,
+    /// The number of unusable bytes at the end of the file.
+    lost_bytes: u64,
+    /// Whether this process writes the file.
+    is_writer: bool,
+    /// Whether some runs come from another process, and so must be checked.
+    has_foreign_runs: bool,
+}
+
+/// An open file, or memory.
+trait Storage: Read + Write + Seek + Send {}
+
+impl<T: Read + Write + Seek + Send> Storage for T {}
+
+/// Says what the runs of a journal belong to. It is in the first block, together with the shard.
+pub trait JournalHeader: Serialize + DeserializeOwned {
+    /// Describes the first difference from the header of another file, such as
+    /// `--seed 1 there, 2 here`.
+    fn difference(&self, there: &Self) -> Option<String>;
+}
+
+impl Journal {
+    /// A journal for results that are not kept.
+    pub fn in_memory() -> Journal {
+        let (storage, runs) = (Box::new(Cursor::new(Vec::new())), BTreeMap::new());
+        Journal {
+            storage,
+            path: None,
+            runs,
+            end: 0,
+            seed: 0,
+            lost_bytes: 0,
+            is_writer: true,
+            has_foreign_runs: false,
+        }
+    }
+
+    /// Creates a file, or continues it. Returns `None` if another process is writing it, and an
+    /// error if it belongs to another experiment or shard.
+    pub fn open(
+        path: &Path,
+        experiment: &impl JournalHeader,
+        shard: Shard,
+    ) -> Result<Option<Journal>, Error> {
+        let Some(mut file) = files::open_growing(path)? else { return Ok(None) };
+        let failed = |error| files::file_error("write", path, &error);
+        let (header, seed) = encode_header(experiment, shard)?;
+        let mut existing = Vec::new();
+        (&file).take(header.len() as u64).read_to_end(&mut existing).map_err(failed)?;
+        // The file is new, or a process was killed while it wrote the header.
+        if existing.len() < header.len() && header.starts_with(&existing) {
+            let written = file.rewind().and_then(|()| file.write_all(&header));
+            written.map_err(failed)?;
+            let mut journal = Journal::in_memory();
+            (journal.storage, journal.path) = (Box::new(file), Some(path.to_path_buf()));
+            (journal.end, journal.seed) = (header.len() as u64, seed);
+            return Ok(Some(journal));
+        }
+        let handle = file.try_clone().map_err(failed)?;
+        let (there, shard_there, mut journal) =
+            Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
+        let other = match experiment.difference(&there) {
+            Some(difference) => Some(format!("belongs to another experiment: {difference}")),
+            None if shard_there != shard => Some(format!("is part {shard_there}, not {shard}")),
+            None => None,
+        };
+        if let Some(other) = other {
+            let text = format!("cannot resume {}, because it {other}", shown(path));
+            return Err(Error::invalid(text)
+                .with_help("use another folder, or delete the file to start again"));
+        }
+        handle.set_len(journal.end).map_err(failed)?;
+        journal.is_writer = true;
+        Ok(Some(journal))
+    }
+
+    /// Opens a file to read it. `None` if it has no runs yet, because a process was killed when it
+    /// started.
+    pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
+        let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
+        Journal::scan(file, path)
+    }
+
+    /// Finds all undamaged runs in a file. `None` if the file ends before the header does.
+    fn scan<H: JournalHeader>(
+        file: File,
+        path: &Path,
+    ) -> Result<Option<(H, Shard, Journal)>, Error> {
+        let failed = |error| files::file_error("read", path, &error);
+        let invalid = |reason: &str| Error::invalid(format!("{} {reason}", shown(path)));
+        let length = file.metadata().map_err(failed)?.len();
+        let mut reader = BufReader::with_capacity(1 << 16, &file);
+        reader.rewind().map_err(failed)?;
+        let (expected, mut line) = (first_line(), Vec::new());
+        (&mut reader).take(expected.len() as u64).read_to_end(&mut line).map_err(failed)?;
+        if line != expected.as_bytes() {
+            return match line.starts_with(MAGIC.as_bytes()) {
+                _ if expected.as_bytes().starts_with(&line) => Ok(None),
+                true => Err(invalid(&format!(
+                    "does not have format {FORMAT}, so this version of hbsim cannot read it"
+                ))
+                .with_help("use the version that wrote it, or run the simulation again")),
+                false => Err(invalid("is not a part file of hbsim")),
+            };
+        }
+        let Some((content, seed)) = read_block(&mut reader, 0).map_err(failed)? else {
+            let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
+            return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
+        };
+        let (header, shard) = postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
+        let mut end = line.len() as u64 + block_length(&content);
+        let mut runs = BTreeMap::new();
+        while let Some((content, _)) = read_block(&mut reader, seed).map_err(failed)? {
+            let Ok((id, _)) = postcard::take_from_bytes::<RunId>(&content) else { break };
+            runs.insert(id, end);
+            end += block_length(&content);
+        }
+        drop(reader);
+        let (storage, path, lost_bytes) =
+            (Box::new(file), Some(path.to_path_buf()), length.saturating_sub(end));
+        let journal = Journal {
+            storage,
+            path,
+            runs,
+            end,
+            seed,
+            lost_bytes,
+            is_writer: false,
+            has_foreign_runs: true,
+        };
+        Ok(Some((header, shard, journal)))
+    }
+
+    /// Whether the runs are in a file.
+    pub fn is_on_disk(&self) -> bool {
+        self.path.is_some()
+    }
+
+    /// The file; `None` for a journal in memory.
+    pub fn path(&self) -> Option<&Path> {
+        self.path.as_deref()
+    }
+
+    /// The finished runs, in order.
+    pub fn runs(&self) -> impl ExactSizeIterator<Item = RunId> {
+        self.runs.keys().copied()
+    }
+
+    /// Whether a run is finished.
+    pub(crate) fn contains(&self, id: RunId) -> bool {
+        self.runs.contains_key(&id)
+    }
+
+    /// The number of bytes at the end of the file that were incomplete or damaged when it was
+    /// opened.
+    pub fn lost_bytes(&self) -> u64 {
+        self.lost_bytes
+    }
+
+    /// Adds a finished run, or another result that takes long to simulate.
+    pub fn add(&mut self, id: RunId, record: &impl Serialize) -> Result<(), Error> {
+        let content = postcard::to_stdvec(&(id, record))
+            .map_err(|error| io::Error::other(error.to_string()))?;
+        self.add_content(id, &content)
+    }
+
+    fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
+        let block = encode_block(content, self.seed).0;
+        let written = self
+            .storage
+            .seek(SeekFrom::Start(self.end))
+            .and_then(|_| self.storage.write_all(&block));
+        written.map_err(|error| self.error("write", &error))?;
+        self.runs.insert(id, self.end);
+        self.end += block.len() as u64;
+        Ok(())
+    }
+
+    /// Reads the record of a run of this scenario.
+    pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
+        if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?)
+        {
+            record.traffic.kinds = scenario.topology.message_kinds();
+            if !self.has_foreign_runs || record.number == id.run && is_plausible(&record, scenario)
+            {
+                return Ok(record);
+            }
+        }
+        let name = self.path().map_or("a part file".to_owned(), shown);
+        let reason = format!(
+            "{name} is damaged: run {} of cell {} has impossible results",
+            id.run, id.combination
+        );
+        Err(Error::invalid(reason).with_help("delete it, and run the simulation again"))
+    }
+
+    /// Reads a result that is not a run; `None` if there is none.
+    pub fn other_result<T: DeserializeOwned>(&mut self, id: RunId) -> Result<Option<T>, Error> {
+        if !self.contains(id) {
+            return Ok(None);
+        }
+        Ok(postcard::from_bytes::<(RunId, T)>(&self.content(id)?).ok().map(|(_, result)| result))
+    }
+
+    fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
+        let position = self.runs.get(&id).copied().unwrap_or(self.end);
+        let found = self.storage.seek(SeekFrom::Start(position));
+        let block = found.and_then(|_| read_block(&mut self.storage, self.seed));
+        let content = block.and_then(|block| block.map(|(content, _)| content).ok_or_else(damaged));
+        Ok(content.map_err(|error| self.error("read", &error))?)
+    }
+
+    /// Adds all runs of another file of the same experiment. Returns an error if a run has other
+    /// results there.
+    pub fn import(&mut self, other: &mut Journal) -> Result<(), Error> {
+        self.has_foreign_runs = true;
+        for id in other.runs().collect::<Vec<_>>() {
+            let content = other.content(id)?;
+            if !self.contains(id) {
+                self.add_content(id, &content)?;
+            } else if self.content(id)? != content {
+                let text = format!(
+                    "{} has other results than another file for run {} of cell {}",
+                    other.path.as_deref().map(shown).unwrap_or_default(),
+                    id.run,
+                    id.combination
+                );
+                return Err(Error::invalid(text));
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a file with all runs in order, so that it does not depend on which run finished
+    /// first.
+    pub fn write_in_order(
+        &mut self,
+        experiment: &impl JournalHeader,
+        to: &mut impl Write,
+    ) -> Result<(), Error> {
+        let (header, seed) = encode_header(experiment, Shard::ALL)?;
+        to.write_all(&header)?;
+        for id in self.runs().collect::<Vec<_>>() {
+            to.write_all(&encode_block(&self.content(id)?, seed).0)?;
+        }
+        Ok(to.flush()?)
+    }
+
+    /// Deletes the file. Its runs can still be read.
+    pub fn delete(&mut self) {
+        if let Some(path) = self.path.take() {
+            files::delete(&path);
+        }
+    }
+
+    fn error(&self, action: &str, error: &io::Error) -> io::Error {
+        files::file_error(action, self.path.as_deref().unwrap_or(Path::new("memory")), error)
+    }
+}
+
+impl Drop for Journal {
+    /// Deletes a file without runs. This happens while it is still locked, so that a waiting
+    /// process does not use it.
+    fn drop(&mut self) {
+        if let (Some(path), true, true) = (&self.path, self.is_writer, self.runs.is_empty()) {
+            files::delete(path);
+        }
+    }
+}
+
+/// Without a valid header, no run can be checked.
+fn damaged_header(path: &Path) -> Error {
+    let reason = "has a damaged header, so nothing in it can be used; delete it and start again";
+    Error::invalid(format!("{} {reason}", shown(path)))
+}
+
+fn damaged() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "the checksum does not match; the file is damaged")
+}
+
+fn first_line() -> String {
+    format!("{MAGIC}{FORMAT}\n")
+}
+
+/// The first line and the header, and the checksum of the header.
+fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u8>, u32), Error> {
+    let header = (experiment, shard);
+    let content =
+        postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
+    let (block, checksum) = encode_block(&content, 0);
+    Ok(([first_line().as_bytes(), &block].concat(), checksum))
+}
+
+/// A block: the length of its content, the checksum, and the content. Also returns the checksum.
+pub fn encode_block(content: &[u8], seed: u32) -> (Vec<u8>, u32) {
+    let checksum = checksum_of(content, seed);
+    let length = content.len() as u32;
+    ([&length.to_le_bytes(), &checksum.to_le_bytes(), content].concat(), checksum)
+}
+
+fn block_length(content: &[u8]) -> u64 {
+    8 + content.len() as u64
+}
+
+/// Reads the content of a block and its checksum; `None` if it is incomplete or damaged.
+fn read_block(from: &mut impl Read, seed: u32) -> io::Result<Option<(Vec<u8>, u32)>> {
+    let mut start = Vec::new();
+    from.take(8).read_to_end(&mut start)?;
+    let Ok([a, b, c, d, checksum @ ..]) = <[u8; 8]>::try_from(start) else { return Ok(None) };
+    let (length, expected) = (u32::from_le_bytes([a, b, c, d]), u32::from_le_bytes(checksum));
+    let mut content = Vec::new();
+    from.take(length.into()).read_to_end(&mut content)?;
+    let is_valid = content.len() == length as usize && checksum_of(&content, seed) == expected;
+    Ok(is_valid.then_some((content, expected)))
+}
+
+/// The checksum also covers the length, so that zeros are never a valid block.
+fn checksum_of(content: &[u8], seed: u32) -> u32 {
+    let mut hasher = crc32fast::Hasher::new_with_initial(seed);
+    hasher.update(&(content.len() as u32 + 1).to_le_bytes());
+    hasher.update(content);
+    hasher.finalize()
+}
+
+#[cfg(test)]
+mod tests;

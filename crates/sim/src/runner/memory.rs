@@ -1,0 +1,94 @@
+//! Finds out how much memory the system allows.
+
+use std::fs;
+use std::path::Path;
+
+/// The memory in bytes that this process can still use. A container, a batch system or `ulimit -v`
+/// can limit it.
+pub fn available_memory() -> f64 {
+    available_memory_in(Path::new("/"))
+}
+
+/// The names of the files in a control group: the limit, the usage, and the part of it that is only
+/// a cache.
+const GROUP_FILES: [[&str; 3]; 2] = [
+    ["memory.max", "memory.current", "inactive_file"],
+    ["memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"],
+];
+
+fn available_memory_in(root: &Path) -> f64 {
+    // Without these files, assume a small machine.
+    const FALLBACK: f64 = 4e9;
+    let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
+    let mut available =
+        vec![number_after("MemAvailable:", &read("proc/meminfo")).map(|kib| kib * 1024.0)];
+    let address_space = number_after("Max address space", &read("proc/self/limits"));
+    let used = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0) * 1024.0;
+    available.push(address_space.map(|limit| limit - used));
+    for line in read("proc/self/cgroup").lines() {
+        let mut parts = line.splitn(3, ':').skip(1);
+        let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { continue };
+        let (folder, names) = match controllers {
+            "" => ("sys/fs/cgroup", GROUP_FILES[0]),
+            _ if controllers.split(',').any(|controller| controller == "memory") => {
+                ("sys/fs/cgroup/memory", GROUP_FILES[1])
+            }
+            _ => continue,
+        };
+        // The limits of all groups above count, too.
+        for group in Path::new(path.trim_start_matches('/')).ancestors() {
+            let read = |name| read(&format!("{folder}/{}/{name}", group.display()));
+            let [limit, used] =
+                [names[0], names[1]].map(|name| read(name).trim().parse::<f64>().ok());
+            let cache = number_after(names[2], &read("memory.stat")).unwrap_or(0.0);
+            available.push(limit.zip(used).map(|(limit, used)| limit - used + cache));
+        }
+    }
+    available.into_iter().flatten().reduce(f64::min).unwrap_or(FALLBACK).max(0.0)
+}
+
+/// The number after this text at the beginning of a line.
+fn number_after(start: &str, text: &str) -> Option<f64> {
+    let line = text.lines().find_map(|line| line.strip_prefix(start))?;
+    line.split_whitespace().next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_smallest_limit_counts() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let root = folder.path();
+        let write = |path: &str, text: &str| {
+            let path = root.join(path);
+            fs::create_dir_all(path.parent().expect("a folder"))
+                .expect("the folder can be created");
+            fs::write(path, text).expect("the file can be written");
+        };
+        assert_eq!(available_memory_in(root), 4e9, "nothing is known");
+        write("proc/meminfo", "MemTotal: 9000000 kB\nMemAvailable:    8000000 kB\n");
+        write(
+            "proc/self/limits",
+            "Max address space         unlimited            unlimited            bytes\n",
+        );
+        write("proc/self/status", "VmSize:\t   10000 kB\n");
+        assert_eq!(available_memory_in(root), 8_000_000.0 * 1024.0);
+        write("proc/self/cgroup", "5:cpu:/\n4:memory:/job/step\n0::/\n");
+        write("sys/fs/cgroup/memory/job/step/memory.limit_in_bytes", "9223372036854771712\n");
+        write("sys/fs/cgroup/memory/job/step/memory.usage_in_bytes", "1000\n");
+        write("sys/fs/cgroup/memory/job/memory.limit_in_bytes", "2000000000\n");
+        write("sys/fs/cgroup/memory/job/memory.usage_in_bytes", "500000000\n");
+        write("sys/fs/cgroup/memory/job/memory.stat", "total_inactive_file 100000000\n");
+        assert_eq!(available_memory_in(root), 1.6e9);
+        write("sys/fs/cgroup/memory.max", "1000000000\n");
+        write("sys/fs/cgroup/memory.current", "200000000\n");
+        assert_eq!(available_memory_in(root), 8e8);
+        write(
+            "proc/self/limits",
+            "Max address space         100000000            unlimited            bytes\n",
+        );
+        assert_eq!(available_memory_in(root), 1e8 - 10_000.0 * 1024.0);
+    }
+}

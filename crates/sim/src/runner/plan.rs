@@ -1,0 +1,404 @@
+//! Plans an experiment: its cells, and the groups of cells that share their traffic.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use hbsim_base::config::{Document, InputFile, InputFiles};
+use hbsim_base::error::Error;
+use hbsim_engine::outcome::Digest;
+use hbsim_engine::simulation::RunDetails;
+
+use super::execute::{lock, on_threads};
+use super::{RunId, Shard};
+use crate::cost::{DetectorCost, RunCost};
+use crate::scenario::Scenario;
+use crate::single_run::MAX_TOGETHER;
+use crate::sweep::{Cell, Combination, Sweep, SweepAxis};
+
+/// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
+pub struct Plan {
+    source: CellSource,
+    cells: Vec<PlannedCell>,
+    /// The combinations of a sweep that cannot be simulated, each with its reason.
+    impossible: Vec<(Combination, String)>,
+    groups: Vec<TrafficGroup>,
+    /// The cell numbers, ordered by group.
+    grouped_cells: Vec<u32>,
+    files: Vec<InputFile>,
+    details: RunDetails,
+    /// The different [`Scenario::notes`] of all cells.
+    pub notes: BTreeSet<String>,
+}
+
+/// Where the scenarios come from.
+enum CellSource {
+    Scenarios(Vec<Scenario>),
+    /// The scenarios are read again when needed, so that a sweep of 100,000 cells needs little
+    /// memory.
+    Sweep {
+        base: Document,
+        input_files: InputFiles,
+        sweep: Box<Sweep>,
+    },
+}
+
+/// One simulation of a group. It gives a run for each cell of the group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WorkUnit {
+    /// The number of the group, from 0.
+    pub(crate) group: u32,
+    /// The number of the run, from 0.
+    pub(crate) run: u32,
+}
+
+/// One cell.
+#[derive(Clone, Copy, Debug)]
+struct PlannedCell {
+    combination: Combination,
+    group: u32,
+    has_too_short_timeout: bool,
+}
+
+/// Cells that differ only in failure detection, so one simulation of the traffic serves all of
+/// them.
+#[derive(Clone, Debug)]
+struct TrafficGroup {
+    /// The range of its cells in [`Plan::grouped_cells`].
+    cells: Range<usize>,
+    replications: u32,
+    cost: RunCost,
+}
+
+/// What the plan needs to know of a scenario.
+struct CellSummary {
+    combination: Combination,
+    has_too_short_timeout: bool,
+    traffic: TrafficKey,
+    replications: u32,
+    cost: (RunCost, DetectorCost),
+    files: Vec<InputFile>,
+    notes: Vec<String>,
+}
+
+/// A row in the results of a sweep.
+pub enum Row<'a> {
+    /// The number of a cell.
+    Cell(u32),
+    /// Why a combination cannot be simulated.
+    Impossible(&'a str),
+}
+
+/// A combination of a sweep, with its summary or the reason why it is impossible.
+type ReadCell = (Combination, Result<CellSummary, String>);
+
+/// Identifies the traffic of a cell.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum TrafficKey {
+    /// Shared with all cells that have the same digest.
+    Shared(Digest),
+    /// Only this combination has it.
+    Unique(u32),
+}
+
+/// The number of cells that a thread reads at a time.
+const CELLS_PER_STEP: u64 = 64;
+
+impl Plan {
+    /// Plans a list of scenarios.
+    pub fn of_scenarios(scenarios: Vec<Scenario>) -> Plan {
+        Plan::of_step(0, scenarios)
+    }
+
+    /// Plans one scenario, whose runs keep these details.
+    pub fn with_details(scenario: Scenario, details: RunDetails) -> Plan {
+        Plan::numbered_from(0, vec![scenario], details)
+    }
+
+    /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported
+    /// before the first run.
+    pub fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
+        sweep.cells(&base, &input_files).check()?;
+        let (mut cells, mut impossible, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for (combination, summary) in read_all_cells(&base, &input_files, &sweep)? {
+            // Phi with two different timeouts is the same cell twice.
+            if !known.insert(sweep.identity(combination)) {
+                continue;
+            }
+            match summary {
+                Ok(summary) => cells.push(summary),
+                Err(reason) => impossible.push((combination, reason)),
+            }
+        }
+        let source = CellSource::Sweep { base, input_files, sweep: Box::new(sweep) };
+        Ok(Plan { impossible, ..Plan::group_by_traffic(source, cells) })
+    }
+
+    /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs
+    /// apart from earlier ones.
+    pub fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
+        Plan::numbered_from(first, scenarios, RunDetails::NONE)
+    }
+
+    fn numbered_from(first: u32, scenarios: Vec<Scenario>, details: RunDetails) -> Plan {
+        let (may_share, by_second) = (scenarios.len() > 1, details.messages_by_second);
+        let cells = (first..).map(Combination::at).zip(&scenarios);
+        let cells =
+            cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
+        let cells = cells.collect();
+        Plan { details, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
+    }
+
+    /// Groups the cells that share their traffic.
+    fn group_by_traffic(mut source: CellSource, summaries: Vec<CellSummary>) -> Plan {
+        let traffic = |cell: &u32| summaries[*cell as usize].traffic;
+        let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
+        by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
+        // Order the groups by their first cells, so that the results appear roughly in the order of
+        // the cells.
+        let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
+        let mut groups: Vec<&[u32]> =
+            same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
+        groups.sort_unstable_by_key(|cells| cells[0]);
+        let planned = |summary: &CellSummary| PlannedCell {
+            combination: summary.combination,
+            group: 0,
+            has_too_short_timeout: summary.has_too_short_timeout,
+        };
+        let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
+        let (mut planned_groups, mut grouped_cells) =
+            (Vec::new(), Vec::with_capacity(summaries.len()));
+        for (number, group) in (0..).zip(groups) {
+            group.iter().for_each(|cell| cells[*cell as usize].group = number);
+            let first = &summaries[group[0] as usize];
+            let costs = group.iter().map(|cell| summaries[*cell as usize].cost);
+            planned_groups.push(TrafficGroup {
+                cells: grouped_cells.len()..grouped_cells.len() + group.len(),
+                replications: first.replications,
+                cost: RunCost::combined(costs),
+            });
+            grouped_cells.extend(group);
+        }
+        let notes = summaries.iter().flat_map(|summary| &summary.notes).cloned().collect();
+        let mut names = BTreeSet::new();
+        let mut files: Vec<InputFile> =
+            summaries.into_iter().flat_map(|summary| summary.files).collect();
+        files.retain(|file| names.insert(file.name.clone()));
+        if let CellSource::Sweep { input_files, .. } = &mut source {
+            // A file that changes during the sweep has no effect.
+            *input_files = InputFiles::from_files(files.clone());
+        }
+        Plan {
+            source,
+            cells,
+            impossible: Vec::new(),
+            groups: planned_groups,
+            grouped_cells,
+            files,
+            details: RunDetails::NONE,
+            notes,
+        }
+    }
+
+    /// The number of cells.
+    pub fn cells(&self) -> u32 {
+        self.cells.len() as u32
+    }
+
+    /// The number of groups.
+    pub fn groups(&self) -> u32 {
+        self.groups.len() as u32
+    }
+
+    /// The axes of a sweep, in the order of their columns.
+    pub fn axes(&self) -> &[SweepAxis] {
+        match &self.source {
+            CellSource::Scenarios(_) => &[],
+            CellSource::Sweep { sweep, .. } => sweep.axes(),
+        }
+    }
+
+    /// The keys that a sweep varies, in the order of their columns.
+    pub fn columns(&self) -> Vec<String> {
+        match &self.source {
+            CellSource::Scenarios(_) => Vec::new(),
+            CellSource::Sweep { sweep, .. } => sweep.columns(),
+        }
+    }
+
+    /// The values of a cell in these columns.
+    pub fn labels(&self, cell: u32) -> Vec<String> {
+        self.labels_of(self.cells[cell as usize].combination)
+    }
+
+    fn labels_of(&self, combination: Combination) -> Vec<String> {
+        match &self.source {
+            CellSource::Scenarios(_) => Vec::new(),
+            CellSource::Sweep { sweep, .. } => sweep.labels_of(combination),
+        }
+    }
+
+    /// The cells and the impossible combinations in the order of the sweep, each with its labels.
+    pub fn rows(&self) -> impl Iterator<Item = (Vec<String>, Row<'_>)> {
+        let cells =
+            (0..).zip(&self.cells).map(|(number, cell)| (cell.combination, Row::Cell(number)));
+        let impossible =
+            self.impossible.iter().map(|(one, reason)| (*one, Row::Impossible(reason)));
+        let mut rows = Vec::from_iter(cells.chain(impossible));
+        rows.sort_by_key(|(combination, _)| *combination);
+        rows.into_iter().map(|(combination, row)| (self.labels_of(combination), row))
+    }
+
+    /// The scenario of a cell.
+    pub fn scenario(&self, cell: u32) -> Result<Scenario, Error> {
+        match &self.source {
+            CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
+            CellSource::Sweep { base, input_files, sweep } => {
+                let combination = Combination::at(self.combination_of(cell));
+                sweep.read(base, input_files, combination)?.scenario
+            }
+        }
+    }
+
+    /// The position of a cell in the product of all axes.
+    pub(crate) fn combination_of(&self, cell: u32) -> u32 {
+        self.cells[cell as usize].combination.position
+    }
+
+    /// Whether the timeout of a cell expires between two heartbeats.
+    pub fn has_too_short_timeout(&self, cell: u32) -> bool {
+        self.cells[cell as usize].has_too_short_timeout
+    }
+
+    /// Identifies a run of a cell.
+    pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
+        RunId { combination: self.combination_of(cell), run }
+    }
+
+    /// The cells of a group, in order.
+    pub fn cells_in_group(&self, group: u32) -> &[u32] {
+        &self.grouped_cells[self.groups[group as usize].cells.clone()]
+    }
+
+    /// The group of a cell.
+    pub fn group_of(&self, cell: u32) -> u32 {
+        self.cells[cell as usize].group
+    }
+
+    /// The number of runs of each cell of a group; zero if its messages are too large for UDP.
+    pub fn replications(&self, group: u32) -> u32 {
+        self.groups[group as usize].replications
+    }
+
+    /// The estimated cost of one run of a group.
+    pub fn cost(&self, group: u32) -> &RunCost {
+        &self.groups[group as usize].cost
+    }
+
+    /// The estimated time for all runs of a group.
+    pub fn seconds(&self, group: u32, threads: usize) -> f64 {
+        self.cost(group).seconds(self.replications(group), threads)
+    }
+
+    /// The estimated time for all groups on one thread.
+    pub fn total_seconds(&self) -> f64 {
+        (0..self.groups()).map(|group| self.seconds(group, 1)).sum()
+    }
+
+    /// What the runs keep besides their counts.
+    pub(crate) fn details(&self) -> RunDetails {
+        self.details
+    }
+
+    /// All simulations, group by group.
+    pub fn units(&self) -> impl Iterator<Item = WorkUnit> {
+        (0..self.groups())
+            .flat_map(|group| (0..self.replications(group)).map(move |run| WorkUnit { group, run }))
+    }
+
+    /// The shard, out of `count`, that executes a unit.
+    pub fn shard_of(&self, WorkUnit { group, run }: WorkUnit, count: u32) -> Shard {
+        let index = u64::from(group) * u64::from(self.replications(group)) + u64::from(run);
+        Shard { number: (index % u64::from(count)) as u32 + 1, count }
+    }
+
+    /// The input files of all scenarios, without duplicates.
+    pub fn files(&self) -> &[InputFile] {
+        &self.files
+    }
+}
+
+impl CellSummary {
+    fn of(
+        combination: Combination,
+        scenario: &Scenario,
+        may_share: bool,
+        by_second: bool,
+    ) -> CellSummary {
+        let traffic = if may_share { scenario.traffic_key() } else { None };
+        let shared = |text: String| TrafficKey::Shared(Digest::from_text(&text));
+        CellSummary {
+            combination,
+            has_too_short_timeout: scenario.has_too_short_timeout(),
+            traffic: traffic.map_or(TrafficKey::Unique(combination.position), shared),
+            replications: scenario.too_large_message().map_or(scenario.replications, |_| 0),
+            cost: RunCost::with_detector_cost(scenario, by_second),
+            files: scenario.files.clone(),
+            notes: scenario.notes(),
+        }
+    }
+}
+
+/// Reads a combination of a sweep; `None` if a condition excludes it.
+fn read_cell(
+    base: &Document,
+    input_files: &InputFiles,
+    sweep: &Sweep,
+    position: u64,
+) -> Result<Option<ReadCell>, Error> {
+    // If every axis changes the traffic, no two cells share it.
+    let may_share = sweep.axes().iter().any(SweepAxis::changes_detection_only);
+    let Some(Cell { combination, scenario, .. }) = sweep.cell(base, input_files, position)? else {
+        return Ok(None);
+    };
+    let summary = match scenario {
+        Ok(scenario) => Ok(CellSummary::of(combination, &scenario, may_share, false)),
+        Err(error) => Err(error.diagnostics()[0].reason.clone()),
+    };
+    Ok(Some((combination, summary)))
+}
+
+/// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order
+/// of the sweep.
+fn read_all_cells(
+    base: &Document,
+    input_files: &InputFiles,
+    sweep: &Sweep,
+) -> Result<Vec<ReadCell>, Error> {
+    let (next, failed) = (AtomicU64::new(0), AtomicBool::new(false));
+    let steps = Mutex::new(BTreeMap::new());
+    on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
+        while !failed.load(Ordering::Relaxed) {
+            let first = next.fetch_add(CELLS_PER_STEP, Ordering::Relaxed);
+            if first >= sweep.combinations() {
+                return;
+            }
+            let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
+            let cells = combinations
+                .filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
+            let cells: Result<Vec<ReadCell>, Error> = cells.collect();
+            failed.fetch_or(cells.is_err(), Ordering::Relaxed);
+            lock(&steps).insert(first, cells);
+        }
+    });
+    let steps = steps.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
+    let mut cells = Vec::new();
+    for step in steps.into_values() {
+        cells.extend(step?);
+    }
+    Ok(cells)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,108 @@
+//! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim
+//! wrote the record.
+
+use hbsim_base::units::Time;
+use hbsim_engine::clients::ClientOutcome;
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::outcome::{CrashRecord, LeavesAndJoins, MessageCounts, Outcome, WrongOpinion};
+use hbsim_engine::protocol::NodeId;
+
+use crate::scenario::Scenario;
+
+/// No run has as many events. Sums of smaller counts do not overflow.
+const MAX_COUNT: u64 = 1 << 44;
+
+/// Whether a run of this scenario can have this record. Metrics and reports rely on everything that
+/// is checked here.
+pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
+    let (nodes, outcome) = (scenario.cluster().nodes(), &record.outcome);
+    let pairs = outcome
+        .wrong_opinions
+        .iter()
+        .flat_map(|opinion| [opinion.pair.observer, opinion.pair.subject]);
+    record.nodes == f64::from(nodes)
+        && record.counted_s == (scenario.duration - scenario.warmup).seconds()
+        && outcome.end == Time::ZERO + scenario.duration
+        && outcome
+            .crashes
+            .iter()
+            .map(|crash| crash.node)
+            .chain(pairs)
+            .all(|NodeId(node)| node < nodes)
+        && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
+        && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
+        && has_plausible_counts(outcome)
+        && outcome.sample.is_none_or(|sample| {
+            [sample.followed, sample.largest_weight]
+                .iter()
+                .all(|count| (1..=scenario.cluster().members).contains(count))
+                && [sample.false_positive_variance, sample.wrong_opinion_variance]
+                    .iter()
+                    .all(|one| (0.0..1e40).contains(one))
+        })
+        && record.clients.as_deref().is_none_or(is_plausible_for_clients)
+        && is_plausible_traffic(&record.traffic)
+}
+
+fn is_crash_in_order(crash: &CrashRecord, end: Time) -> bool {
+    let is_in_order = |times: &[Option<Time>]| {
+        [&crash.at].into_iter().chain(times.iter().flatten()).chain([&end]).is_sorted()
+    };
+    is_in_order(&[crash.first_detected, crash.majority_detected, crash.all_detected])
+        && is_in_order(&[crash.declared])
+        && is_in_order(&[crash.restarted])
+}
+
+fn is_plausible_opinion(opinion: &WrongOpinion, end: Time) -> bool {
+    [opinion.start, opinion.end, end].is_sorted()
+        && opinion.missing.queued.checked_add(opinion.missing.receiver_paused).is_some()
+}
+
+fn has_plausible_counts(outcome: &Outcome) -> bool {
+    let (leadership, restarts) =
+        (outcome.leadership.unwrap_or_default(), outcome.restarts.unwrap_or_default());
+    are_counts(&outcome.wrong_opinions_by_cause)
+        && are_counts(&outcome.false_suspicions_by_cause)
+        && are_counts(&outcome.false_positives_by_cause)
+        && are_counts(&[
+            outcome.wrong_opinions_without_cause,
+            outcome.false_suspicions_without_cause,
+        ])
+        && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
+        && are_counts(&[leadership.elections, leadership.unnecessary_elections])
+        && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
+        && outcome.leaves_and_joins.is_none_or(
+            |LeavesAndJoins { leaves, known, known_to_all, joins }| {
+                are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
+            },
+        )
+        && outcome.false_positives_at_start <= outcome.false_positives
+        && outcome.wrong_opinions_at_start <= outcome.wrong_opinions_total()
+        && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
+        && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()
+}
+
+fn is_plausible_for_clients(clients: &ClientOutcome) -> bool {
+    let ClientOutcome { requests, retried, conflicting_writes, rejected_writes, .. } = *clients;
+    let sums = [
+        requests,
+        retried,
+        conflicting_writes,
+        rejected_writes,
+        clients.failover_s,
+        clients.longest_failover_s,
+        clients.collapse.unwrap_or_default().seconds,
+    ];
+    sums.iter().chain(&clients.failed).all(|sum| (0.0..1e40).contains(sum))
+        && are_counts(&[clients.failovers, clients.unfinished_failovers])
+}
+
+fn is_plausible_traffic(traffic: &MessageCounts) -> bool {
+    let MessageCounts { kinds, sent, delivered, lost, dropped, blocked, by_second, .. } = traffic;
+    let mut all = [sent, delivered, lost, dropped, blocked].into_iter().chain(by_second);
+    all.all(|by_kind| by_kind.len() == kinds.len() && are_counts(by_kind))
+}
+
+fn are_counts(numbers: &[u64]) -> bool {
+    numbers.iter().all(|number| *number < MAX_COUNT)
+}

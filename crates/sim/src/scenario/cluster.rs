@@ -1,0 +1,101 @@
+//! The `[cluster]` table: the machines, and where they are. It holds for every topology.
+
+use std::ops::Range;
+
+use hbsim_base::config::{TableReader, default, optional};
+use hbsim_base::error::printable;
+use hbsim_base::units::Span;
+use hbsim_engine::protocol::{Capacity, Cluster, NodeRole, Region};
+use hbsim_engine::topologies::{NodePart, TopologyReadContext};
+
+use super::regions;
+use super::regions::{RegionNames, Regions};
+
+hbsim_base::table! {
+    /// The nodes.
+    pub struct ClusterConfig {
+        /// The number of nodes. They are named `n0`, `n1` and so on.
+        nodes: Option<u32> = optional().at_least(1).such_as("1000"),
+        /// The number of nodes in each region.
+        #[serde(serialize_with = "regions::serialize_regions",
+            skip_serializing_if = "Vec::is_empty")]
+        pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1)
+            .such_as("{ eu = 100, us = 200 }")
+            => regions.map_or(Vec::new(), |regions| regions.0),
+        /// The regions of the monitors, global monitors or stores. They are taken in turn.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        monitors_in: Vec<String> = optional::<RegionNames>().needs("regions")
+            .or("all regions, as they are written").misnamed("monitor_region")
+            => monitors_in.map_or(Vec::new(), |names| names.0),
+        /// Whether the nodes and their monitors run on the same machine. They then share its
+        /// faults, and the network of the conditions does not affect them.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        pub(crate) one_host: bool = default(false),
+        /// How long the application of a node needs after a join or a restart until it works. Its
+        /// process runs already.
+        #[serde(skip_serializing_if = "Span::is_zero")]
+        pub startup: Span = default(Span::ZERO),
+        /// Which part of a node sends heartbeats and answers probes. If the application does, a
+        /// stall or a hang stops them.
+        pub(crate) heartbeats_by: NodePart = default(NodePart::Process),
+        /// How fast each machine processes messages.
+        pub capacity: Option<Capacity> = optional().misnamed("processing_time"),
+        /// The members that share their coordinators. Only a hierarchy has any.
+        #[serde(skip)]
+        pub groups: Vec<(String, Range<u32>)> => Vec::new(),
+    }
+    one_of [nodes] or [regions];
+    check ClusterConfig::check;
+}
+
+impl ClusterConfig {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        let regions = table.keys_in("regions");
+        for unknown in self.monitors_in.iter().filter(|name| !regions.contains(name)) {
+            let reason = format!("there is no region `{}`", printable(unknown));
+            table.report("monitors_in", reason, format!("the regions are {}", regions.join(", ")));
+        }
+        if self.monitors_in.is_empty() {
+            self.monitors_in = regions;
+        }
+    }
+
+    /// The regions with their machines of all roles.
+    pub(super) fn place(&self, cluster: Cluster) -> Vec<Region> {
+        let mut placed = Vec::new();
+        for (number, (name, members)) in (0..).zip(&self.regions) {
+            let count = self.coordinators_per_group(cluster);
+            let first = cluster.range(NodeRole::Coordinator).start + number * count;
+            let mut machines = vec![members.clone(), first..first + count];
+
+            let monitors = cluster.range(NodeRole::Monitor).chain(cluster.range(NodeRole::Global));
+            for (monitor, region) in monitors.zip(self.monitors_in.iter().cycle()) {
+                if region == name {
+                    machines.push(monitor..monitor + 1);
+                }
+            }
+
+            machines.retain(|range| !range.is_empty());
+            placed.push(Region { name: name.clone(), machines });
+        }
+        placed
+    }
+
+    /// The number of members.
+    pub fn node_count(&self) -> u32 {
+        self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
+    }
+
+    pub(super) fn coordinators_per_group(&self, cluster: Cluster) -> u32 {
+        cluster.coordinators / self.groups.len().max(1) as u32
+    }
+
+    pub(super) fn for_topology(&self) -> TopologyReadContext<'_> {
+        TopologyReadContext {
+            regions: &self.regions,
+            heartbeats_by: self.heartbeats_by,
+            capacity: self.capacity,
+            ..TopologyReadContext::of(Some(self.node_count()))
+        }
+    }
+}

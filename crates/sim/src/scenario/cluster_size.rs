@@ -1,0 +1,138 @@
+//! Changes the number of nodes of a scenario (`--nodes`, `--set nodes=…`, `--sweep nodes=…`).
+
+use std::collections::BTreeMap;
+
+use hbsim_base::config::{Document, TableEntry, Value, ValueKind, parse_path};
+use hbsim_base::error::SourceLocation;
+
+/// The size of a region is a `u32`. The actual limit is checked when the scenario is read.
+const MAX_NODES: i64 = u32::MAX as i64;
+
+/// The path of the number of nodes.
+pub const NODES_KEY: &str = "cluster.nodes";
+
+/// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible,
+/// and each has at least one node. `origin` is what asks for it.
+pub(super) fn set_cluster_size(
+    document: &mut Document,
+    nodes: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    let [cluster, regions] = ["cluster", "regions"].map(str::to_owned);
+    let counts =
+        match document.root().get(&[cluster.clone(), regions.clone()]).map(|value| &value.kind) {
+            Some(ValueKind::Table(regions)) => region_sizes(regions),
+            _ => None,
+        };
+    let Some(counts) = counts else {
+        return document.insert(&parse_path(NODES_KEY)?, nodes, origin);
+    };
+    let count = counts.len();
+    let total = match nodes.kind {
+        ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,
+        _ => {
+            return Err(format!(
+                "each of the {count} regions needs at least one node; use a whole number from \
+                 {count}"
+            ));
+        }
+    };
+    let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
+    for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
+        let size =
+            Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
+        document.insert(&[cluster.clone(), regions.clone(), name], size, origin)?;
+    }
+    Ok(())
+}
+
+/// The number of nodes of each region; `None` if the table is invalid, which is reported when the
+/// scenario is read.
+fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u64)>> {
+    let count = |(name, entry): (&String, &TableEntry)| match entry.value.kind {
+        ValueKind::Integer(Some(count @ 1..=MAX_NODES)) if super::regions::is_name(name) => {
+            Some((name.clone(), count as u64))
+        }
+        _ => None,
+    };
+    regions.iter().map(count).collect::<Option<Vec<_>>>().filter(|counts| !counts.is_empty())
+}
+
+/// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then
+/// shares with the largest rounding error are corrected by 1 until the sum is right.
+fn distribute(total: u64, sizes: &[u64]) -> Vec<u64> {
+    let sum: u128 = sizes.iter().map(|size| u128::from(*size)).sum();
+    let exact_times_sum = |size: u64| u128::from(total) * u128::from(size);
+    let mut shares: Vec<u64> =
+        sizes.iter().map(|size| ((exact_times_sum(*size) / sum) as u64).max(1)).collect();
+    // How much is missing from a share, multiplied by `sum` so that it is a whole number.
+    let missing = |index: usize, share: u64| {
+        exact_times_sum(sizes[index]) as i128 - (u128::from(share) * sum) as i128
+    };
+    loop {
+        let distributed: u64 = shares.iter().sum();
+        let indices = 0..shares.len();
+        // Of equal errors, the first is corrected.
+        let next = match distributed.cmp(&total) {
+            std::cmp::Ordering::Equal => return shares,
+            std::cmp::Ordering::Less => {
+                indices.min_by_key(|index| -missing(*index, shares[*index])).map(|index| (index, 1))
+            }
+            std::cmp::Ordering::Greater => {
+                let reducible = indices.filter(|index| shares[*index] > 1);
+                reducible
+                    .min_by_key(|index| missing(*index, shares[*index]))
+                    .map(|index| (index, -1))
+            }
+        };
+        let Some((index, step)) = next else { return shares };
+        shares[index] = shares[index].saturating_add_signed(step);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn regions_keep_their_proportions_and_have_at_least_one_node() {
+        for (total, sizes, distributed) in [
+            (500, &[100, 250, 150][..], &[100, 250, 150][..]),
+            (100, &[100, 250, 150], &[20, 50, 30]),
+            (1000, &[100, 250, 150], &[200, 500, 300]),
+            (10, &[1, 1, 1], &[4, 3, 3]),
+            (3, &[1, 1, 998], &[1, 1, 1]),
+            (100, &[1, 1, 998], &[1, 1, 98]),
+            (5, &[1, 1, 1, 1, 1], &[1, 1, 1, 1, 1]),
+            (4_000_000_000, &[1, 4_000_000_000], &[1, 3_999_999_999]),
+        ] {
+            assert_eq!(distribute(total, sizes), distributed, "{total} in {sizes:?}");
+        }
+    }
+
+    #[test]
+    fn the_size_changes_nodes_or_regions() {
+        let regions = "cluster.regions = { eu = 3, us = 1 }";
+        for (text, nodes, expected) in [
+            ("cluster.nodes = 3", "100", Ok("cluster.nodes = 100")),
+            ("", "100", Ok("cluster.nodes = 100")),
+            (regions, "100", Ok("cluster.regions = { eu = 75, us = 25 }")),
+            (regions, "2", Ok("cluster.regions = { eu = 1, us = 1 }")),
+            (
+                regions,
+                "1",
+                Err("each of the 2 regions needs at least one node; use a whole number from 2"),
+            ),
+        ] {
+            let (parse, origin) =
+                (|text| Document::parse("a.toml", text).expect("TOML"), SourceLocation::Document);
+            let (mut document, nodes) =
+                (parse(text), Value::from_argument(nodes, &origin).expect("a number"));
+            let changed = set_cluster_size(&mut document, nodes, &origin)
+                .map(|()| document.root().kind.to_string());
+            let expected =
+                expected.map(|text| parse(text).root().kind.to_string()).map_err(str::to_owned);
+            assert_eq!(changed, expected, "{text}");
+        }
+    }
+}

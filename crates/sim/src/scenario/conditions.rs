@@ -1,0 +1,228 @@
+//! Conditions: how the network and the processes behave, independently of a cluster.
+
+use hbsim_base::config::{
+    Assignment, Document, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional,
+    required,
+};
+use hbsim_base::error::{Error, SourceLocation, printable};
+use hbsim_base::units::Span;
+use hbsim_engine::faults::{FaultConfig, FaultReadContext};
+use hbsim_engine::latencies::LatencyDistribution;
+use hbsim_engine::protocol::Latency;
+
+use super::{DeliveryConfig, Description, Scenario};
+
+/// The built-in conditions with their files, from the best to the worst.
+const BUILT_IN: [(&str, &str); 5] = [
+    ("quiet", include_str!("../../conditions/quiet.toml")),
+    ("rack", include_str!("../../conditions/rack.toml")),
+    ("zone", include_str!("../../conditions/zone.toml")),
+    ("busy", include_str!("../../conditions/busy.toml")),
+    ("wan", include_str!("../../conditions/wan.toml")),
+];
+
+hbsim_base::table! {
+    /// How the network and the processes behave.
+    pub struct Conditions(context: FaultReadContext<'_>) {
+        /// A short name.
+        pub name: String = required::<Description>("office") => name.0,
+        /// The words with which results name the conditions, such as `"in a cloud zone"`.
+        pub(crate) about: String = optional::<Description>().or("`\"in NAME\"`")
+            => about.map_or_else(|| format!("in {name}"), |about| about.0),
+        /// What was measured, and what the measurements cannot show.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub notes: Vec<String> = default(Vec::<Description>::new())
+            => notes.into_iter().map(|note| note.0).collect(),
+        /// The default of `latency` in `[network]`.
+        pub(crate) latency: Option<LatencyDistribution> = optional().or("1 ms"),
+        /// The default of `loss` in `[network]`.
+        pub(crate) loss: f64 = default(0.0).between(0, 1),
+        /// How many lost pings `loss` is calculated from, if it was measured.
+        pub(crate) single_losses: Option<u32> = optional(),
+        /// Faults in addition to those of the scenario.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub(crate) faults: Vec<NamedFault> = default(Vec::new()),
+    }
+}
+
+hbsim_base::table! {
+    /// A fault of conditions.
+    pub(crate) struct NamedFault(context: FaultReadContext<'_>) {
+        /// What results call it, such as `"host updates"`.
+        pub name: String = required::<Description>("host updates") => name.0,
+        /// What happens.
+        #[serde(flatten)]
+        pub fault: FaultConfig,
+    }
+}
+
+impl Conditions {
+    /// The names of the built-in conditions, from the best to the worst.
+    pub fn built_in_names() -> Vec<&'static str> {
+        BUILT_IN.map(|(name, _)| name).to_vec()
+    }
+
+    /// The file of the built-in conditions with this name.
+    pub fn built_in_text(name: &str) -> Option<&'static str> {
+        BUILT_IN.into_iter().find(|(known, _)| *known == name).map(|(_, text)| text)
+    }
+
+    /// What the key `conditions` of a scenario can be.
+    pub(super) fn name_or_table() -> ValueType {
+        let names = ValueType::OneOf(Conditions::built_in_names());
+        ValueType::AnyOf(vec![names, Conditions::value_type()])
+    }
+
+    /// Reads the name of built-in conditions, or a table.
+    pub(super) fn read_name_or_table(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Conditions> {
+        let built_in = match &value.kind {
+            ValueKind::Table(_) => return position.read(value, context),
+            ValueKind::Text(name) => Conditions::built_in_text(name),
+            _ => None,
+        };
+        let Some(built_in) = built_in else {
+            return position.mismatch(value, Conditions::name_or_table());
+        };
+        let document =
+            Document::parse("conditions", built_in).expect("built-in conditions are TOML");
+        position.read(document.root(), context)
+    }
+
+    /// What remains for messages that never leave their machine. A measured network stays, because
+    /// the user has measured the way of these messages.
+    pub(super) fn within_host(mut self) -> Conditions {
+        /// As in the conditions `quiet`.
+        const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
+        self.faults.retain(|named| !named.fault.is_between_hosts());
+        if self.single_losses.is_none() {
+            (self.latency, self.loss) =
+                (Some(LatencyDistribution::constant(LOOPBACK_LATENCY)), 0.0);
+        }
+        self
+    }
+
+    /// The defaults of `[network]`.
+    pub(super) fn delivery(&self) -> DeliveryConfig {
+        let mut delivery = DeliveryConfig::LOCAL_NETWORK;
+        delivery.latency = self.latency.clone().unwrap_or(delivery.latency);
+        delivery.loss = self.loss;
+        delivery
+    }
+}
+
+/// Replaces the conditions of a scenario by the text of a conditions file. Its `[network]` loses
+/// its own latency and packet loss. A note says so, except for the keys that are `set` afterwards.
+pub fn use_conditions_file(
+    document: &mut Document,
+    name: &str,
+    text: &str,
+    set: &[Assignment],
+) -> Result<(), Error> {
+    let kind = Document::parse(name, text)?.root().kind.clone();
+    let origin = SourceLocation::Argument(format!("--in {name}").into());
+    let mut replaced = Vec::new();
+    for path in ["network.latency", "network.loss", "network.bursts"] {
+        let removed = document.remove(path).filter(|_| set.iter().all(|set| set.key != path));
+        replaced.extend(removed.map(|entry| format!("{path} = {}", entry.value.kind)));
+    }
+    // Presets only name quiet conditions because they know no better ones.
+    let own = document.text_at("conditions").or(document.text_at("conditions.name"));
+    if let Some(own) = own.filter(|own| ![name, "quiet"].contains(own)) {
+        replaced.push(format!("the conditions {}", printable(own)));
+    }
+    if !replaced.is_empty() {
+        document.notes.push(format!(
+            "the conditions {} replace {}",
+            printable(name),
+            replaced.join(", and ")
+        ));
+    }
+
+    if document.at("network.between_regions").is_some() {
+        document.notes.push(format!(
+            "the conditions {} apply within each region; `between_regions` stays",
+            printable(name)
+        ));
+    }
+
+    document
+        .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+        .map_err(Error::invalid)
+}
+
+impl Scenario {
+    /// The faults that do not come from the conditions.
+    pub fn own_faults(&self) -> &[FaultConfig] {
+        let of_conditions =
+            self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
+        &self.faults[..self.faults.len().saturating_sub(of_conditions)]
+    }
+
+    /// What sentences call the fault at this position.
+    pub fn fault_name(&self, position: usize) -> String {
+        let of_conditions =
+            position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
+        match of_conditions {
+            Some((position, conditions)) => conditions.faults[position].name.clone(),
+            None => format!("the {} in faults.{position}", self.faults[position].kind()),
+        }
+    }
+
+    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at
+    /// least ten times. No node may stay away for good.
+    pub(crate) fn shows_long_term(&self) -> bool {
+        let simulated = self.duration.seconds() * f64::from(self.replications);
+        let is_common = |fault: &FaultConfig| {
+            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
+        };
+        let is_permanent =
+            |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
+        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
+            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+    }
+
+    /// Whether its latency or its packet loss differ from those of its conditions.
+    pub(crate) fn has_own_network(&self) -> bool {
+        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are
+        /// faster than this.
+        const QUIET_SECONDS: f64 = 0.05;
+        let expected = self.conditions.as_ref().map(Conditions::delivery);
+        let is_own = |delivery: &DeliveryConfig| match &expected {
+            Some(expected) => {
+                delivery.loss != expected.loss
+                    || delivery.bursts.is_some()
+                    || delivery.latency.to_string() != expected.latency.to_string()
+            }
+            None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
+        };
+        self.network.deliveries().any(is_own)
+    }
+
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub fn conditions_text(&self) -> String {
+        let has_faults = self
+            .own_faults()
+            .iter()
+            .any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
+        let own = match (self.has_own_network(), has_faults) {
+            (true, true) => "network and faults",
+            (true, false) => "network",
+            (false, true) => "faults",
+            (false, false) => {
+                return self
+                    .conditions
+                    .as_ref()
+                    .map_or("on a quiet network", |conditions| &conditions.about)
+                    .to_owned();
+            }
+        };
+        match self.conditions.as_ref().filter(|conditions| conditions.name != "quiet") {
+            Some(conditions) => format!("{}, with the scenario's own {own}", conditions.about),
+            None => format!("with the scenario's own {own}"),
+        }
+    }
+}

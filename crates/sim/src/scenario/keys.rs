@@ -1,0 +1,134 @@
+//! All keys of all tables in one list, to find a key by its name.
+
+use std::sync::LazyLock;
+
+use hbsim_base::config::{
+    Document, KeyDeclaration, TableDeclaration, ValueType, closest_match, without_item_numbers,
+};
+use hbsim_base::error::{Diagnostic, MisfitCause};
+
+use super::Scenario;
+
+/// A key at one of its places.
+pub struct DeclaredKey {
+    /// The path of its table, without numbers of items: `network.latency`, `faults`.
+    pub table: String,
+    /// How a file begins that table: `[network.latency]`, `[[faults]]`. Empty at the top.
+    pub heading: String,
+    /// The kind of that table which has it, unless all do.
+    pub kind: Option<&'static str>,
+    /// Its name, type, default and description.
+    pub declaration: KeyDeclaration,
+}
+
+/// These tables mostly repeat the keys of others, or are for the authors of presets.
+const RARELY_MEANT: [&str; 4] = ["conditions", "parameters", "rules", "not_simulated"];
+
+/// The keys that people usually mean come first.
+pub static ALL_KEYS: LazyLock<Vec<DeclaredKey>> = LazyLock::new(|| {
+    let mut keys = Vec::new();
+    collect(&Scenario::declaration(), ["", ""], &[], &mut keys);
+    keys.sort_by_key(DeclaredKey::remoteness);
+    keys
+});
+
+/// Adds the keys of a table and of the tables in it. `outer` names the tables around it.
+fn collect(
+    declaration: &TableDeclaration,
+    [table, heading]: [&str; 2],
+    outer: &[&str],
+    keys: &mut Vec<DeclaredKey>,
+) {
+    // A mixture of distributions can contain itself.
+    if outer.contains(&declaration.name) {
+        return;
+    }
+    let outer = &[outer, &[declaration.name]].concat();
+
+    let kinds = declaration.all_kinds().iter().map(|(kind, of_kind)| (Some(*kind), of_kind));
+    for (kind, part) in [(None, declaration)].into_iter().chain(kinds) {
+        for key in part.all_keys() {
+            let (table, heading) = (table.to_owned(), heading.to_owned());
+            let key = DeclaredKey { table, heading, kind, declaration: key.clone() };
+            if let Some(inner) = key.declaration.value_type.table() {
+                let heading = match key.declaration.value_type {
+                    ValueType::List(..) => format!("[[{}]]", key.path()),
+                    _ => format!("[{}]", key.path()),
+                };
+                collect(&inner, [&key.path(), &heading], outer, keys);
+            }
+            keys.push(key);
+        }
+    }
+}
+
+impl DeclaredKey {
+    /// Its full name, such as `topology.interval`.
+    pub fn path(&self) -> String {
+        format!("{}.{}", self.table, self.declaration.name).trim_start_matches('.').to_owned()
+    }
+
+    /// Lower for keys that are more likely meant. Those at the top count like those of the main
+    /// tables.
+    fn remoteness(&self) -> (bool, usize) {
+        let is_rare = RARELY_MEANT.iter().any(|rare| self.table.starts_with(rare));
+        (is_rare, self.table.matches('.').count())
+    }
+}
+
+/// The keys for which `is_meant` holds, without those that are less likely meant than others.
+pub fn nearest_keys(is_meant: impl Fn(&DeclaredKey) -> bool) -> Vec<&'static DeclaredKey> {
+    let mut keys = Vec::from_iter(ALL_KEYS.iter().filter(|key| is_meant(key)));
+    let nearest = keys.first().map(|key| key.remoteness());
+    keys.retain(|key| Some(key.remoteness()) == nearest);
+    keys
+}
+
+/// The reader of a table only knows its own keys. This adds what other kinds and tables have.
+pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
+    let Some(misfit) = error.misfit.as_mut().filter(|one| one.cause == MisfitCause::Unknown) else {
+        return;
+    };
+    let (table, name) = misfit.path.rsplit_once('.').unwrap_or(("", &misfit.path));
+    let declared_table = without_item_numbers(table);
+
+    let here = nearest_keys(|key| key.table == declared_table && key.declaration.name == name);
+    let mut kinds = Vec::from_iter(here.iter().filter_map(|key| key.kind));
+    let own_protocols = document.added_kinds.iter().filter(|_| table == "topology");
+    kinds.extend(own_protocols.filter(|own| own.keys.contains(&name)).map(|own| own.name));
+    if !kinds.is_empty() {
+        error.help =
+            Some(format!("delete it, or set {table}.kind to \"{}\"", kinds.join("\" or \"")));
+    }
+    if !kinds.is_empty() || !here.is_empty() {
+        misfit.cause = MisfitCause::Unused;
+        return;
+    }
+
+    // An option can name the keys of all tables without their table.
+    let misspelt = || table.is_empty().then(|| similar_key(name)).flatten();
+    if let Some(help) = right_table(name).or_else(misspelt) {
+        error.help = Some(help);
+    }
+}
+
+fn right_table(name: &str) -> Option<String> {
+    let keys = nearest_keys(|key| key.declaration.name == name);
+    let mut places = Vec::from_iter(keys.iter().map(|key| match key.heading.as_str() {
+        "" => "at the top, before the first table".to_owned(),
+        heading => format!("in {heading}"),
+    }));
+    places.dedup();
+    (!places.is_empty())
+        .then(|| format!("it belongs {}; see hbsim help {name}", places.join(" or ")))
+}
+
+fn similar_key(name: &str) -> Option<String> {
+    let names = || ALL_KEYS.iter().map(|key| key.declaration.name);
+    let has_word = |key: &&str| key.split('_').any(|word| word == name);
+    let meant = names().find(has_word).or_else(|| closest_match(name, names()))?;
+    Some(format!("did you mean `{meant}`?"))
+}
+
+#[cfg(test)]
+mod tests;

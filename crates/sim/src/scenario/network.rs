@@ -1,0 +1,376 @@
+//! The `[network]` table with `[[network.links]]` and `[[network.channels]]`.
+
+mod delivery;
+
+use hbsim_base::config;
+use hbsim_base::config::{
+    FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
+    optional, required,
+};
+use hbsim_base::error::printable;
+use hbsim_base::units::{MinMax, Span};
+use hbsim_engine::faults::{FaultReadContext, HasFaultContext, NodeSet};
+use hbsim_engine::network::{
+    ConnectionPolicy, LinkOverride, MAX_DATAGRAM_BYTES, Network, SMALLEST_MTU, Transport, USUAL_MTU,
+};
+use hbsim_engine::protocol::{DisconnectPolicy, Properties, Region};
+use hbsim_engine::topologies::TopologyConfig;
+use serde::{Deserialize, Serialize};
+
+use super::regions::{NAME_PATTERN, is_name};
+pub(crate) use delivery::DeliveryConfig;
+
+hbsim_base::table! {
+    /// Latency, packet loss and transport. They apply to all links in both directions.
+    pub struct NetworkConfig(context: NetworkReadContext<'_>) {
+        /// The properties of all links and channels that have no others.
+        #[serde(flatten)]
+        pub default: DeliveryConfig => context.default.clone(),
+        /// The size of the largest packet. A larger message travels in several, and each can be
+        /// lost.
+        pub(crate) mtu: u32 = config::default(USUAL_MTU).between(SMALLEST_MTU, MAX_DATAGRAM_BYTES),
+        /// Whether heartbeats and probes share a connection, or each opens its own. Only with
+        /// `"tcp"`.
+        connection: Option<ConnectionUse> = optional().or("`\"lasting\"`"),
+        /// A lasting connection is replaced if a message is stuck on it for this long.
+        reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
+        /// The minimum and the maximum wait before the new connection is opened.
+        reconnect_delay: Option<MinMax<Span>> = optional().or("no wait"),
+        /// A new connection is replaced, too, if its handshake takes this long.
+        connect_timeout: Option<Span> = optional().above(0).or("`\"131s\"`"),
+        /// What an observer does when the other end closes a lasting connection.
+        pub(crate) on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
+        /// How many channels must deliver heartbeats for a node to be trusted.
+        pub(crate) required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
+        /// Other properties for all links between two regions, in both directions.
+        pub(crate) between_regions: Option<DeliveryConfig> = optional(),
+        /// Links with other properties. If several match a link, the last one applies.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub(crate) links: Vec<LinkConfig> = config::default(Vec::new()).at_most(Network::MAX_OVERRIDES as u32),
+        /// Redundant networks. Every message is sent over all of them.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub channels: Vec<ChannelConfig> = config::default(Vec::new()).at_most(Network::MAX_CHANNELS as u32),
+        /// Where the machines are.
+        #[serde(skip)]
+        pub regions: Vec<Region> => context.nodes.regions.unwrap_or_default().to_vec(),
+    }
+    check NetworkConfig::check;
+}
+
+/// How long a connection is used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ConnectionUse {
+    /// Until it fails.
+    Lasting,
+    /// For one heartbeat or probe, and its reply.
+    PerRequest,
+}
+
+impl Keyword for ConnectionUse {}
+
+hbsim_base::table! {
+    /// Other properties for some links, in one direction. Missing keys have the value from
+    /// `[network]`.
+    pub struct LinkConfig(context: NetworkReadContext<'_>) {
+        /// The senders.
+        pub(super) from: NodeSet = required("n3"),
+        /// The receivers.
+        pub(super) to: NodeSet = required("m0"),
+        #[serde(flatten)]
+        delivery: DeliveryConfig,
+    }
+}
+
+hbsim_base::table! {
+    /// One of several redundant networks. Missing keys have the value from `[network]`.
+    pub struct ChannelConfig(context: NetworkReadContext<'_>) {
+        /// The name of the channel: letters, digits, `-` and `_`.
+        pub name: String = required::<ChannelName>("primary") => name.0,
+        /// Its properties.
+        #[serde(flatten)]
+        pub(crate) delivery: DeliveryConfig,
+    }
+}
+
+/// What the tables of the network need to know about the scenario.
+pub(crate) struct NetworkReadContext<'a> {
+    /// The nodes, and the files that the scenario names.
+    pub(super) nodes: &'a FaultReadContext<'a>,
+    /// The topology and its properties, if it is valid.
+    pub(super) topology: Option<(&'a TopologyConfig, &'a Properties)>,
+    /// The values of missing keys.
+    default: &'a DeliveryConfig,
+    /// Whether these are the values in the scenario.
+    default_is_valid: bool,
+}
+
+impl HasFaultContext for NetworkReadContext<'_> {
+    fn fault_context(&self) -> &FaultReadContext<'_> {
+        self.nodes
+    }
+}
+
+impl NetworkConfig {
+    /// All keys of the `[network]` table.
+    pub(super) fn table() -> TableDeclaration {
+        NetworkConfig::declaration().with_part(DeliveryConfig::declaration())
+    }
+
+    /// Reads the `[network]` table. `default` has the values of missing keys.
+    pub(super) fn read_for(
+        table: &mut TableReader<'_>,
+        nodes: &FaultReadContext<'_>,
+        topology: Option<(&TopologyConfig, &Properties)>,
+        default: &DeliveryConfig,
+    ) -> Option<NetworkConfig> {
+        let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
+        let delivery = DeliveryConfig::read(table, &context);
+        let (default, default_is_valid) =
+            (delivery.as_ref().unwrap_or(default), delivery.is_some());
+        NetworkConfig::read(table, &NetworkReadContext { default, default_is_valid, ..context })
+    }
+
+    fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        self.check_channels(table, context);
+        self.check_connections(table, context);
+        if self.on_disconnect.is_some() {
+            self.check_disconnect_policy(table, context);
+        }
+        let limit = Network::MAX_OVERRIDES;
+        if self.between_regions.is_some() && self.regions.len() + self.links.len() > limit {
+            let reason = format!("there can be only {limit} regions and links together");
+            table.report("between_regions", reason, "use fewer of them");
+        }
+    }
+
+    fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let reject = |key: &str, setting: &str, instead: &str| {
+            if table.has(key) {
+                table.report_unused(
+                    key,
+                    format!("`{key}` has no effect with {setting}"),
+                    format!(
+                        "write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"
+                    ),
+                );
+            }
+        };
+        let for_reconnecting =
+            ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
+        if !self.has_tcp() && context.default_is_valid {
+            for key in for_reconnecting.chain(["connection"]) {
+                reject(key, "transport = \"udp\"", "transport = \"tcp\"");
+            }
+        } else if self.connections().is_per_request {
+            for key in for_reconnecting.chain(["on_disconnect"]) {
+                reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
+            }
+        }
+        let has_fixed_peers = |topology: &Properties| {
+            !topology.heartbeats.are_relayed && !topology.detects_failures_itself()
+        };
+        if self.connections().is_per_request
+            && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
+        {
+            table.report(
+                "connection",
+                "gossip and SWIM can only use lasting connections",
+                "delete connection",
+            );
+        }
+        if self.connections().connect_timeout < Span::from_millis(10) {
+            let reason = "with such a short connect_timeout, nodes would do nothing but connect";
+            table.report("connect_timeout", reason, "write at least \"10ms\"");
+        }
+        if let Some(MinMax { min, max }) =
+            self.reconnect_delay.filter(|delay| delay.min > delay.max)
+        {
+            let reason = format!("the minimum wait {min} is longer than the maximum {max}");
+            table.report("reconnect_delay", reason, "write the shorter one first");
+        }
+    }
+
+    fn check_disconnect_policy(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let has_channels = !self.channels.is_empty();
+        let has_connections = self.default.transport() != Transport::Udp && !has_channels;
+        let help = "delete on_disconnect";
+        if has_channels {
+            table.report_unused(
+                "on_disconnect",
+                "`on_disconnect` has no effect with [[network.channels]]",
+                help,
+            );
+        } else if !has_connections {
+            let reason =
+                "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
+            table.report_unused(
+                "on_disconnect",
+                reason,
+                "write transport = \"tcp\", or delete on_disconnect",
+            );
+        } else if let Some((topology, _)) =
+            context.topology.filter(|(_, properties)| properties.heartbeats.are_relayed)
+        {
+            let kind = topology.kind();
+            let reason = format!(
+                "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to \
+                 watched nodes"
+            );
+            table.report_unused("on_disconnect", reason, help);
+        } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
+            && context.topology.is_some_and(|(_, properties)| !properties.heartbeats.are_on_demand)
+        {
+            let reason = "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \
+                \"fixed-rate\"";
+            table.report("on_disconnect", reason, "write \"suspect\", or delete on_disconnect");
+        }
+    }
+
+    fn check_channels(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let count = self.channels.len();
+        if count == 0 {
+            return;
+        }
+        let required = *self.required_channels.get_or_insert(1);
+        if required as usize > count {
+            let reason =
+                format!("required_channels is {required}, but there are only {count} channels");
+            table.report("required_channels", reason, format!("write a number from 1 to {count}"));
+        }
+        if self.has_special_links() {
+            let key = if self.links.is_empty() { "between_regions" } else { "links" };
+            table.report(
+                "channels",
+                format!("`channels` and `{key}` cannot be used together"),
+                "keep one of them",
+            );
+        }
+        for (number, ChannelConfig { name, .. }) in self.channels.iter().enumerate() {
+            if self.channels[..number].iter().any(|other| other.name == *name) {
+                let reason = format!("another channel has the name `{name}`");
+                table.report(&format!("channels.{number}.name"), reason, "choose a different name");
+            }
+        }
+        if let Some((topology, _)) =
+            context.topology.filter(|(_, properties)| !properties.heartbeats.are_one_way)
+        {
+            let kind = topology.kind();
+            let reason = format!(
+                "this topology (\"{kind}\") does not support channels, which can only carry \
+                 heartbeats without a reply"
+            );
+            let help = "use kind = \"centralized\" or \"hierarchical\" without acknowledge and \
+                standbys, \"pairs\", or \"peers\" with direction = \"push\"; or delete \
+                [[network.channels]]";
+            table.report("channels", reason, help);
+        }
+    }
+
+    /// The network for the engine.
+    pub fn to_network(&self) -> Network<'_> {
+        let out_of_regions = self.regions.iter().filter_map(|region| {
+            let others = self.regions.iter().filter(|other| other.name != region.name);
+            Some(LinkOverride {
+                link: self.between_regions.as_ref()?.to_engine(),
+                from: region.machines.clone(),
+                to: others.flat_map(|other| other.machines.clone()).collect(),
+            })
+        });
+        let links = self.links.iter().map(|link| LinkOverride {
+            from: link.from.ranges(),
+            to: link.to.ranges(),
+            link: link.delivery.to_engine(),
+        });
+        Network {
+            default_link: self.default.to_engine(),
+            overrides: out_of_regions.chain(links).collect(),
+            mtu: self.mtu,
+            regions: &self.regions,
+            channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
+            required_channels: self.required_channels.unwrap_or(1),
+            connections: self.connections(),
+        }
+    }
+
+    pub(super) fn channel_names(&self) -> Vec<String> {
+        self.channels.iter().map(|channel| channel.name.clone()).collect()
+    }
+
+    /// How nodes use their TCP connections.
+    pub(crate) fn connections(&self) -> ConnectionPolicy {
+        let kernel = ConnectionPolicy::KERNEL;
+        ConnectionPolicy {
+            is_per_request: self.connection == Some(ConnectionUse::PerRequest),
+            reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
+            reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
+            connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
+            on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),
+        }
+    }
+
+    /// The properties of all links or channels.
+    pub fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
+        let default = self.channels.is_empty().then_some(&self.default);
+        let links = self.links.iter().map(|link| &link.delivery);
+        default
+            .into_iter()
+            .chain(&self.between_regions)
+            .chain(links)
+            .chain(self.channels.iter().map(|channel| &channel.delivery))
+    }
+
+    /// Whether some links have other properties than the rest.
+    pub(crate) fn has_special_links(&self) -> bool {
+        !self.links.is_empty() || self.between_regions.is_some()
+    }
+
+    /// Whether any link or channel sends lost messages again.
+    pub fn has_tcp(&self) -> bool {
+        self.deliveries().any(|delivery| delivery.transport() != Transport::Udp)
+    }
+
+    /// Whether observers react when the connection to a node is closed.
+    pub(crate) fn reacts_to_close(&self) -> bool {
+        self.connections().on_disconnect != DisconnectPolicy::Ignore
+    }
+
+    /// Whether a message can be lost.
+    pub fn can_lose_messages(&self) -> bool {
+        self.deliveries().any(DeliveryConfig::can_lose_messages)
+    }
+
+    /// The latency in words.
+    pub fn describe_latency(&self) -> String {
+        if self.channels.is_empty() {
+            let exceptions =
+                if self.has_special_links() { "; some links have their own latency" } else { "" };
+            return format!("{}{exceptions}", self.default.latency);
+        }
+        let channels = self
+            .channels
+            .iter()
+            .map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
+        channels.collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// The name of a channel, which becomes part of column names.
+#[derive(Serialize)]
+struct ChannelName(String);
+
+impl<C> FromValue<C> for ChannelName {
+    fn value_type() -> ValueType {
+        ValueType::Text { noun: "name", pattern: Some(NAME_PATTERN) }
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ChannelName> {
+        let name: String = position.read(value, context)?;
+        if !is_name(&name) {
+            let reason = format!("`{}` is not a valid channel name", printable(&name));
+            let help = "use letters, digits, - and _, as in name = \"eth-1\"";
+            return position.report_with_help(value, reason, help);
+        }
+        Some(ChannelName(name))
+    }
+}

@@ -1,0 +1,109 @@
+//! The keys that `[network]`, `[[network.links]]` and `[[network.channels]]` have in common.
+
+use hbsim_base::config::{Keyword, TableReader, optional};
+use hbsim_base::units::Span;
+use hbsim_engine::latencies::LatencyDistribution;
+use hbsim_engine::network::{BurstLoss, LinkModel, Transport, USUAL_RTO};
+use serde::{Deserialize, Serialize};
+
+use super::NetworkReadContext;
+
+hbsim_base::table! {
+    /// Latency, packet loss and transport of a link or channel.
+    pub struct DeliveryConfig(context: NetworkReadContext<'_>) {
+        /// How long a message travels in one direction.
+        pub latency: LatencyDistribution = optional::<LatencyDistribution>().or("1 ms")
+            => latency.unwrap_or_else(|| context.default.latency.clone()),
+        /// The probability that a packet is lost.
+        pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`")
+            => loss.unwrap_or(context.default.loss),
+        /// Additional losses that come in bursts.
+        pub(crate) bursts: Option<BurstLoss> = optional::<BurstLoss>()
+            => bursts.or(context.default.bursts),
+        /// Lost messages are gone, or are sent again.
+        transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
+            => transport.unwrap_or(context.default.transport),
+        /// The first retransmission timeout. Only with `"tcp"`.
+        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`")
+            => (transport == TransportKind::Tcp)
+            .then_some(rto.or(context.default.rto).unwrap_or(USUAL_RTO)),
+    }
+    check DeliveryConfig::check;
+}
+
+/// The transport protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum TransportKind {
+    /// Lost messages are gone.
+    Udp,
+    /// Lost messages are sent again.
+    Tcp,
+}
+
+impl Keyword for TransportKind {}
+
+impl DeliveryConfig {
+    /// A quiet local network: 1 ms latency and no loss.
+    pub(crate) const LOCAL_NETWORK: DeliveryConfig = DeliveryConfig {
+        latency: LatencyDistribution::constant(Span::from_millis(1)),
+        loss: 0.0,
+        bursts: None,
+        transport: TransportKind::Udp,
+        rto: None,
+    };
+
+    fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        if !context.default_is_valid && !table.has("transport") {
+            return;
+        }
+        let is_tcp = self.transport == TransportKind::Tcp;
+        if table.has("rto") && !is_tcp {
+            let reason =
+                "`rto` has no effect with transport = \"udp\", which never sends a message again";
+            table.report_unused("rto", reason, "write transport = \"tcp\", or delete rto");
+        }
+    }
+
+    /// The same link with the losses of messages that have so many packets.
+    pub(crate) fn of_messages(&self, packets: u64) -> DeliveryConfig {
+        let transport = self.transport();
+        DeliveryConfig {
+            loss: transport.message_loss(self.loss, packets),
+            bursts: self.bursts.map(|bursts| bursts.of_messages(transport, packets)),
+            ..self.clone()
+        }
+    }
+
+    /// The share of lost messages, if each is one packet.
+    pub fn mean_loss(&self) -> f64 {
+        if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
+    }
+
+    /// The share of lost packets.
+    pub fn packet_loss(&self) -> f64 {
+        let in_bursts = self.bursts.map_or(0.0, |bursts| bursts.mean_loss());
+        1.0 - (1.0 - self.loss) * (1.0 - in_bursts)
+    }
+
+    /// The link for the engine.
+    pub(super) fn to_engine(&self) -> LinkModel<'_> {
+        let DeliveryConfig { latency, loss, bursts, .. } = self;
+        LinkModel {
+            latency: latency.for_engine(),
+            loss: *loss,
+            bursts: *bursts,
+            transport: self.transport(),
+        }
+    }
+
+    /// The transport for the engine.
+    pub(crate) fn transport(&self) -> Transport {
+        self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
+    }
+
+    /// Whether a message can be lost.
+    pub(crate) fn can_lose_messages(&self) -> bool {
+        self.loss > 0.0 || self.bursts.is_some_and(|bursts| bursts.mean_loss() > 0.0)
+    }
+}

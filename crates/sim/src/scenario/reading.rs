@@ -1,0 +1,260 @@
+//! Reads the two halves of a scenario: the protocol, and the world in which it runs.
+//!
+//! A field is `None` if its table is invalid. The error has been reported then, and the tables that
+//! depend on it are read with values that cause no further errors.
+
+use hbsim_base::config::{Document, FileLoader, Table, TableReader, Value, ValueKind};
+use hbsim_base::units::Span;
+use hbsim_engine::clients::{Actions, Clients, ClientsReadContext};
+use hbsim_engine::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming, Timeout};
+use hbsim_engine::faults::{FaultConfig, FaultReadContext};
+use hbsim_engine::protocol::{Cluster, Properties};
+use hbsim_engine::topologies::{TopologyConfig, TopologyReadContext};
+
+use super::{
+    ClusterConfig, Conditions, DeliveryConfig, NetworkConfig, VerdictConfig, heartbeat_timing_of,
+    own_protocol,
+};
+
+/// `[topology]`, `[detector]` and `[verdict]`.
+pub(super) struct Protocol {
+    pub topology: Option<TopologyConfig>,
+    pub detector: Option<DetectorConfig>,
+    pub protocol_timeout: Option<DetectorKind>,
+    pub verdict: Option<VerdictConfig>,
+    /// The members, and the nodes that the topology adds.
+    cluster: Cluster,
+    properties: Option<Properties>,
+}
+
+/// `[network]`, `[[faults]]`, the conditions, `[clients]` and `[actions]`.
+pub(super) struct World {
+    pub network: Option<NetworkConfig>,
+    pub faults: Vec<FaultConfig>,
+    pub conditions: Option<Conditions>,
+    pub clients: Option<Clients>,
+    pub actions: Option<Actions>,
+}
+
+impl Protocol {
+    /// A hierarchy also adds the names of its regions to `members`.
+    pub(super) fn read(
+        table: &mut TableReader<'_>,
+        document: &Document,
+        members: &mut Option<ClusterConfig>,
+    ) -> Protocol {
+        let count = members.as_ref().map_or(UNKNOWN_NODE_COUNT, ClusterConfig::node_count);
+        let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
+            read_topology(table, document, members.as_ref())
+        });
+        if let (Some(members), Some(TopologyConfig::Hierarchical(hierarchy))) = (members, &topology)
+        {
+            members.groups.clone_from(&hierarchy.named_groups);
+        }
+
+        let (cluster, properties, heartbeats) = match &topology {
+            Some(topology) => {
+                let cluster = topology.cluster(count);
+                (
+                    cluster,
+                    Some(topology.properties(cluster)),
+                    heartbeat_timing_of(&topology.model(cluster)),
+                )
+            }
+            None => {
+                let [monitors, coordinators, globals] = [UNKNOWN_NODE_COUNT; 3];
+                (
+                    Cluster { members: count, monitors, coordinators, globals },
+                    None,
+                    HeartbeatTiming::DEFAULT,
+                )
+            }
+        };
+
+        let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
+        let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
+        let mut protocol_timeout = None;
+        let detector = match &topology {
+            Some(topology) if topology.own_timeout().is_some() => {
+                if table.entry("detector").is_some() {
+                    let reason = format!("{} has its own failure detector", topology.kind());
+                    table.report_unused("detector", reason, "delete [detector]");
+                }
+                Some(DetectorConfig::disabled())
+            }
+            Some(topology) if !has_detector => {
+                protocol_timeout = table.optional_table("detector", |table| {
+                    read_only_timeout(table, document, topology.kind())
+                });
+                Some(DetectorConfig::disabled())
+            }
+            // An invalid topology may be one that needs no detector.
+            None if table.has("topology") => table.optional_table("detector", read_detector),
+            _ => table.required_table("detector", "kind = \"misses\"", read_detector),
+        };
+
+        let verdict =
+            table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+        if properties.as_ref().is_some_and(|properties| properties.speed.follows_sample)
+            && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
+        {
+            let reason =
+                "a `limit` counts all suspected nodes, but only a sample of them is followed";
+            table.report("verdict", reason, "set topology.follow to \"all\", or delete the limit");
+        }
+
+        Protocol { topology, detector, protocol_timeout, verdict, cluster, properties }
+    }
+}
+
+impl World {
+    pub(super) fn read(
+        table: &mut TableReader<'_>,
+        members: Option<&ClusterConfig>,
+        protocol: &Protocol,
+        duration: Span,
+        loader: &FileLoader,
+    ) -> World {
+        let (cluster, properties) = (protocol.cluster, protocol.properties.as_ref());
+        let known = if properties.is_some() { cluster } else { Cluster::of_peers(cluster.members) };
+        let regions = members.map(|members| members.place(known));
+        let context = FaultReadContext {
+            cluster,
+            regions: regions.as_deref(),
+            groups: members.map_or(&[], |members| &members.groups),
+            channels: None,
+            has_leader: properties.is_none_or(|properties| properties.elects_leader),
+            allows_leaves: properties
+                .is_none_or(|properties| properties.process.leave_takes.is_some()),
+            has_one_host: members.is_some_and(|members| members.one_host),
+            duration,
+            loader,
+        };
+        let (actions, clients) = read_actions_and_clients(table, &context, properties);
+
+        // The conditions come before the network, because they give its defaults.
+        let conditions = read_conditions(table, &context);
+        let delivery =
+            conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
+        let network = table.table_or_defaults("network", |table| {
+            NetworkConfig::read_for(
+                table,
+                &context,
+                protocol.topology.as_ref().zip(properties),
+                &delivery,
+            )
+        });
+
+        // The faults come last, because a partition can name a channel of the network.
+        let channels = network.as_ref().map(NetworkConfig::channel_names);
+        let context = FaultReadContext { channels: channels.as_deref(), ..context };
+        let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
+        if let Some(conditions) = &conditions {
+            faults.extend(conditions.faults.iter().map(|named| named.fault.clone()));
+        }
+
+        World { network, faults, conditions, clients, actions }
+    }
+}
+
+fn read_topology(
+    table: &mut TableReader<'_>,
+    document: &Document,
+    members: Option<&ClusterConfig>,
+) -> Option<TopologyConfig> {
+    table.added_kinds = document.added_kinds.iter().map(|kind| kind.name).collect();
+    let context = TopologyReadContext {
+        has_leaves: has_leaves(document),
+        timeout: document.text_at("detector.timeout").and_then(|text| text.parse().ok()),
+        protocol: own_protocol(document),
+        ..members.map_or(TopologyReadContext::of(None), ClusterConfig::for_topology)
+    };
+    TopologyConfig::read_for(table, context)
+}
+
+fn read_conditions(
+    table: &mut TableReader<'_>,
+    context: &FaultReadContext<'_>,
+) -> Option<Conditions> {
+    let entry = table.entry("conditions")?;
+    // Conditions must fit every scenario, so they can use neither leaves nor channels.
+    let context = FaultReadContext { allows_leaves: false, channels: Some(&[]), ..*context };
+    let conditions =
+        Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)?;
+    Some(if context.has_one_host { conditions.within_host() } else { conditions })
+}
+
+/// The topology must know this, but faults can only be read after it.
+fn has_leaves(document: &Document) -> bool {
+    let is_planned = |fault: &Value| {
+        let kind = fault.get(&["kind".to_owned()]).map(|kind| &kind.kind);
+        matches!(kind, Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join")
+    };
+    let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
+    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
+}
+
+/// Reads `[detector]` beside a topology that detects failures itself.
+fn read_only_timeout(
+    table: &mut TableReader<'_>,
+    document: &Document,
+    topology: &str,
+) -> Option<DetectorKind> {
+    if table.entry("kind").is_some() && document.text_at("detector.kind") != Some("timeout") {
+        let reason = format!(
+            "topology kind \"{topology}\" has its own failure detector, which only takes a timeout"
+        );
+        table.report(
+            "kind",
+            reason,
+            "write kind = \"timeout\", or delete [detector]; sweep other \
+            detectors without this topology",
+        );
+        table.ignore_unknown_keys();
+        return None;
+    }
+    Timeout::read(table, &()).map(DetectorKind::Timeout)
+}
+
+fn read_actions_and_clients(
+    table: &mut TableReader<'_>,
+    context: &FaultReadContext<'_>,
+    properties: Option<&Properties>,
+) -> (Option<Actions>, Option<Clients>) {
+    let actions = table.optional_table("actions", |table| Actions::read(table, &()));
+    let FaultReadContext { cluster, has_leader, .. } = *context;
+    let is_elected_by_majority = has_leader && cluster.non_members() == 0;
+    let context = ClientsReadContext {
+        members: cluster.members,
+        has_leader,
+        is_elected_by_majority,
+        actions,
+    };
+    let clients = table.optional_table("clients", |table| Clients::read(table, &context));
+    if let Some(action) =
+        actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
+    {
+        let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
+        table.report_unused(
+            &format!("actions.{action}"),
+            format!("`{action}` has no effect without clients"),
+            help,
+        );
+    }
+    if properties.is_some_and(|properties| properties.speed.follows_sample) {
+        for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
+            let reason = format!(
+                "[{name}] needs the verdicts on all nodes, but only a sample of them is followed"
+            );
+            table.report(
+                name,
+                reason,
+                format!("set topology.follow to \"all\", or delete [{name}]"),
+            );
+        }
+    }
+    (actions, clients)
+}
+
+/// Placeholder for an invalid number of nodes.
+const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;

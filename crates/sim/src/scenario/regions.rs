@@ -1,0 +1,111 @@
+//! Regions: `regions = { us = 400, eu = 200 }` gives names to ranges of members.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, Range};
+
+use hbsim_base::config::{
+    FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType,
+};
+use hbsim_base::error::printable;
+use serde::{Serialize, Serializer};
+
+/// The members of each region. They are numbered in the alphabetical order of the regions.
+#[derive(Clone, Debug)]
+pub(super) struct Regions(pub(super) Vec<(String, Range<u32>)>);
+
+impl<C> FromValue<C> for Regions {
+    fn value_type() -> ValueType {
+        let count =
+            <u32 as FromValue>::value_type().with_bounds((Bound::Included(1.0), Bound::Unbounded));
+        let size = (Bound::Included(1.0), Bound::Unbounded);
+        ValueType::Map { pattern: NAME_PATTERN, item: Box::new(count), size }
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Regions> {
+        let ValueKind::Table(entries) = &value.kind else {
+            let reason = format!("expected a table of regions, found {}", value.kind.describe());
+            return position.report_with_help(
+                value,
+                reason,
+                "write regions = { us = 400, eu = 200 }",
+            );
+        };
+        if entries.is_empty() {
+            let help = "write regions = { us = 400, eu = 200 }";
+            return position.report_with_help(value, "`regions` is empty", help);
+        }
+        let read = |(name, entry): (&String, &TableEntry)| {
+            let count = position.read::<C, u32>(&entry.value, context);
+            if !is_name(name) {
+                let reason = format!("`{}` is not a valid region name", printable(name));
+                let help = Some("use letters, digits, - and _".to_owned());
+                position.diagnostics().add(&entry.key, reason, help);
+                return None;
+            }
+            Some((name.clone(), count?))
+        };
+        // All regions are read before the result is collected, so that every error is reported.
+        let counts: Vec<_> = entries.iter().map(read).collect();
+        let mut regions = Vec::new();
+        let mut first = 0;
+        for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
+            let Some(end) = u32::checked_add(first, count).filter(|end| *end <= MAX_COUNT) else {
+                return position.report(
+                    value,
+                    format!("all regions together have more than {MAX_COUNT} nodes"),
+                );
+            };
+            regions.push((name, first..end));
+            first = end;
+        }
+        Some(Regions(regions))
+    }
+}
+
+impl Serialize for Regions {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_regions(&self.0, serializer)
+    }
+}
+
+/// The name of a region, or a list of them.
+#[derive(Serialize)]
+pub(super) struct RegionNames(pub(super) Vec<String>);
+
+impl<C> FromValue<C> for RegionNames {
+    fn value_type() -> ValueType {
+        let name = ValueType::Text { noun: "name", pattern: Some(NAME_PATTERN) };
+        ValueType::AnyOf(vec![name.clone(), name.list(1)])
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<RegionNames> {
+        match &value.kind {
+            ValueKind::Text(name) => Some(RegionNames(vec![name.clone()])),
+            ValueKind::List(names) if !names.is_empty() => {
+                position.read(value, context).map(RegionNames)
+            }
+            _ => position.mismatch(value, <RegionNames as FromValue>::value_type()),
+        }
+    }
+}
+
+/// Whether this is a valid name for a region or a channel. Both appear in column names, regions
+/// also in selectors.
+pub(super) fn is_name(name: &str) -> bool {
+    (1..=64).contains(&name.len())
+        && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
+}
+
+/// The same as a regular expression for the JSON schema.
+pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
+
+pub(super) fn serialize_regions<S: Serializer>(
+    regions: &[(String, Range<u32>)],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let counts: BTreeMap<&str, u32> = regions
+        .iter()
+        .map(|(name, members)| (name.as_str(), members.end - members.start))
+        .collect();
+    counts.serialize(serializer)
+}

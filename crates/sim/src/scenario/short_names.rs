@@ -1,0 +1,276 @@
+//! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system
+//! have several spellings, too: `session_timeout_ms` stands for `session.timeout.ms`.
+
+use hbsim_base::config::{Document, Value, ValueKind};
+use hbsim_base::error::{SourceLocation, printable};
+
+use super::cluster_size::{NODES_KEY, set_cluster_size};
+use super::keys::ALL_KEYS;
+use super::kinds::TIMEOUT_KEY;
+use super::{TOPOLOGY_KIND, own_protocol};
+
+/// Every scenario has the keys of these tables, even if it does not write them.
+const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
+const OPTIONAL_TABLES: [&str; 3] = ["detector", "actions", "clients"];
+
+/// A word in the place of one of these tables is its kind.
+const WITH_KINDS: [&str; 2] = ["topology", "detector"];
+
+/// Their names always mean these keys, although clients have a timeout, too, and faults have nodes.
+const MAIN_KEYS: [&str; 5] =
+    [NODES_KEY, "topology.interval", TIMEOUT_KEY, "network.loss", "network.latency"];
+
+/// The path that `topology=gossip` stands for. Any other stays as it is.
+pub(crate) fn with_kind(mut steps: Vec<String>, value: &Value) -> Vec<String> {
+    if WITH_KINDS.contains(&&*steps.join(".")) && matches!(value.kind, ValueKind::Text(_)) {
+        steps.push("kind".to_owned());
+    }
+    steps
+}
+
+/// Sets a value for an option or a sweep, which is at `origin`.
+pub fn set_key(
+    document: &mut Document,
+    steps: &[String],
+    value: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    match &*steps.join(".") {
+        NODES_KEY => return set_cluster_size(document, value, origin),
+        // The two keys are alternatives, and an option cannot remove one.
+        "cluster.regions" if !document.is_given(NODES_KEY) => drop(document.remove(NODES_KEY)),
+        _ => (),
+    }
+    document.insert(&with_kind(steps.to_vec(), &value), value, origin)
+}
+
+/// The path for which a key of the command line or of a sweep stands. Any other than a short name
+/// stays as it is. The error says what to write instead of a name that is ambiguous or misleading.
+pub fn full_path(document: &Document, key: &str) -> Result<String, String> {
+    let settings = settings_of_system(document.root());
+    // The rest of `latency.p99` follows wherever `latency` is.
+    let (name, rest) = key.split_at(key.find('.').unwrap_or(key.len()));
+    if settings.iter().any(|setting| setting.name == key) {
+        return Ok(key.to_owned());
+    }
+    if own_protocol(document).is_some_and(|protocol| protocol.keys.contains(&name)) {
+        return Ok(format!("topology.{key}"));
+    }
+    if let Some(path) = main_key(name) {
+        return own_name_of(name, path, document).map_or(Ok(format!("{path}{rest}")), Err);
+    }
+
+    let mut paths = in_named_faults(document, name, rest);
+    if paths.is_empty() && declares("", None, name) {
+        return Ok(key.to_owned());
+    }
+    if paths.is_empty() {
+        paths = match settings.is_empty() {
+            true => in_tables(document, name).into_iter().map(|path| path + rest).collect(),
+            // A real system can mean something else by the name of an inner key, as HAProxy does by
+            // `retries`.
+            false => other_spellings(&settings, key),
+        };
+    }
+    // It may be meant for a kind that another option sets. For a real system, a later error lists
+    // its own settings.
+    if paths.is_empty() && (settings.is_empty() || document.at("detector").is_none()) {
+        paths = in_other_kinds(document, name).map(|table| format!("{table}.{key}")).collect();
+    }
+    match &paths[..] {
+        [] => Ok(key.to_owned()),
+        [path] => Ok(path.clone()),
+        _ => {
+            let choices =
+                Vec::from_iter(paths.iter().map(|path| with_kind_of_fault(path, document)));
+            Err(format!("`{}` is ambiguous: write {}", printable(key), choices.join(" or ")))
+        }
+    }
+}
+
+/// `faults.1.for (pause)`; other paths stay as they are.
+fn with_kind_of_fault(path: &str, document: &Document) -> String {
+    let number = path.strip_prefix("faults.").and_then(|rest| rest.split('.').next());
+    let kind = number.and_then(|number| document.text_at(&format!("faults.{number}.kind")));
+    kind.map_or(path.to_owned(), |kind| format!("{path} ({})", printable(kind)))
+}
+
+/// The path for a name such as `interval`, whatever a real system calls it.
+pub fn main_key(name: &str) -> Option<&'static str> {
+    MAIN_KEYS.into_iter().find(|path| path.ends_with(&format!(".{name}")))
+}
+
+/// What to write instead of `interval` or `timeout`, if the scenario has its own name for that.
+fn own_name_of(name: &str, path: &str, document: &Document) -> Option<String> {
+    let mut parameters = items_at(document.root(), "parameters").peekable();
+    if ["interval", "timeout"].contains(&name) && parameters.peek().is_some() {
+        let own = parameters.find(|one| text_at(one, "role") == Some(name));
+        return Some(match own.and_then(|own| text_at(own, "name")).map(printable) {
+            Some(own) => format!("this system has its own setting for the {name}: write {own}"),
+            None => format!(
+                "this system has no setting for the {name}: to change it anyway, write {path}"
+            ),
+        });
+    }
+    (name == "timeout" && document.text_at(TOPOLOGY_KIND) == Some("leader")).then(|| {
+        "an election decides when a leader is dead: write election_timeout instead of timeout"
+            .to_owned()
+    })
+}
+
+/// The paths for `pause.for` or `faults.for`, which name faults without their numbers.
+fn in_named_faults(document: &Document, name: &str, rest: &str) -> Vec<String> {
+    let Some(key) = rest.split('.').nth(1) else { return Vec::new() };
+    let faults = tables_of(document).filter(|table| {
+        table.declared_as == "faults" && (name == "faults" || table.kind() == Some(name))
+    });
+    let (written, others): (Vec<_>, Vec<_>) = faults.partition(|fault| fault.writes(key));
+    let faults = if written.is_empty() { others } else { written };
+    let faults = faults.iter().filter(|fault| fault.accepts(key));
+    faults.map(|fault| format!("{}{rest}", fault.path)).collect()
+}
+
+/// The paths of the keys with this name in the tables of a scenario.
+fn in_tables(document: &Document, name: &str) -> Vec<String> {
+    let tables = Vec::from_iter(tables_of(document).filter(|table| table.accepts(name)));
+    // All faults accept the keys for their times, but the one that has such a key is meant.
+    let is_likely = |table: &DocumentTable<'_>| table.declared_as != "faults" || table.writes(name);
+    let has_likely = tables.iter().any(is_likely);
+    let tables = tables.iter().filter(|table| !has_likely || is_likely(table));
+    let mut paths = Vec::from_iter(tables.map(|table| format!("{}.{name}", table.path)));
+
+    if paths.is_empty() {
+        for table in tables_of(document) {
+            if let Some(value) = &table.value {
+                find_written(value, &table.path, name, &mut paths);
+            }
+        }
+    }
+    paths
+}
+
+/// Adds the paths of the keys with this name at any depth, such as the `p99` of a latency.
+fn find_written(value: &Value, path: &str, name: &str, paths: &mut Vec<String>) {
+    let ValueKind::Table(entries) = &value.kind else { return };
+    for (key, entry) in entries {
+        let path = format!("{path}.{key}");
+        find_written(&entry.value, &path, name, paths);
+        paths.extend((key == name).then_some(path));
+    }
+}
+
+/// The tables that have a key of this name with any of their kinds.
+fn in_other_kinds(document: &Document, name: &str) -> impl Iterator<Item = &'static str> {
+    let is_added = document.added_kinds.iter().any(|kind| kind.keys.contains(&name));
+    WITH_KINDS
+        .into_iter()
+        .filter(move |table| declares(table, None, name) || is_added && *table == "topology")
+}
+
+/// Without a `kind`, the keys of all kinds count.
+fn declares(table: &str, kind: Option<&str>, name: &str) -> bool {
+    let is_of_kind = |declared: Option<&str>| kind.zip(declared).is_none_or(|(a, b)| a == b);
+    ALL_KEYS
+        .iter()
+        .any(|key| key.table == table && key.declaration.name == name && is_of_kind(key.kind))
+}
+
+/// A table whose keys have short names.
+struct DocumentTable<'a> {
+    /// Such as `faults.0`.
+    path: String,
+    /// Such as `faults`.
+    declared_as: &'static str,
+    /// `None` if it only has defaults.
+    value: Option<&'a Value>,
+}
+
+fn tables_of(document: &Document) -> impl Iterator<Item = DocumentTable<'_>> {
+    let main = USUAL_TABLES.into_iter().chain(OPTIONAL_TABLES).filter_map(|name| {
+        let value = document.at(name);
+        let table = DocumentTable { path: name.to_owned(), declared_as: name, value };
+        (value.is_some() || USUAL_TABLES.contains(&name)).then_some(table)
+    });
+    let faults =
+        items_at(document.root(), "faults").enumerate().map(|(number, fault)| DocumentTable {
+            path: format!("faults.{number}"),
+            declared_as: "faults",
+            value: Some(fault),
+        });
+    main.chain(faults)
+}
+
+impl DocumentTable<'_> {
+    fn kind(&self) -> Option<&str> {
+        text_at(self.value?, "kind")
+    }
+
+    fn writes(&self, name: &str) -> bool {
+        self.value.is_some_and(|value| value.get(&[name.to_owned()]).is_some())
+    }
+
+    fn accepts(&self, name: &str) -> bool {
+        name == "kind" && self.writes(name) || declares(self.declared_as, self.kind(), name)
+    }
+}
+
+/// A setting of a real system.
+struct SystemSetting<'a> {
+    name: &'a str,
+    /// Its line in a configuration, and where that belongs.
+    context: String,
+}
+
+fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
+    let context_of =
+        |one: &Value| ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
+    let parameters = items_at(root, "parameters").filter_map(|one| {
+        Some(SystemSetting { name: text_at(one, "name")?, context: context_of(one) })
+    });
+    // These have no line, but stand beside the parameters.
+    let others =
+        items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
+            let ValueKind::Text(name) = &name.kind else { return None };
+            Some(SystemSetting {
+                name,
+                context: items_at(root, "parameters").map(context_of).collect(),
+            })
+        });
+    parameters.chain(others).collect()
+}
+
+/// The settings that a key can mean. Clients differ in case and separators, and configurations in
+/// what they write before a name: `livenessProbe.periodSeconds`, `RenewDeadline`.
+fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
+    let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
+    let key = letters(key);
+    let is_whole = |setting: &&SystemSetting<'_>| {
+        key.strip_suffix(&letters(setting.name))
+            .is_some_and(|before| letters(&setting.context).contains(before))
+    };
+    let is_end = |setting: &&SystemSetting<'_>| {
+        let mut separators = setting.name.match_indices(['.', '-']);
+        // A single word says too little.
+        separators.any(|(at, _)| {
+            letters(&setting.name[at..]) == key && setting.name[at + 1..].contains(['.', '-', '_'])
+        })
+    };
+    let whole = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
+    let found =
+        whole.map_or_else(|| settings.iter().filter(is_end).collect(), |setting| vec![setting]);
+    found.into_iter().map(|setting| setting.name.to_owned()).collect()
+}
+
+fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {
+    match table.get(&[key.to_owned()]).map(|list| &list.kind) {
+        Some(ValueKind::List(items)) => items.iter(),
+        _ => [].iter(),
+    }
+}
+
+fn text_at<'a>(table: &'a Value, key: &str) -> Option<&'a str> {
+    match &table.get(&[key.to_owned()])?.kind {
+        ValueKind::Text(text) => Some(text),
+        _ => None,
+    }
+}

@@ -1,0 +1,168 @@
+//! The times that the settings of a scenario state, in seconds.
+//!
+//! They say how long an experiment must be, and where a search begins. No result is calculated from
+//! them: a protocol can have further timeouts, and only the engine knows which one expires first.
+
+use hbsim_base::units::{MinMax, Span};
+use hbsim_engine::faults::FaultConfig;
+use hbsim_engine::monitoring::HeartbeatTimestamp;
+use hbsim_engine::topologies::{DetectionModel, IntervalMode, WaitsFor};
+
+use super::Scenario;
+
+/// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems
+/// do.
+const USUAL_HEARTBEATS: u64 = 3;
+/// After this many heartbeats, every observer has heard from every node.
+const WARMUP_HEARTBEATS: f64 = 10.0;
+/// A limit on verdicts begins with its whole burst. Frequent faults have used up their share of it
+/// after this many times the time that refills it.
+const REFILLS_IN_WARMUP: f64 = 4.0;
+/// A warm-up does not wait longer for that, nor for a push-pull. Either can take hours.
+const MOST_HEARTBEATS_TO_SETTLE: f64 = 200.0;
+/// A clock that drifts shifts its heartbeats against the schedule that others expect. If it is off
+/// by a tenth or more, the pattern repeats within this many cycles.
+const CYCLES_WITH_DRIFT: f64 = 10.0;
+/// Experiments do not wait for a restart that takes longer. A node that is fenced may never return.
+const LONGEST_RESTART: f64 = 600.0;
+
+/// How fast a cluster is.
+#[derive(Clone, Copy, Debug)]
+pub struct TimeScale {
+    /// The mean time from a heartbeat that arrives to the next one.
+    pub gap: f64,
+    /// The time after which the phases of heartbeats and of periodic checks have all occurred.
+    pub cycle: f64,
+    /// The time between two push-pulls of a member, but at most `MOST_HEARTBEATS_TO_SETTLE`
+    /// heartbeats. Zero if there are none.
+    pub push_pull: f64,
+    /// The timeout as people state it. A detector that learns has its shortest one.
+    pub timeout: f64,
+    /// The longest timeout, with the wait for a periodic check.
+    pub longest_timeout: f64,
+    /// How long it takes until everything is as before, once heartbeats arrive again.
+    pub recovery: f64,
+    /// How long a node is away after a verdict, if an action restarts it. `None` if it may not come
+    /// back.
+    pub restart: Option<f64>,
+    /// How long a cluster runs until its detectors behave as in the long term.
+    pub warmup: f64,
+    /// How many heartbeats or probes the timeout covers.
+    pub heartbeats: f64,
+}
+
+impl Scenario {
+    /// How long things take in this scenario.
+    pub fn time_scale(&self) -> TimeScale {
+        let (topology, policy) = (self.topology_model(), self.verdict.policy);
+        let interval = topology.heartbeat_schedule.interval.seconds();
+        let (gap, gap_after_failure) = self.gaps();
+        let MinMax { min, max } = self.stated_timeouts();
+        let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+        let mut heartbeats = timeout / interval;
+        let detector = self.detector.kind.implementation();
+        if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout)
+        {
+            let probes = f64::from(probes);
+            if !self.detector.counts_late_replies() {
+                heartbeats -= probe_timeout.seconds() / interval;
+            }
+            timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
+        }
+        let recovery = policy.map_or(0.0, |policy| {
+            let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
+            hold + policy.probation.seconds() + f64::from(policy.successes) * gap
+        });
+        let check = self.detector.check.period().seconds();
+        // A heartbeat that only counts from the next check waits for one, too.
+        let checks =
+            if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
+        let jitter = policy.map_or(0.0, |policy| policy.confirm_jitter.seconds());
+        let longest_timeout = timeout + (max - min) + jitter + checks * check;
+        let learning = if detector.learns() {
+            detector.time_to_learn(Span::from_seconds(gap)).seconds()
+        } else {
+            0.0
+        };
+        let limit = policy.and_then(|policy| policy.limit?.steady_rate);
+        let refill = limit.map_or(0.0, |limit| f64::from(limit.burst) * limit.interval().seconds());
+        let [refills, push_pull] =
+            [REFILLS_IN_WARMUP * refill, topology.push_pull_interval.seconds()]
+                .map(|wait| wait.min(MOST_HEARTBEATS_TO_SETTLE * gap));
+        let warmup = learning.max(refills).max(push_pull).max(WARMUP_HEARTBEATS * gap);
+
+        let restart =
+            self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
+        let restart =
+            (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
+        let has_drift = self.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
+        TimeScale {
+            gap,
+            cycle: gap.max(check) * if has_drift { CYCLES_WITH_DRIFT } else { 1.0 },
+            push_pull,
+            timeout,
+            longest_timeout,
+            recovery,
+            restart,
+            warmup,
+            heartbeats,
+        }
+    }
+
+    /// The shortest election timeout, the key `detector.timeout`, or what other keys amount to.
+    /// `None` if the detector learns it.
+    pub fn fixed_timeout(&self) -> Option<Span> {
+        if let DetectionModel::ElectionTimeout { min, .. } = self.topology_model().detection {
+            return Some(min);
+        }
+
+        let detector = self.protocol_timeout.as_ref().unwrap_or(&self.detector.kind);
+        let keys = toml::Value::try_from(detector).ok()?;
+        match keys.get("timeout").and_then(toml::Value::as_str) {
+            Some(timeout) if self.protocol_timeout.is_some() || !self.detector.is_disabled() => {
+                timeout.parse().ok()
+            }
+            _ if detector.implementation().learns() => None,
+            _ => Some(Span::from_seconds(self.time_scale().timeout)),
+        }
+    }
+
+    fn stated_timeouts(&self) -> MinMax {
+        let interval = self.heartbeat_timing().interval;
+        if let Some(timeout) = self.topology.own_timeout() {
+            return MinMax { min: timeout.seconds(), max: timeout.seconds() };
+        }
+
+        let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);
+        let MinMax { min, max } = match (self.topology_model().detection, of_detector) {
+            (DetectionModel::Probes { suspicion_timeout, .. }, _) => suspicion_timeout,
+            (DetectionModel::ElectionTimeout { min, max, .. }, _) => MinMax { min, max },
+            (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
+            (_, None) => MinMax {
+                min: interval.times(USUAL_HEARTBEATS),
+                max: interval.times(USUAL_HEARTBEATS),
+            },
+        };
+        MinMax { min: min.seconds(), max: max.seconds() }
+    }
+
+    /// The mean time after a heartbeat that arrives, and after one that fails.
+    fn gaps(&self) -> (f64, f64) {
+        let topology = self.topology_model();
+        let schedule = topology.heartbeat_schedule;
+        let gap = schedule.interval.seconds() * (1.0 + schedule.mean_jitter());
+        match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
+            (_, timeout) if schedule.schedule == IntervalMode::FixedRate => {
+                (gap, gap.max(timeout.unwrap_or_default().seconds()))
+            }
+            (WaitsFor::Reply(timeout), None) => (gap, timeout.seconds()),
+            (WaitsFor::Reply(timeout), Some(_)) => {
+                (gap, topology.retry_interval.map_or(gap, Span::seconds) + timeout.seconds())
+            }
+            (WaitsFor::ReplyTimeout(timeout), _) => {
+                (gap + timeout.seconds(), gap + timeout.seconds())
+            }
+            _ => (gap, gap),
+        }
+    }
+}

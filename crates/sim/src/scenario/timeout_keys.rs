@@ -1,0 +1,96 @@
+//! Which keys make a cluster wait longer. That depends on its topology and its detector.
+
+use hbsim_base::units::Span;
+use hbsim_engine::detectors::{DetectorKind, TimeoutKey, in_one_unit, rounded_up};
+use hbsim_engine::topologies::DetectionModel;
+
+use super::{ParameterRole, Scenario};
+
+/// Whole misses and a margin make up a timeout.
+const MISSES_AND_MARGIN: &str = "detector.margin";
+const ELECTION_TIMEOUT: &str = "topology.election_timeout";
+/// Candidates with the same election timeout split the vote again and again. MongoDB avoids that
+/// with this ratio of the longest timeout to the shortest.
+const NARROWEST_ELECTION_RANGE: f64 = 1.15;
+
+impl Scenario {
+    /// What users of a system call its timeout: the parameter, if that is most of the silence until
+    /// a verdict.
+    pub fn stated_timeout(&self) -> Span {
+        if let DetectorKind::Unanswered(detector) = &self.detector.kind {
+            return detector.timeout;
+        }
+        let silence = rounded_up(Span::from_seconds(self.time_scale().timeout));
+        let parameter = self.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+        let stated =
+            parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
+        stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
+    }
+
+    /// The key of the timeout. Unless it is a duration, its values are multiples of a step.
+    pub fn timeout_key(&self) -> (&'static str, Option<f64>) {
+        match (self.topology_model().detection, self.detector.kind.implementation().timeout_key()) {
+            _ if self.protocol_timeout.is_some() => ("detector.timeout", None),
+            (DetectionModel::Probes { .. }, _) => ("topology.suspicion_mult", Some(1.0)),
+            (DetectionModel::ElectionTimeout { .. }, _) => (ELECTION_TIMEOUT, None),
+            (_, TimeoutKey::MissesAndMargin) => (MISSES_AND_MARGIN, None),
+            (_, TimeoutKey::Duration(key)) => (key, None),
+            (_, TimeoutKey::Number { key, step }) => (key, Some(step)),
+        }
+    }
+
+    /// Whether this key sets how long a silence is tolerated.
+    pub fn is_timeout_key(&self, key: &str) -> bool {
+        [self.timeout_key().0, "detector.timeout", "detector.misses"].contains(&key)
+    }
+
+    /// The values for `--set`, if a key stands for a timeout that needs several. With `is_literal`,
+    /// the margin is only itself. `round` is applied to the seconds that follow from the timeout.
+    pub fn keys_of_timeout(
+        &self,
+        key: &str,
+        timeout: Span,
+        interval: Option<Span>,
+        is_literal: bool,
+        round: fn(f64) -> f64,
+    ) -> Option<Vec<String>> {
+        let counts_misses =
+            self.detector.kind.implementation().timeout_key() == TimeoutKey::MissesAndMargin;
+        match (key, self.topology_model().detection) {
+            (MISSES_AND_MARGIN, _) if counts_misses && !is_literal => {
+                let interval = interval.unwrap_or(self.heartbeat_timing().interval);
+                let misses = timeout.nanos().checked_div(interval.nanos()).unwrap_or(0);
+                let margin = in_one_unit(timeout - interval.times(misses));
+                Some(vec![format!("detector.misses={misses}"), format!("detector.margin={margin}")])
+            }
+            (ELECTION_TIMEOUT, DetectionModel::ElectionTimeout { min, max, .. }) => {
+                let ratio = (max.seconds() / min.seconds()).max(NARROWEST_ELECTION_RANGE);
+                let longest = Span::from_seconds(round(timeout.scaled(ratio).seconds()));
+                let [min, max] = [timeout, longest].map(in_one_unit);
+                Some(vec![
+                    format!("{ELECTION_TIMEOUT}=[\"{min}\",\"{max}\"]"),
+                    format!("detector={{kind=\"timeout\",timeout=\"{max}\"}}"),
+                ])
+            }
+            _ => None,
+        }
+    }
+
+    /// The keys of the other times after which somebody gives up, with their values.
+    pub fn other_deadlines(&self) -> impl Iterator<Item = (&'static str, Span)> {
+        let topology = toml::Value::try_from(&self.topology).ok();
+        let written = |key| topology.as_ref()?.get(key)?.as_str()?.parse().ok();
+        let all = [
+            ("topology.probe_timeout", written("probe_timeout")),
+            ("topology.renew_deadline", written("renew_deadline")),
+            ("topology.stall_limit", self.topology_properties().process.stall_limit),
+            ("verdict.initial_delay", self.start_limit()),
+        ];
+        all.into_iter().filter_map(|(key, value)| Some((key, value?)))
+    }
+
+    /// The time that a start may take whatever the timeout is, if anything can interrupt it.
+    pub fn start_limit(&self) -> Option<Span> {
+        self.restart_policy()?.start_within.or(Some(self.verdict.policy?.initial_delay))
+    }
+}

@@ -1,0 +1,258 @@
+//! Simulates one run of a scenario.
+
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use hbsim_base::error::Error;
+use hbsim_base::logs::ReplayKind;
+use hbsim_base::units::{Span, Time};
+use hbsim_engine::control::RunControl;
+use hbsim_engine::detectors::AnyDetector;
+use hbsim_engine::event_log::EventFilter;
+use hbsim_engine::faults::{apply_monitor_lease, plan_all};
+use hbsim_engine::metrics::{PossibleEvents, RunRecord};
+use hbsim_engine::monitoring::{MonitoringPolicy, VerdictPolicy};
+use hbsim_engine::network::Network;
+use hbsim_engine::protocol::{FaultEvent, RandomStreams};
+use hbsim_engine::simulation::{EngineOutput, Footprint, RestartPolicy, RunDetails, RunSetup};
+use hbsim_engine::topologies::own::ProtocolFailure;
+
+use crate::scenario::Scenario;
+
+/// Simulates one run, and returns what is kept of it; `None` if it was stopped.
+pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
+    run_together(&[scenario], None, RunDetails::WRONG_OPINIONS, run, control)?.pop()
+}
+
+/// Simulates one run, and returns all that the engine knows of it, with the events that
+/// `event_filter` selects.
+pub fn run_in_detail(
+    scenario: &Scenario,
+    run: u32,
+    event_filter: Option<EventFilter>,
+    control: &RunControl,
+) -> Option<EngineOutput> {
+    let details = RunDetails::WRONG_OPINIONS;
+    let output =
+        simulate_scenarios(&[scenario], None, details, event_filter, run, control)?.pop()?;
+    unless_too_large(output, scenario).map_err(|error| control.fail(error)).ok()
+}
+
+fn unless_too_large(output: EngineOutput, scenario: &Scenario) -> Result<EngineOutput, Error> {
+    match output.traffic.too_large {
+        Some(bytes) => Err(scenario.too_large_error(bytes)),
+        None => Ok(output),
+    }
+}
+
+/// The maximum number of scenarios for [`run_together`]. More would save little time and need more
+/// memory, because all detectors keep their state at once.
+pub(crate) const MAX_TOGETHER: usize = 64;
+
+/// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
+/// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was
+/// stopped. `detector` replaces those of the scenarios.
+pub fn run_together(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    details: RunDetails,
+    run: u32,
+    control: &RunControl,
+) -> Option<Vec<RunRecord>> {
+    let results = simulate_scenarios(scenarios, detector, details, None, run, control)?;
+    let records = scenarios.iter().zip(results);
+    Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
+}
+
+/// What a trial has instead of the faults, the duration and the network of its scenario.
+pub struct PlannedRun<'a> {
+    /// All that the faults do, in the order of time.
+    pub faults: Vec<(Time, FaultEvent)>,
+    /// The time that counts. The run ends with it.
+    pub measured: Range<Time>,
+    /// Latency and packet loss.
+    pub network: &'a Network<'a>,
+    /// The source of all random numbers.
+    pub random_streams: RandomStreams,
+    /// What restarts a node that is marked down.
+    pub restart: Option<RestartPolicy>,
+    /// How long a node needs to start.
+    pub startup: Span,
+}
+
+/// Simulates a run with its own faults and its own duration.
+pub fn run_planned(
+    scenario: &Scenario,
+    run: PlannedRun<'_>,
+    control: &RunControl,
+) -> Result<EngineOutput, Error> {
+    let setup = &RunSetup {
+        cluster: scenario.cluster(),
+        network: run.network,
+        faults: &with_monitor_lease(run.faults, scenario),
+        random_streams: run.random_streams,
+        count_from: run.measured.start,
+        end: run.measured.end,
+        details: RunDetails::NONE,
+        event_filter: None,
+        keeps_history: true,
+        restart: run.restart,
+        startup: run.startup,
+        load: scenario.load(),
+    };
+
+    // Nobody knows how many will follow, so each adds its own work to the progress.
+    control.plan(1);
+    let outputs = start_engine(&[scenario], None, setup, None, &control.with_work(1));
+    unless_too_large(outputs.ok_or_else(|| control.reason_to_stop())?.remove(0), scenario)
+}
+
+/// Plans the faults of a run and simulates it. The first scenario determines the traffic.
+pub fn simulate_scenarios(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    details: RunDetails,
+    event_filter: Option<EventFilter>,
+    run: u32,
+    control: &RunControl,
+) -> Option<Vec<EngineOutput>> {
+    let scenario = scenarios.first()?;
+    let cluster = scenario.cluster();
+    let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
+    let end = Time::ZERO + scenario.duration;
+    let faults =
+        with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
+    let setup = RunSetup {
+        cluster,
+        network: &scenario.network.to_network(),
+        faults: &faults,
+        random_streams,
+        count_from: Time::ZERO + scenario.warmup,
+        end,
+        details,
+        keeps_history: event_filter.is_some()
+            || scenarios.iter().any(|scenario| scenario.clients.is_some()),
+        event_filter,
+        restart: scenario.restart_policy(),
+        startup: scenario.members.startup,
+        load: scenario.load(),
+    };
+    start_engine(scenarios, detector, &setup, Some(run), control)
+}
+
+/// Simulates a run with the detector of each scenario, or with `detector` in their place. A trial
+/// has no number.
+fn start_engine(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    setup: &RunSetup<'_>,
+    run: Option<u32>,
+    control: &RunControl,
+) -> Option<Vec<EngineOutput>> {
+    let first = scenarios.first().filter(|_| !control.must_stop())?;
+    let detectors: Vec<_> = scenarios
+        .iter()
+        .map(|scenario| {
+            let mut policy =
+                monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector()));
+            if setup.restart.as_ref().is_some_and(|restart| restart.start_within.is_some()) {
+                // Startup probes hold back the other checks.
+                policy.verdict.initial_delay = policy.verdict.initial_delay.max(setup.startup);
+            }
+            policy
+        })
+        .collect();
+    let properties = first.topology_properties();
+    let simulate =
+        || hbsim_engine::simulate(&first.topology, properties, setup, &detectors, control);
+    catch_unwind(AssertUnwindSafe(simulate)).unwrap_or_else(|panic| {
+        let failure = panic.downcast().unwrap_or_else(|other| resume_unwind(other));
+        // Ctrl-C also ends the program of a protocol, which is no failure of that program.
+        if !control.must_stop() {
+            control.fail(protocol_error(&failure, first, run));
+        }
+        None
+    })
+}
+
+fn protocol_error(failure: &ProtocolFailure, scenario: &Scenario, run: Option<u32>) -> Error {
+    let ProtocolFailure { node, time, reason } = failure;
+    let topology = toml::Value::try_from(&scenario.topology);
+    Error::invalid(format!(
+        "the protocol {} has failed on {} at {time}, in {} with seed {}: {}",
+        scenario.topology.kind(),
+        scenario.node_name(*node),
+        run.map_or("a trial".to_owned(), |run| format!("run {run}")),
+        scenario.seed,
+        reason.trim(),
+    ))
+    .with_help(format!(
+        "correct its code; there were {} nodes, and topology = {}",
+        scenario.cluster().members,
+        topology.map_or(String::new(), |keys| keys.to_string()),
+    ))
+}
+
+/// The memory that one node, pair, event and so on needs.
+pub(crate) fn footprint_of(scenario: &Scenario) -> Footprint {
+    hbsim_engine::footprint_of(&scenario.topology, scenario.detector.kind.detector())
+}
+
+/// Lets monitors lose their role in long faults, if the topology says so.
+fn with_monitor_lease(
+    mut faults: Vec<(Time, FaultEvent)>,
+    scenario: &Scenario,
+) -> Vec<(Time, FaultEvent)> {
+    if let Some(lease) = scenario.topology_properties().process.monitor_lease {
+        apply_monitor_lease(&mut faults, lease, scenario.cluster());
+    }
+    faults
+}
+
+/// Converts the result of a run to the record that is kept.
+fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
+    let counted_time = scenario.duration - scenario.warmup;
+    let has_fault = |kind, replayed| {
+        scenario
+            .faults
+            .iter()
+            .any(|fault| fault.kind() == kind || fault.longest_replayed(replayed).is_some())
+    };
+    let possible = PossibleEvents {
+        relayed_opinions: scenario.topology_properties().relays_opinions,
+        opinions_without_causes: scenario.topology_properties().has_tables(),
+        dissemination: !scenario.topology_model().has_single_observer,
+        partitions: has_fault("partition", ReplayKind::Outage),
+        pauses: has_fault("pause", ReplayKind::Pause),
+        several_regions: scenario.network.regions.len() > 1,
+        one_off_fault: scenario.has_one_off_fault(),
+        stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
+    };
+    let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
+    let clients = scenario.clients.zip(result.history.as_ref());
+    let clients = clients.map(|(clients, history)| {
+        Box::new(clients.outcome(history, &scenario.network.default.latency, measured))
+    });
+    RunRecord {
+        clients,
+        ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
+    }
+}
+
+/// The detection settings of a scenario with its detector.
+fn monitoring_policy<'a>(
+    scenario: &Scenario,
+    detector: AnyDetector<'a>,
+) -> MonitoringPolicy<AnyDetector<'a>> {
+    MonitoringPolicy {
+        detector,
+        check: scenario.detector.check,
+        at_deadline: scenario.detector.at_deadline,
+        timestamp: scenario.detector.timestamp,
+        max_latency: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
+        verdict: scenario.verdict.policy.unwrap_or(VerdictPolicy::IMMEDIATE),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,167 @@
+//! Sweeps: one file that describes many scenarios, a cell for each combination of values.
+//!
+//! The table `[sweep]` is removed from the document, so that the rest is an ordinary scenario. The
+//! document of a cell is a copy with some values replaced. Each value keeps its location, so that
+//! errors point to the axis that caused them. Cells are created on demand, so the number of cells
+//! does not affect memory.
+
+mod arguments;
+mod axis;
+mod cases;
+mod cell;
+mod cells;
+mod ranges;
+mod reading;
+
+use hbsim_base::config::formula::Formula;
+use hbsim_base::config::{Assignment, Document, InputFiles};
+use hbsim_base::error::{Diagnostics, Error, printable};
+
+use crate::scenario::{TriedKinds, remove_empty_tables, set_key};
+pub use arguments::split_axes;
+use axis::CellSetting;
+pub use axis::SweepAxis;
+pub(crate) use cell::{Cell, Combination};
+pub(crate) use cells::SweepCells;
+
+/// The axes of a sweep, and the conditions that select cells from all combinations.
+#[derive(Clone, Debug)]
+pub struct Sweep {
+    axes: Vec<SweepAxis>,
+    filters: Vec<Formula>,
+    combinations: u64,
+    kinds: TriedKinds,
+}
+
+impl Sweep {
+    /// The maximum number of axes.
+    pub(crate) const MAX_AXES: usize = 16;
+    /// The maximum number of values of one axis.
+    pub(crate) const MAX_VALUES: usize = 100_000;
+    /// The maximum number of combinations.
+    pub(crate) const MAX_COMBINATIONS: u64 = 10_000_000;
+
+    /// Removes `[sweep]` from the document and adds the arguments of `--sweep` and `--where`. An
+    /// axis on the command line replaces the one with the same path in the file. Without any axis,
+    /// there is one combination.
+    pub fn extract(
+        document: &mut Document,
+        sweeps: &[Assignment],
+        conditions: &[String],
+    ) -> Result<Sweep, Error> {
+        let diagnostics = Diagnostics::default();
+        let sweep = reading::extract_sweep(document, sweeps, conditions, &diagnostics);
+        match sweep {
+            Some(sweep) if diagnostics.count() == 0 => Ok(sweep),
+            _ => Err(document.error(diagnostics)),
+        }
+    }
+
+    /// The axes: first the named cases, then the others in the order of the file. The last one
+    /// changes fastest.
+    pub(crate) fn axes(&self) -> &[SweepAxis] {
+        &self.axes
+    }
+
+    /// The number of combinations, including those that conditions exclude.
+    pub fn combinations(&self) -> u64 {
+        self.combinations
+    }
+
+    /// For each axis, the index of its value in the combination `position`.
+    pub(crate) fn value_indices(&self, position: u64) -> Vec<usize> {
+        let mut remaining = position;
+        let mut indices = vec![0; self.axes.len()];
+        for (index, axis) in indices.iter_mut().zip(&self.axes).rev() {
+            let count = axis.values.len() as u64;
+            *index = (remaining % count) as usize;
+            remaining /= count;
+        }
+        indices
+    }
+
+    /// The names of the columns that identify a cell. An axis with plain values has one column, an
+    /// axis with tables has one for each key in them.
+    pub fn columns(&self) -> Vec<String> {
+        self.axes.iter().flat_map(|axis| axis.columns.iter().cloned()).collect()
+    }
+
+    /// The texts in these columns for a combination; empty if a table does not have the key.
+    pub fn labels(&self, position: u64) -> Vec<String> {
+        self.labels_of(Combination::at(position as u32))
+    }
+
+    /// The same, with empty texts for the axes that do not apply.
+    pub(crate) fn labels_of(&self, combination: Combination) -> Vec<String> {
+        let mut cells = Vec::new();
+        let indices = self.value_indices(combination.position.into());
+        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
+            match combination.uses(number) {
+                true => axis.add_labels(index, &mut cells),
+                false => cells.resize(cells.len() + axis.columns.len(), String::new()),
+            }
+        }
+        cells
+    }
+
+    /// The document of a combination.
+    fn document(&self, base: &Document, combination: Combination) -> Result<Document, Error> {
+        let mut document = base.clone();
+        let mut settings: Vec<CellSetting<'_>> = Vec::new();
+        let indices = self.value_indices(combination.position.into());
+        for (number, (axis, index)) in self.axes.iter().zip(indices).enumerate() {
+            if combination.uses(number) {
+                settings.extend(axis.settings(index));
+            }
+        }
+        // Whole tables are set before their keys.
+        settings.sort_by_key(|setting| setting.steps.len());
+        for CellSetting { steps, key, value } in settings {
+            set_key(&mut document, steps, value.clone(), key).map_err(|reason| {
+                let diagnostics = Diagnostics::default();
+                diagnostics.add(key, reason, None);
+                base.error(diagnostics)
+            })?;
+        }
+        remove_empty_tables(&mut document);
+        Ok(document)
+    }
+
+    /// The cell at a position; `None` if a condition excludes it.
+    ///
+    /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise
+    /// the scenario is read, and the conditions are checked with all defaults.
+    pub(crate) fn cell(
+        &self,
+        base: &Document,
+        input_files: &InputFiles,
+        position: u64,
+    ) -> Result<Option<Cell>, Error> {
+        self.selected_cell(base, input_files, position, None)
+    }
+
+    /// All selected cells that can be simulated, with their positions. The iterator ends after the
+    /// first error.
+    ///
+    /// At the end, it reports what is wrong with the sweep as a whole: that no cell is left, or that
+    /// a key applies to none.
+    pub fn cells<'a>(&'a self, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
+        SweepCells::new(self, base, input_files)
+    }
+
+    /// Adds the name of the cell to an error message.
+    fn with_cell_name(&self, error: Error, position: u64) -> Error {
+        if self.axes.is_empty() {
+            return error;
+        }
+        let cells = self.columns().into_iter().zip(self.labels(position));
+        let labelled = cells.filter(|(_, label)| !label.is_empty());
+        let texts: Vec<String> = labelled
+            .map(|(column, label)| format!("{} = {}", printable(&column), printable(&label)))
+            .collect();
+        error.with_context(format!("the error is in the cell {}", texts.join(", ")))
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,262 @@
+//! Named cases: several settings under one name.
+
+use std::collections::BTreeSet;
+
+use hbsim_base::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
+use hbsim_base::error::{Diagnostics, SourceLocation, printable};
+
+use super::axis::SweepAxis;
+use super::reading::{argument_setting, expand_short_name};
+
+/// A name and its settings.
+#[derive(Clone, Debug)]
+pub(super) struct NamedCase {
+    pub(super) name: String,
+    /// Where the name comes from.
+    pub(super) key: SourceLocation,
+    pub(super) settings: Vec<PathSetting>,
+}
+
+/// A value and the path at which it is set.
+#[derive(Clone, Debug)]
+pub(super) struct PathSetting {
+    pub(super) steps: Vec<String>,
+    /// Where the path comes from.
+    pub(super) key: SourceLocation,
+    pub(super) value: Value,
+}
+
+/// Help for invalid cases.
+const EXAMPLE: &str =
+    "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
+
+/// Reads the `cases` of a sweep.
+pub(super) fn read_sweep_cases(
+    entry: &TableEntry,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Vec<NamedCase> {
+    let cases = read_cases(entry, document, diagnostics);
+    if let Some((first, others)) = cases.split_first() {
+        let in_all = |steps: &[String]| others.iter().all(|case| case.sets(steps));
+        report_useless_arguments(
+            first.settings.iter().filter(|setting| in_all(&setting.steps)),
+            document,
+            diagnostics,
+        );
+    }
+    cases
+}
+
+/// Reads `cases`, a table with one table for each case, in the order of the file.
+fn read_cases(
+    entry: &TableEntry,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Vec<NamedCase> {
+    let example = || Some(EXAMPLE.to_owned());
+    let ValueKind::Table(entries) = &entry.value.kind else {
+        let reason = format!(
+            "`cases` must be a table of named cases, found {}",
+            entry.value.kind.describe()
+        );
+        diagnostics.add(&entry.key, reason, example());
+        return Vec::new();
+    };
+    if entries.is_empty() {
+        diagnostics.add(&entry.key, "there are no cases", example());
+    }
+    let mut named: Vec<(&String, &TableEntry)> = entries.iter().collect();
+    // The keys of a table are sorted by name, so the order of the file is restored here.
+    named.sort_by_key(|(_, entry)| entry.position);
+    let read =
+        |(name, entry): (&String, &TableEntry)| read_case(name, entry, document, diagnostics);
+    named.into_iter().filter_map(read).collect()
+}
+
+fn read_case(
+    name: &str,
+    entry: &TableEntry,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Option<NamedCase> {
+    if name.trim().is_empty() || name.contains(char::is_control) {
+        let help = "use a short name, such as \"GC pauses\"";
+        diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
+        return None;
+    }
+    let what = format!("the case `{}`", printable(name));
+    let settings = read_settings(entry, &what, document, diagnostics)?;
+    Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
+}
+
+/// Reads a table from paths to values. `what` names it in error messages.
+fn read_settings(
+    entry: &TableEntry,
+    what: &str,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> Option<Vec<PathSetting>> {
+    let ValueKind::Table(entries) = &entry.value.kind else {
+        let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
+        diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
+        return None;
+    };
+    let mut settings = Vec::new();
+    collect_settings(entries, &[], &mut settings, diagnostics);
+    settings.retain_mut(|PathSetting { steps, key, value }| {
+        expand_short_name(steps, value, key, document, diagnostics)
+    });
+    report_duplicates(&settings, &format!("in {what}"), diagnostics);
+    Some(settings)
+}
+
+/// Collects the settings of a case. A nested table continues the path, unless it is written in
+/// braces: then it is a value.
+fn collect_settings<'a>(
+    entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)>,
+    prefix: &[String],
+    settings: &mut Vec<PathSetting>,
+    diagnostics: &Diagnostics,
+) {
+    for (key, entry) in entries {
+        let path = [prefix, std::slice::from_ref(key)].concat().join(".");
+        match (parse_path(&path), &entry.value.kind) {
+            (Err(reason), _) => diagnostics.add(&entry.key, reason, None),
+            (Ok(steps), _) if steps[0] == "sweep" => {
+                let help = "name a key of the scenario, such as network.loss";
+                diagnostics.add(&entry.key, "a sweep cannot sweep itself", Some(help.to_owned()));
+            }
+            (Ok(steps), ValueKind::Table(inner)) if !entry.value.is_inline_table() => {
+                collect_settings(inner, &steps, settings, diagnostics);
+            }
+            (Ok(steps), _) => {
+                settings.push(PathSetting {
+                    steps,
+                    key: entry.key.clone(),
+                    value: entry.value.clone(),
+                });
+            }
+        }
+    }
+}
+
+impl NamedCase {
+    fn sets(&self, steps: &[String]) -> bool {
+        self.settings.iter().any(|setting| setting.steps == steps)
+    }
+
+    /// Reports settings that are also swept by an axis.
+    pub(super) fn report_overlaps(&self, axes: &[SweepAxis], diagnostics: &Diagnostics) {
+        let contains =
+            |value: &Value, inner: &[String]| inner.is_empty() || value.get(inner).is_some();
+        for PathSetting { steps, key, value } in &self.settings {
+            let overlaps = |axis: &&SweepAxis| match (
+                steps.strip_prefix(axis.steps()),
+                axis.steps().strip_prefix(&steps[..]),
+            ) {
+                (Some(inner), _) => axis.values.iter().any(|value| contains(value, inner)),
+                (None, Some(inner)) => contains(value, inner),
+                (None, None) => false,
+            };
+            if let Some(axis) = axes.iter().filter(|axis| !axis.steps().is_empty()).find(overlaps) {
+                let (path, name) = (printable(&axis.path), printable(&self.name));
+                let reason = format!("`{path}` is swept and also set in the case `{name}`");
+                diagnostics.add(key, reason, Some("keep one of them".to_owned()));
+            }
+        }
+    }
+}
+
+/// Reports paths that are set twice. `within` says where, for the error message.
+fn report_duplicates(settings: &[PathSetting], within: &str, diagnostics: &Diagnostics) {
+    for (index, setting) in settings.iter().enumerate() {
+        let others = settings.iter().enumerate().filter(|(other, _)| *other != index);
+        let is_duplicate = |(other, earlier): (usize, &PathSetting)| match setting
+            .steps
+            .strip_prefix(&earlier.steps[..])
+        {
+            // If the same path is set twice, only the second one is reported.
+            Some([]) => other < index,
+            Some(inner) => earlier.value.get(inner).is_some(),
+            None => false,
+        };
+        if others.into_iter().any(is_duplicate) {
+            let path = printable(&setting.steps.join("."));
+            let reason = format!("`{path}` is set twice {within}");
+            diagnostics.add(&setting.key, reason, Some("keep one of them".to_owned()));
+        }
+    }
+}
+
+/// Reports arguments without effect, because every case sets the same path.
+fn report_useless_arguments<'a>(
+    settings: impl Iterator<Item = &'a PathSetting>,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) {
+    for PathSetting { steps, key, .. } in settings {
+        if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
+            let path = printable(&steps.join("."));
+            let reason =
+                format!("`{}` has no effect: every case sets `{path}`", printable(argument));
+            diagnostics.add(
+                key,
+                reason,
+                Some("delete the argument, or change the cases".to_owned()),
+            );
+        }
+    }
+}
+
+/// The cases whose names are in `value`, in that order.
+pub(super) fn select_cases(
+    cases: Vec<NamedCase>,
+    key: &SourceLocation,
+    value: &Value,
+    diagnostics: &Diagnostics,
+) -> Vec<NamedCase> {
+    if cases.is_empty() {
+        diagnostics.add(key, "this sweep has no cases", Some(EXAMPLE.to_owned()));
+        return cases;
+    }
+    let names = match &value.kind {
+        ValueKind::List(items) if !items.is_empty() => items.as_slice(),
+        _ => std::slice::from_ref(value),
+    };
+    let mut found = Vec::new();
+    let mut used = BTreeSet::new();
+    for name in names {
+        let requested = match &name.kind {
+            ValueKind::Text(text) => text.trim().to_owned(),
+            other => other.to_string(),
+        };
+        match cases.iter().find(|case| case.name == requested) {
+            None => {
+                let names = || cases.iter().map(|case| case.name.as_str());
+                let help = match closest_match(&requested, names()) {
+                    Some(meant) => format!("did you mean `{}`?", printable(meant)),
+                    None => format!(
+                        "the cases are {}",
+                        printable(&names().collect::<Vec<_>>().join(", "))
+                    ),
+                };
+                diagnostics.add(
+                    &name.origin,
+                    format!("there is no case `{}`", printable(&requested)),
+                    Some(help),
+                );
+            }
+            Some(_) if !used.insert(requested.clone()) => {
+                let reason = format!("`{}` appears twice", printable(&requested));
+                diagnostics.add(
+                    &name.origin,
+                    reason,
+                    Some("every value must be different".to_owned()),
+                );
+            }
+            Some(case) => found.push(case.clone()),
+        }
+    }
+    found
+}

@@ -1,0 +1,302 @@
+//! Ranges of values, such as `1s..10s step 1s`.
+//!
+//! Steps are exact: durations are whole nanoseconds, and numbers are decimal, so that steps of 0.1
+//! give 0.1, 0.2, 0.3. Logarithmic values are rounded to three significant digits, or more if
+//! needed to keep them different.
+
+use hbsim_base::config::ValueKind;
+use hbsim_base::error::printable;
+use hbsim_base::units::Span;
+
+use super::Sweep;
+
+/// An error message, and what to write instead.
+pub(super) type RangeError = (String, String);
+
+/// The type of the values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum NumberKind {
+    Duration,
+    Integer,
+    Float,
+}
+
+/// The decimal number `digits` × 10^-`decimals`. Durations are in nanoseconds.
+#[derive(Clone, Copy, Debug)]
+struct Decimal {
+    digits: i128,
+    decimals: u32,
+    kind: NumberKind,
+}
+
+/// The maximum number of digits. Two such numbers can be converted to the same number of decimals
+/// without overflow.
+const MAX_DIGITS: u32 = 18;
+
+/// The values of a range.
+pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
+    let error = |reason: &str, help: &str| (reason.to_owned(), help.to_owned());
+    let Some((first, rest)) = text.split_once("..") else {
+        let text = printable(text.trim());
+        let help = format!(
+            "write [\"{text}\"] for a single value, or a range such as \"1s..10s step 1s\""
+        );
+        return Err((format!("`{text}` is not a range"), help));
+    };
+    let stepped = rest.split_once("step").map(|(last, step)| (last, "step", step));
+    let (last, mode, step) = stepped
+        .or_else(|| rest.split_once("log").map(|(last, count)| (last, "log", count)))
+        .unwrap_or((rest, "", ""));
+    let (first, last) = (parse_bound(first, text)?, parse_bound(last, text)?);
+    if (first.kind == NumberKind::Duration) != (last.kind == NumberKind::Duration) {
+        return Err(error(
+            "the range mixes a duration and a number",
+            "write both ends with a unit, or both without",
+        ));
+    }
+    if is_less(last, first) || !is_less(first, last) {
+        let reason =
+            format!("a range must ascend, but {} is not above {}", last.to_text(), first.to_text());
+        return Err((reason, "write the smaller value first".to_owned()));
+    }
+    match mode {
+        "log" => logarithmic_steps(first, last, step),
+        "step" => linear_steps(first, last, parse_bound(step, text)?),
+        _ if first.kind == NumberKind::Integer && last.kind == NumberKind::Integer => {
+            linear_steps(first, last, Decimal { digits: 1, ..first })
+        }
+        _ => {
+            let text = printable(text.trim());
+            let help =
+                format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
+            Err(("the range has no step".to_owned(), help))
+        }
+    }
+}
+
+/// Parses a number or a duration in the range `range`.
+fn parse_bound(text: &str, range: &str) -> Result<Decimal, RangeError> {
+    let text = text.trim();
+    let share = text.strip_suffix('%').map(|percent| format!("{}e-2", percent.trim_end()));
+    if let Some(number) = parse_decimal(share.as_deref().unwrap_or(text)) {
+        return Ok(number);
+    }
+    if text.is_empty() {
+        return Err((
+            "the range is incomplete".to_owned(),
+            "write for example \"1s..10s step 1s\"".to_owned(),
+        ));
+    }
+    let starts_with_digit = text.starts_with(|c: char| c.is_ascii_digit());
+    match text.parse::<Span>() {
+        Ok(span) => Ok(Decimal {
+            digits: i128::from(span.nanos()),
+            decimals: 0,
+            kind: NumberKind::Duration,
+        }),
+        Err(error) if starts_with_digit && text.ends_with(char::is_alphabetic) => {
+            Err((error.to_string(), "write for example \"1s..10s step 1s\"".to_owned()))
+        }
+        Err(_) => {
+            let reason = format!("`{}` is neither a number nor a duration", printable(text));
+            let range = printable(range.trim());
+            Err((reason, format!("if \"{range}\" is one value, write it as a list: [\"{range}\"]")))
+        }
+    }
+}
+
+/// Parses a decimal number exactly; `None` if it is not a number or has too many digits.
+fn parse_decimal(text: &str) -> Option<Decimal> {
+    let (mantissa, exponent) = match text.split_once(['e', 'E']) {
+        Some((mantissa, exponent)) => (mantissa, exponent.parse::<i32>().ok()?),
+        None => (text, 0),
+    };
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let is_digits = |digits: &str| digits.chars().all(|c| c.is_ascii_digit());
+    let unsigned = whole.strip_prefix(['-', '+']).unwrap_or(whole);
+    let is_number = !unsigned.is_empty() && is_digits(unsigned) && is_digits(fraction);
+    if !is_number || (mantissa.contains('.') && fraction.is_empty()) {
+        return None;
+    }
+    let too_many_digits = unsigned.len() + fraction.len() > MAX_DIGITS as usize;
+    if too_many_digits || exponent.unsigned_abs() > MAX_DIGITS {
+        return None;
+    }
+    let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
+    let kind = if mantissa.len() < text.len() || !fraction.is_empty() {
+        NumberKind::Float
+    } else {
+        NumberKind::Integer
+    };
+    let decimals = fraction.len() as i32 - exponent;
+    let shift = 10i128.pow(decimals.min(0).unsigned_abs());
+    let digits = digits
+        .checked_mul(shift)
+        .filter(|digits| digits.unsigned_abs() < 10u128.pow(MAX_DIGITS))?;
+    let decimals = decimals.max(0) as u32;
+    (decimals <= MAX_DIGITS).then_some(Decimal { digits, decimals, kind })
+}
+
+impl Decimal {
+    /// The same number with at least this many decimals.
+    fn with_decimals(self, decimals: u32) -> Decimal {
+        let more = decimals.saturating_sub(self.decimals);
+        Decimal { digits: self.digits * 10i128.pow(more), decimals: self.decimals + more, ..self }
+    }
+
+    /// The number as a TOML value.
+    fn to_toml(self) -> ValueKind {
+        match self.kind {
+            NumberKind::Duration => ValueKind::Text(self.to_text()),
+            NumberKind::Integer => ValueKind::Integer(i64::try_from(self.digits).ok()),
+            // Parsing the text gives the nearest float.
+            NumberKind::Float => ValueKind::Float(self.to_text().parse().unwrap_or(f64::NAN)),
+        }
+    }
+
+    fn to_text(self) -> String {
+        if self.kind == NumberKind::Duration {
+            return Span::from_nanos(u64::try_from(self.digits).unwrap_or(0)).to_string();
+        }
+        let scale = 10u128.pow(self.decimals);
+        let (sign, size) = (if self.digits < 0 { "-" } else { "" }, self.digits.unsigned_abs());
+        match self.decimals {
+            0 => format!("{sign}{size}"),
+            decimals => format!(
+                "{sign}{}.{:0width$}",
+                size / scale,
+                size % scale,
+                width = decimals as usize
+            ),
+        }
+    }
+
+    fn to_f64(self) -> f64 {
+        if self.kind == NumberKind::Duration {
+            self.digits as f64
+        } else {
+            self.to_text().parse().unwrap_or(f64::NAN)
+        }
+    }
+}
+
+fn is_less(a: Decimal, b: Decimal) -> bool {
+    let decimals = a.decimals.max(b.decimals);
+    a.with_decimals(decimals).digits < b.with_decimals(decimals).digits
+}
+
+/// The values `first`, `first + step` and so on, up to `last`.
+fn linear_steps(
+    first: Decimal,
+    last: Decimal,
+    step: Decimal,
+) -> Result<Vec<ValueKind>, RangeError> {
+    if (step.kind == NumberKind::Duration) != (first.kind == NumberKind::Duration) {
+        let (expected, help) = match first.kind {
+            NumberKind::Duration => ("duration", "write the step with a unit: step 1s"),
+            _ => ("number", "write the step without a unit: step 1"),
+        };
+        return Err((
+            format!("the step must be a {expected}, like the ends of the range"),
+            help.to_owned(),
+        ));
+    }
+    if step.digits <= 0 {
+        let reason = format!("the step must be above zero, found {}", step.to_text());
+        return Err((reason, "write a larger step".to_owned()));
+    }
+    let decimals = first.decimals.max(last.decimals).max(step.decimals);
+    let is_whole = [first, last, step].iter().all(|number| number.kind == NumberKind::Integer);
+    let kind = match first.kind {
+        NumberKind::Duration => NumberKind::Duration,
+        _ if is_whole => NumberKind::Integer,
+        _ => NumberKind::Float,
+    };
+    let [first, last, step] =
+        [first, last, step].map(|number| number.with_decimals(decimals).digits);
+    let steps = (last - first) / step;
+    if steps >= Sweep::MAX_VALUES as i128 {
+        let reason =
+            format!("{} values are more than the limit of {}", steps + 1, Sweep::MAX_VALUES);
+        return Err((reason, "use a larger step".to_owned()));
+    }
+    let kinds =
+        (0..=steps).map(|count| Decimal { digits: first + count * step, decimals, kind }.to_toml());
+    Ok(kinds.collect())
+}
+
+/// The given number of values from `first` to `last` with equal ratios.
+fn logarithmic_steps(
+    first: Decimal,
+    last: Decimal,
+    count: &str,
+) -> Result<Vec<ValueKind>, RangeError> {
+    let count = match count.trim().parse::<usize>() {
+        Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
+        _ => {
+            let (limit, found) = (Sweep::MAX_VALUES, printable(count.trim()));
+            let reason =
+                format!("expected a number of values from 2 to {limit} after log, found `{found}`");
+            return Err((reason, "write for example \"1s..100s log 5\"".to_owned()));
+        }
+    };
+    if first.digits <= 0 {
+        let reason = format!("a range with log must start above zero, found {}", first.to_text());
+        return Err((reason, "start above zero, or use step instead of log".to_owned()));
+    }
+    let kind = match (first.kind, last.kind) {
+        (NumberKind::Integer, NumberKind::Float) => NumberKind::Float,
+        (kind, _) => kind,
+    };
+    let (low, high) = (first.to_f64(), last.to_f64());
+    let growth = libm::log(high / low) / (count - 1) as f64;
+    let exact: Vec<f64> =
+        (1..count - 1).map(|position| low * libm::exp(growth * position as f64)).collect();
+    let mut best: Vec<Decimal> = Vec::new();
+    for digits in 3..=15 {
+        let rounded = strictly_rising(
+            first,
+            last,
+            exact.iter().filter_map(|value| round_to_digits(*value, digits, kind)),
+        );
+        if rounded.len() > best.len() || digits == 3 {
+            best = rounded;
+        }
+        if best.len() == exact.len() {
+            break;
+        }
+    }
+    let all = [first].into_iter().chain(best).chain([last]);
+    Ok(all.map(|number| Decimal { kind, ..number }.to_toml()).collect())
+}
+
+/// Rounds `value` to this many significant digits.
+fn round_to_digits(value: f64, digits: usize, kind: NumberKind) -> Option<Decimal> {
+    let rounded_value: f64 = format!("{value:.*e}", digits - 1).parse().ok()?;
+    match kind {
+        NumberKind::Float => parse_decimal(&format!("{:.*e}", digits - 1, rounded_value))
+            .map(|number| Decimal { kind, ..number }),
+        // Round the original value, not the rounded one: 7.499 becomes 7, not first 7.5 and then 8.
+        _ if rounded_value != libm::round(rounded_value) => {
+            Some(Decimal { digits: libm::round(value) as i128, decimals: 0, kind })
+        }
+        _ => Some(Decimal { digits: rounded_value as i128, decimals: 0, kind }),
+    }
+}
+
+/// The numbers between `first` and `last` that are larger than all before them.
+fn strictly_rising(
+    first: Decimal,
+    last: Decimal,
+    inner: impl Iterator<Item = Decimal>,
+) -> Vec<Decimal> {
+    let mut previous = first;
+    let rising = inner.filter(|number| {
+        let is_larger = is_less(previous, *number) && is_less(*number, last);
+        if is_larger {
+            previous = *number;
+        }
+        is_larger
+    });
+    rising.collect()
+}

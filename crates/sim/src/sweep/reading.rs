@@ -1,0 +1,399 @@
+//! Reads the axes and conditions of a sweep from `[sweep]` and the command line.
+
+use std::collections::BTreeSet;
+
+use hbsim_base::config::formula::Formula;
+use hbsim_base::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
+use hbsim_base::error::{Diagnostics, SourceLocation, printable};
+use hbsim_engine::topologies::TopologyConfig;
+
+use super::axis::{SweepAxis, normalized};
+use super::{Sweep, cases, ranges};
+use crate::scenario::{DETECTOR_KIND, TOPOLOGY_KIND, TriedKinds, full_path, with_kind};
+
+/// An axis whose values are not parsed yet.
+struct RawAxis {
+    steps: Vec<String>,
+    key: SourceLocation,
+    value: Value,
+}
+
+/// Help for invalid values.
+const VALUES_EXAMPLE: &str =
+    "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
+
+/// Removes the sweep from `document` and reads it.
+pub(super) fn extract_sweep(
+    document: &mut Document,
+    sweeps: &[Assignment],
+    conditions: &[String],
+    diagnostics: &Diagnostics,
+) -> Option<Sweep> {
+    let table = document.remove("sweep");
+    let document = &without_swept_topology(document, table.as_ref(), sweeps);
+    let (mut raw_axes, mut filters, mut named_cases) = (Vec::new(), Vec::new(), Vec::new());
+    if let Some(TableEntry { key, value, .. }) = &table {
+        match &value.kind {
+            ValueKind::Table(entries) => {
+                let axes =
+                    entries.iter().filter(|(key, _)| !["where", "cases"].contains(&key.as_str()));
+                collect_axes(axes, &[], &mut raw_axes, diagnostics);
+                if let Some(entry) = entries.get("where") {
+                    read_filters(&entry.value, &mut filters, diagnostics);
+                }
+                if let Some(entry) = entries.get("cases") {
+                    named_cases = cases::read_sweep_cases(entry, document, diagnostics);
+                }
+            }
+            other => {
+                let reason = format!("[sweep] must be a table, found {}", other.describe());
+                diagnostics.add(key, reason, Some("write [sweep] with single brackets".to_owned()));
+            }
+        }
+    }
+    // The keys of a table are sorted by name, so the order of the file is restored here.
+    raw_axes.sort_by_key(|axis| match axis.value.origin {
+        SourceLocation::File { start, .. } => (0, start),
+        _ => (1, 0),
+    });
+    raw_axes.retain_mut(|axis| axis.expand_short_name(document, diagnostics));
+    remove_duplicates(&mut raw_axes, diagnostics);
+    sweeps.iter().for_each(|argument| add_argument(argument, document, &mut raw_axes, diagnostics));
+    for argument in conditions {
+        let origin = SourceLocation::Argument(format!("--where {argument}").into());
+        let value = Value { kind: ValueKind::Text(argument.clone()), origin };
+        read_filters(&value, &mut filters, diagnostics);
+    }
+    for path in filters.iter_mut().flat_map(|filter| &mut filter.paths) {
+        // Any other word may be a text that lacks its quotes, which has an error of its own.
+        let full = full_path(document, &path.steps.join(".")).and_then(|full| parse_path(&full));
+        let exists = |full: &Vec<String>| {
+            raw_axes.iter().any(|axis| axis.steps == *full) || document.root().get(full).is_some()
+        };
+        if let Some(full) = full.ok().filter(exists) {
+            path.steps = full;
+        }
+    }
+    let case = raw_axes.iter().position(|axis| axis.steps == [SweepAxis::CASE_COLUMN]);
+    if let Some(RawAxis { key, value, .. }) = case.map(|case| raw_axes.remove(case)) {
+        named_cases = cases::select_cases(named_cases, &key, &value, diagnostics);
+    }
+    if raw_axes.is_empty() && named_cases.is_empty() && diagnostics.count() == 0 {
+        let position = table.as_ref().map(|table| &table.key);
+        if let Some(position) = position.or(filters.first().map(|filter| &filter.source.origin)) {
+            let help = "write a path and its values: \"topology.interval\" = [\"1s\", \"2s\"]";
+            diagnostics.add(position, "the sweep has no values", Some(help.to_owned()));
+        }
+    }
+    report_invalid_paths(&raw_axes, document, diagnostics);
+    let axes: Vec<SweepAxis> =
+        raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
+    report_overlaps(&axes, diagnostics);
+    let axes = with_cases(named_cases, axes, diagnostics);
+    let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
+    let [topologies, detectors] = [TOPOLOGY_KIND, DETECTOR_KIND]
+        .map(|path| axes.iter().flat_map(|axis| axis.words_at(path)).collect());
+    let swept = axes.iter().map(|axis| axis.path.clone()).collect();
+    Some(Sweep { axes, filters, combinations, kinds: TriedKinds { topologies, detectors, swept } })
+}
+
+/// The document by which short names are found. If the topology is swept, the kind in the file says
+/// nothing about which keys are meant.
+fn without_swept_topology(
+    document: &Document,
+    table: Option<&TableEntry>,
+    sweeps: &[Assignment],
+) -> Document {
+    let is_swept = |key: &str| {
+        sweeps.iter().any(|axis| axis.key == key)
+            || table.is_some_and(|table| table.value.get(&[key.to_owned()]).is_some())
+    };
+    let mut document = document.clone();
+    if (is_swept("topology") || is_swept(TOPOLOGY_KIND))
+        && !document.is_given(TOPOLOGY_KIND)
+        && document.text_at(TOPOLOGY_KIND).is_some_and(|kind| TopologyConfig::KINDS.contains(&kind))
+    {
+        document.remove(TOPOLOGY_KIND);
+    }
+    document
+}
+
+/// Adds the axis of named cases before the others.
+fn with_cases(
+    named_cases: Vec<cases::NamedCase>,
+    axes: Vec<SweepAxis>,
+    diagnostics: &Diagnostics,
+) -> Vec<SweepAxis> {
+    let Some(first) = named_cases.first() else { return axes };
+    named_cases.iter().for_each(|case| case.report_overlaps(&axes, diagnostics));
+    let key = first.key.clone();
+    std::iter::once(SweepAxis::of_cases(named_cases, key)).chain(axes).collect()
+}
+
+/// Collects the axes of a table. A nested table continues the path.
+fn collect_axes<'a>(
+    entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)>,
+    prefix: &[String],
+    raw_axes: &mut Vec<RawAxis>,
+    diagnostics: &Diagnostics,
+) {
+    for (key, entry) in entries {
+        let path = [prefix, std::slice::from_ref(key)].concat().join(".");
+        let steps = match parse_path(&path) {
+            Ok(steps) => steps,
+            Err(reason) => {
+                diagnostics.add(&entry.key, reason, None);
+                continue;
+            }
+        };
+        match &entry.value.kind {
+            ValueKind::Table(inner) if !inner.is_empty() => {
+                collect_axes(inner, &steps, raw_axes, diagnostics)
+            }
+            _ => {
+                raw_axes.push(RawAxis { steps, key: entry.key.clone(), value: entry.value.clone() })
+            }
+        }
+    }
+}
+
+/// Reports paths that appear twice, and keeps the first.
+fn remove_duplicates(raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
+    let mut known = BTreeSet::new();
+    raw_axes.retain(|axis| {
+        let is_new = known.insert(axis.steps.clone());
+        if !is_new {
+            let reason = format!("`{}` is swept twice", printable(&axis.steps.join(".")));
+            diagnostics.add(&axis.key, reason, Some("write all its values in one list".to_owned()));
+        }
+        is_new
+    });
+}
+
+/// Reads one condition or a list of conditions.
+fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnostics) {
+    match &value.kind {
+        ValueKind::Text(text) => match Formula::parse(value, text) {
+            Ok(filter) => filters.push(filter),
+            Err(error) => {
+                diagnostics.add(&value.location_of(&error.span), error.reason, error.help)
+            }
+        },
+        ValueKind::List(items)
+            if !items.is_empty()
+                && items.iter().all(|item| matches!(item.kind, ValueKind::Text(_))) =>
+        {
+            items.iter().for_each(|item| read_filters(item, filters, diagnostics));
+        }
+        other => {
+            let reason = format!("expected a condition in quotes, found {}", other.describe());
+            let help = "write where = \"detector.timeout >= 2 * topology.interval\", or a list of \
+                conditions";
+            diagnostics.add(&value.origin, reason, Some(help.to_owned()));
+        }
+    }
+}
+
+/// Adds the axis of an argument `path=values`, or replaces the one with the same path.
+fn add_argument(
+    argument: &Assignment,
+    document: &Document,
+    raw_axes: &mut Vec<RawAxis>,
+    diagnostics: &Diagnostics,
+) {
+    let key = SourceLocation::Argument(format!("--sweep {argument}").into());
+    let Assignment { key: path, value: text } = argument;
+    match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {
+        Err(reason) => diagnostics.add(&key, reason, None),
+        Ok((steps, value)) => {
+            let mut axis = RawAxis { steps, key, value };
+            if !axis.expand_short_name(document, diagnostics) {
+                return;
+            }
+            match raw_axes.iter_mut().find(|other| other.steps == axis.steps) {
+                Some(other) => *other = axis,
+                None => raw_axes.push(axis),
+            }
+        }
+    }
+}
+
+/// The values in an argument: a TOML list, a range, or plain values with commas between them.
+fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
+    // Tables with commas between them only lack the brackets of a list.
+    let as_list = |error| {
+        if text.starts_with('{') {
+            Value::from_argument(&format!("[{text}]"), origin)
+        } else {
+            Err(error)
+        }
+    };
+    let value = Value::from_argument(text, origin).or_else(as_list)?;
+    let listed = |items| Ok(Value { kind: ValueKind::List(items), origin: origin.clone() });
+    match &value.kind {
+        ValueKind::List(_) => Ok(value),
+        // A value in quotes is a single TOML string, as in the file.
+        ValueKind::Text(bare)
+            if bare == text.trim() && (bare.contains(',') || !bare.contains("..")) =>
+        {
+            if bare.split(',').any(|item| item.trim().is_empty()) {
+                return Err("a value is missing".to_owned());
+            }
+            let items: Result<Vec<Value>, String> =
+                bare.split(',').map(|item| Value::from_argument(item, origin)).collect();
+            listed(items?)
+        }
+        ValueKind::Text(_) => Ok(value),
+        ValueKind::Table(_) => {
+            Err(format!("expected several values, found a single table; {VALUES_EXAMPLE}"))
+        }
+        _ => listed(vec![value]),
+    }
+}
+
+/// Reports axes with invalid paths, and too many axes.
+fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: &Diagnostics) {
+    if let Some(axis) = raw_axes.get(Sweep::MAX_AXES) {
+        let reason =
+            format!("{} axes are more than the limit of {}", raw_axes.len(), Sweep::MAX_AXES);
+        diagnostics.add(&axis.key, reason, Some("sweep fewer keys".to_owned()));
+    }
+    for RawAxis { steps, key, .. } in raw_axes {
+        let path = printable(&steps.join("."));
+        if steps[0] == "sweep" {
+            let help = "name a key of the scenario, such as topology.interval";
+            diagnostics.add(key, "a sweep cannot sweep itself", Some(help.to_owned()));
+        } else if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
+            let reason = format!("`{}` has no effect: `{path}` is swept", printable(argument));
+            let help = format!("to use a single value, write --sweep {path}=VALUE");
+            diagnostics.add(key, reason, Some(help));
+        }
+    }
+}
+
+/// The command-line argument that set `value` or a part of it.
+pub(super) fn argument_setting(value: &Value) -> Option<&str> {
+    match (&value.origin, &value.kind) {
+        (SourceLocation::Argument(argument), _) => Some(argument),
+        (_, ValueKind::Table(entries)) => {
+            entries.values().find_map(|entry| argument_setting(&entry.value))
+        }
+        (_, ValueKind::List(items)) => items.iter().find_map(argument_setting),
+        _ => None,
+    }
+}
+
+/// Turns a key with this value into its full path. Returns false after it has reported an error.
+pub(super) fn expand_short_name(
+    steps: &mut Vec<String>,
+    value: &Value,
+    origin: &SourceLocation,
+    document: &Document,
+    diagnostics: &Diagnostics,
+) -> bool {
+    match full_path(document, &steps.join(".")).and_then(|path| parse_path(&path)) {
+        Ok(path) => *steps = with_kind(path, value),
+        Err(reason) => {
+            diagnostics.add(origin, reason, None);
+            return false;
+        }
+    }
+    true
+}
+
+impl RawAxis {
+    fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
+        let first = self.value.get(&["0".to_owned()]).unwrap_or(&self.value);
+        expand_short_name(&mut self.steps, first, &self.key, document, diagnostics)
+    }
+
+    /// Parses the values. Reports an error if there are none, too many, or duplicates.
+    fn read(self, diagnostics: &Diagnostics) -> Option<SweepAxis> {
+        let RawAxis { steps, key, value } = self;
+        let origin = value.origin.clone();
+        let fail = |origin: &SourceLocation, reason: String, help: String| -> Option<SweepAxis> {
+            diagnostics.add(origin, reason, Some(help));
+            None
+        };
+        let mut values = match value.kind {
+            ValueKind::List(items) => items,
+            ValueKind::Text(text) => match ranges::range_values(&text) {
+                Ok(kinds) => {
+                    kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect()
+                }
+                Err((reason, help)) => return fail(&origin, reason, help),
+            },
+            other => {
+                let reason = format!("expected several values, found {}", other.describe());
+                return fail(&origin, reason, VALUES_EXAMPLE.to_owned());
+            }
+        };
+        // Tables and charts need numbers.
+        for value in &mut values {
+            if let Some(share) = value.kind.as_share() {
+                value.kind = ValueKind::Float(share);
+            }
+        }
+        if values.is_empty() {
+            return fail(
+                &origin,
+                "the list of values is empty".to_owned(),
+                VALUES_EXAMPLE.to_owned(),
+            );
+        }
+        if values.len() > Sweep::MAX_VALUES {
+            let reason =
+                format!("{} values are more than the limit of {}", values.len(), Sweep::MAX_VALUES);
+            return fail(&origin, reason, "use fewer values".to_owned());
+        }
+        let mut known = BTreeSet::new();
+        if let Some(duplicate) =
+            values.iter().find(|value| !known.insert(normalized(&value.kind).to_string()))
+        {
+            let reason = format!("{} appears twice", printable(&duplicate.kind.to_string()));
+            return fail(&duplicate.origin, reason, "every value must be different".to_owned());
+        }
+        Some(SweepAxis::new(steps, key, values))
+    }
+}
+
+/// Reports axes of which one would overwrite the values of another.
+fn report_overlaps(axes: &[SweepAxis], diagnostics: &Diagnostics) {
+    for whole in axes {
+        for part in axes {
+            let Some(inner) =
+                part.steps().strip_prefix(whole.steps()).filter(|inner| !inner.is_empty())
+            else {
+                continue;
+            };
+            if whole.values.iter().any(|value| value.get(inner).is_some()) {
+                let (part_path, whole_path) = (printable(&part.path), printable(&whole.path));
+                let reason = format!(
+                    "`{part_path}` is swept and also contained in the values of `{whole_path}`"
+                );
+                diagnostics.add(&part.key, reason, Some("keep one of them".to_owned()));
+            }
+        }
+    }
+}
+
+/// The number of combinations; reports an error if there are too many.
+fn count_combinations(
+    axes: &[SweepAxis],
+    table: Option<&TableEntry>,
+    diagnostics: &Diagnostics,
+) -> Option<u64> {
+    let counts = axes.iter().map(|axis| axis.values.len() as u64);
+    let combinations = counts.clone().try_fold(1u64, u64::checked_mul);
+    if let Some(combinations) =
+        combinations.filter(|combinations| *combinations <= Sweep::MAX_COMBINATIONS)
+    {
+        return Some(combinations);
+    }
+    let factors = counts.map(|count| count.to_string()).collect::<Vec<_>>().join(" × ");
+    let reason =
+        format!("{factors} combinations are more than the limit of {}", Sweep::MAX_COMBINATIONS);
+    let origin = table.map_or(&SourceLocation::Document, |table| &table.key);
+    diagnostics.add(origin, reason, Some("use fewer values, or sweep fewer keys".to_owned()));
+    None
+}

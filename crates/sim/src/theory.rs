@@ -1,0 +1,86 @@
+//! Formulas for the behaviour of a scenario: messages, detection times and wrong opinions. Where
+//! there is no formula, the reason is given.
+
+mod capacity;
+mod claim;
+mod detection;
+mod heartbeat_gap;
+mod leader;
+mod messages;
+mod observer;
+mod prediction;
+mod sum;
+mod swim;
+#[cfg(test)]
+mod tests;
+mod timeout;
+mod wrong_opinions;
+
+use hbsim_engine::metrics::RunRecord;
+use hbsim_engine::protocol::Latency;
+
+use crate::scenario::Scenario;
+pub use capacity::is_overloaded;
+pub use claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
+pub use prediction::{Prediction, timeout_range};
+pub use wrong_opinions::wrong_opinions_per_pair_day;
+
+/// All claims about a scenario. The runs, if there are any, only tell how long nodes were up.
+pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
+    let mut claims = vec![messages::messages_per_second(scenario, up_share(scenario, records))];
+    claims.extend(detection::detection_claims(scenario));
+    claims.extend(wrong_opinions::false_positive_claims(scenario, records));
+    claims.extend(capacity::capacity_claims(scenario));
+    claims
+}
+
+/// The mean share of members that are up, provided that no watched monitor crashes.
+fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
+    if records.is_empty() {
+        return 1.0;
+    }
+    let counted_s: f64 = records.iter().map(|run| run.counted_s).sum();
+    let up = records.iter().map(RunRecord::node_s).sum::<f64>() / counted_s;
+    let down = f64::from(scenario.watched_nodes()) - up;
+    (1.0 - down / f64::from(scenario.cluster().members)).max(0.0)
+}
+
+/// A time in seconds that varies.
+#[derive(Clone, Copy, Debug)]
+struct MinMeanMax {
+    min: f64,
+    mean: f64,
+    max: f64,
+}
+
+impl MinMeanMax {
+    fn constant(value: f64) -> MinMeanMax {
+        MinMeanMax { min: value, mean: value, max: value }
+    }
+
+    fn times(self, factor: f64) -> MinMeanMax {
+        MinMeanMax { min: factor * self.min, mean: factor * self.mean, max: factor * self.max }
+    }
+}
+
+/// The minimum, mean and maximum latency in seconds. If the distribution has no maximum, only one
+/// in a billion messages exceeds the value.
+fn latency_range(scenario: &Scenario) -> MinMeanMax {
+    const ALMOST_ALL: f64 = 1.0 - 1e-9;
+    let latency = &scenario.network.default.latency;
+    let max = latency.quantile(1.0);
+    MinMeanMax {
+        min: latency.quantile(0.0),
+        mean: latency.mean(),
+        max: if max.is_finite() { max } else { latency.quantile(ALMOST_ALL) },
+    }
+}
+
+/// Whether nodes may restart, or crash again, before a crash is detected. `latest` is the maximum
+/// detection time in seconds.
+fn may_restart_within(scenario: &Scenario, latest: f64) -> bool {
+    scenario.faults.iter().any(|fault| {
+        let crash = fault.crash_profile();
+        crash.min_duration.is_some_and(|min| crash.is_random || min.seconds() <= latest)
+    })
+}

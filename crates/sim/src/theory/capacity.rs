@@ -1,0 +1,59 @@
+//! Claims about the load of observers that need time for each message.
+
+use hbsim_base::units::{format_number, format_seconds};
+use hbsim_engine::protocol::Capacity;
+
+use super::claim::{ClaimTopic, PredictedValue, TheoryClaim, ValueUnit};
+use crate::scenario::Scenario;
+
+/// The messages that the busiest observer receives in an interval, and the seconds that it needs
+/// for each.
+fn load(scenario: &Scenario) -> Option<(f64, f64)> {
+    let Capacity { per_message, .. } = scenario.topology_properties().process.capacity?;
+    let messages = scenario.topology_model().traffic?.received_per_observer?;
+    Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
+}
+
+/// Whether its messages leave it no idle time, so that it never works off a backlog.
+pub fn is_overloaded(scenario: &Scenario) -> bool {
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    load(scenario).is_some_and(|(messages, per_message)| messages * per_message >= interval)
+}
+
+/// Claims about the busiest observer. Empty if messages take no time.
+pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
+    let Some((messages, per_message)) = load(scenario) else { return Vec::new() };
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    let busy = messages * per_message / interval;
+    let claim = |what: &str, unit, formula: &str, numbers: String, value| {
+        TheoryClaim::of(ClaimTopic::Capacity, what, unit).with_value(
+            formula,
+            numbers,
+            PredictedValue::Exactly(value),
+        )
+    };
+    let mut claims = vec![claim(
+        "utilisation, if all nodes are up",
+        ValueUnit::Share,
+        "messages per interval × time for each / interval",
+        format!(
+            "{} × {} / {}",
+            format_number(messages),
+            format_seconds(per_message),
+            format_seconds(interval)
+        ),
+        busy,
+    )];
+    if busy > 1.0 {
+        let numbers = format!("1 − 1 / {}", format_number(busy));
+        let what = "dropped at a full queue";
+        claims.push(claim(
+            what,
+            ValueUnit::Share,
+            "1 − 1 / utilisation",
+            numbers,
+            1.0 - 1.0 / busy,
+        ));
+    }
+    claims
+}

@@ -1,0 +1,178 @@
+//! Claims about the time until the cluster declares a crashed node dead.
+
+use hbsim_base::units::MinMax;
+use hbsim_engine::metrics::{DetectedBy, Metric};
+use hbsim_engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
+use hbsim_engine::protocol::Latency;
+use hbsim_engine::topologies::DetectionModel;
+
+use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
+use super::observer::Observer;
+use super::swim::ProbedMembers;
+use super::{MinMeanMax, leader, swim};
+use crate::scenario::Scenario;
+
+/// The minimum, the mean and the maximum detection time, or one claim that says why they are
+/// unknown.
+pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
+    let claims = match scenario.topology_model().detection {
+        DetectionModel::Observers { observers, quorum, independent_phases } => {
+            Observer::of(scenario).and_then(|observer| {
+                let decision = Decision::by_observers(
+                    scenario,
+                    &observer,
+                    (observers, quorum),
+                    independent_phases,
+                )?;
+                Ok(decision.claims(&observer))
+            })
+        }
+        DetectionModel::Reports { interval, waits_for_next } => {
+            Observer::of(scenario).map(|observer| {
+                let max_wait = if waits_for_next { interval.seconds() } else { 0.0 };
+                Decision::by_report(&observer, max_wait).claims(&observer)
+            })
+        }
+        DetectionModel::Probes { others, round_robin, suspicion_timeout, .. } => {
+            swim::detection_claims(
+                scenario,
+                ProbedMembers { count: others, round_robin },
+                suspicion_timeout,
+            )
+        }
+        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
+            leader::detection_claims(scenario, MinMax { min, max }, (followers, also_probe))
+        }
+        DetectionModel::Unknown(why) => Err(why.to_owned()),
+    };
+    let unknown = |why: String| {
+        vec![
+            TheoryClaim::of(ClaimTopic::Detection, "detection time", ValueUnit::Seconds)
+                .unknown(why),
+        ]
+    };
+    let mut claims = claims.map_or_else(unknown, Vec::from);
+    if scenario.network.default.latency.quantile(1.0).is_infinite()
+        && !maximum_ignores_latency(scenario)
+        && let Some(latest) = claims.get_mut(2)
+    {
+        latest.value = PredictedValue::Unknown("the latency has no maximum".to_owned());
+    }
+    claims
+}
+
+/// Whether the timeout starts when a heartbeat is sent, and no further message is needed after it.
+fn maximum_ignores_latency(scenario: &Scenario) -> bool {
+    let topology = scenario.topology_model();
+    scenario.detector.timestamp == HeartbeatTimestamp::Sent
+        && topology.probe_timeout.is_none()
+        && matches!(topology.detection, DetectionModel::Observers { quorum: 1, .. })
+}
+
+/// The claims about minimum, mean and maximum, still without values.
+pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3] {
+    let (who, mean) = match detected_by {
+        DetectedBy::First => ("by the first observer, ", Metric::DetectionFirstMean),
+        _ => ("", Metric::DetectionMean),
+    };
+    [
+        ("at the earliest", Observable::ShortestDetection(detected_by)),
+        ("on average", Observable::Metric(mean)),
+        ("at the latest", Observable::LongestDetection(detected_by)),
+    ]
+    .map(|(statistic, observable)| {
+        TheoryClaim::of(ClaimTopic::Detection, &format!("{who}{statistic}"), ValueUnit::Seconds)
+            .measured_by(observable)
+    })
+}
+
+/// How the cluster decides after its observers have detected a crash.
+struct Decision {
+    /// What it waits for.
+    wait: &'static str,
+    /// The minimum, mean and maximum wait; the maximum may be infinite.
+    wait_s: MinMeanMax,
+    /// Whether the mean detection time of one observer is exact for the cluster, or a limit.
+    /// Otherwise, why it says nothing.
+    mean: Result<fn(f64) -> PredictedValue, &'static str>,
+}
+
+impl Decision {
+    /// The observers decide, alone or by votes.
+    fn by_observers(
+        scenario: &Scenario,
+        observer: &Observer<'_>,
+        (observers, quorum): (u32, u32),
+        independent_phases: bool,
+    ) -> Result<Decision, String> {
+        let cluster = scenario.cluster();
+        let observers_crash = cluster.nodes() == cluster.members && !scenario.faults.is_empty();
+        if quorum > 1 && (observers_crash || scenario.network.can_lose_messages()) {
+            return Err("some votes may never arrive".to_owned());
+        }
+        let has_random_checks =
+            matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
+        let MinMeanMax { min: min_latency, max: max_latency, .. } = observer.latency;
+        let detect_together =
+            !independent_phases && !has_random_checks && min_latency == max_latency;
+        let mean: Result<fn(f64) -> PredictedValue, _> =
+            match (observer.trusts_living_nodes(), quorum) {
+                // Long gaps between heartbeats have longer timeouts if they are announced.
+                (true, _) if scenario.heartbeat_timing().announced.is_some() => {
+                    Ok(PredictedValue::AtLeast)
+                }
+                (true, _) if observers == 1 || detect_together => Ok(PredictedValue::Exactly),
+                (true, 1) => Ok(PredictedValue::AtMost),
+                // The formula includes the silences that were over before the crash. The results
+                // leave those crashes out, because the node is already marked down.
+                (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
+                _ => Err("each observer detects the crash at another time"),
+            };
+        let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
+        Ok(Decision { wait: "latency of a vote", wait_s, mean })
+    }
+
+    /// An observer reports the crash to another node after at most `max_wait` seconds.
+    fn by_report(observer: &Observer<'_>, max_wait: f64) -> Decision {
+        let MinMeanMax { min, mean, max } = observer.latency;
+        if observer.loss > 0.0 {
+            return Decision {
+                wait: "report",
+                wait_s: MinMeanMax { min, mean, max: f64::INFINITY },
+                mean: Err("a report may be lost"),
+            };
+        }
+        let wait_s = MinMeanMax { min, mean: max_wait / 2.0 + mean, max: max_wait + max };
+        let mean: Result<fn(f64) -> PredictedValue, _> = match observer.trusts_living_nodes() {
+            true => Ok(PredictedValue::Exactly),
+            false => Err("a node may already be marked down when it crashes"),
+        };
+        Decision { wait: "report", wait_s, mean }
+    }
+
+    fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {
+        let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
+        let MinMeanMax { min: min_wait, mean: mean_wait, max: max_wait } = self.wait_s;
+        [
+            if observer.trusts_living_nodes() {
+                earliest.with_sum(
+                    observer.earliest().plus(self.wait, min_wait),
+                    PredictedValue::AtLeast,
+                )
+            } else {
+                let why = "0, because a node may already be marked down when it crashes";
+                earliest.with_value(why, "", PredictedValue::AtLeast(0.0))
+            },
+            match (observer.mean(), self.mean) {
+                (Ok(sum), Ok(kind)) => mean.with_sum(sum.plus(self.wait, mean_wait), kind),
+                (_, Err(why)) => mean.unknown(why),
+                (Err(why), _) => mean.unknown(why),
+            },
+            match max_wait.is_finite() {
+                true => latest
+                    .with_sum(observer.latest().plus(self.wait, max_wait), PredictedValue::AtMost),
+                false => latest.unknown("a report may be lost"),
+            },
+        ]
+    }
+}

@@ -1,0 +1,81 @@
+//! The time between two heartbeats of a node.
+
+use hbsim_base::units::MinMax;
+use hbsim_engine::topologies::{IntervalMode, WaitsFor};
+
+use super::{MinMeanMax, latency_range};
+use crate::scenario::Scenario;
+
+/// The time between two heartbeats or probes, in seconds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct HeartbeatGap {
+    pub(super) min: f64,
+    pub(super) mean: f64,
+    pub(super) max: f64,
+    /// The mean time since the last heartbeat at a random moment. A random moment falls into a long
+    /// gap more often than into a short one, so this is E(G²) / 2 E(G).
+    pub(super) mean_age: f64,
+    /// Whether all gaps are equal to the configured interval.
+    pub(super) is_interval: bool,
+}
+
+impl HeartbeatGap {
+    /// The gaps while all nodes are up, or why they are not known.
+    pub(super) fn of(scenario: &Scenario) -> Result<HeartbeatGap, String> {
+        let topology = scenario.topology_model();
+        let schedule = topology.heartbeat_schedule;
+        let interval = schedule.interval.seconds();
+        let MinMax { min: low, max: high } = schedule.jitter.unwrap_or_default();
+        let range = high - low;
+        if topology.has_irregular_probes {
+            return Err("the time between two probes depends on how they fail".to_owned());
+        }
+        if schedule.schedule == IntervalMode::FixedRate {
+            if range > 1.0 {
+                return Err(
+                    "jitter may be so large that two heartbeats are sent at once".to_owned()
+                );
+            }
+            // Jitter changes both ends of a gap.
+            let limits =
+                MinMeanMax { min: 1.0 - range, mean: 1.0, max: 1.0 + range }.times(interval);
+            return Ok(HeartbeatGap::new(
+                interval,
+                limits,
+                interval * interval * range * range / 6.0,
+            ));
+        }
+        let reply = match topology.next_heartbeat_waits_for {
+            WaitsFor::Nothing => MinMeanMax::constant(0.0),
+            WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
+                return Err("after a lost message, the next heartbeat is later".to_owned());
+            }
+            WaitsFor::Reply(_) if scenario.has_handshakes() => latency_range(scenario).times(4.0),
+            WaitsFor::Reply(_) => latency_range(scenario).times(2.0),
+            WaitsFor::ReplyTimeout(timeout) => MinMeanMax::constant(timeout.seconds()),
+            WaitsFor::Unknown => {
+                return Err("heartbeats are not sent at a fixed interval".to_owned());
+            }
+        };
+        let limits = MinMeanMax {
+            min: interval * (1.0 + low) + reply.min,
+            mean: interval * (1.0 + f64::midpoint(low, high)) + reply.mean,
+            max: interval * (1.0 + high) + reply.max,
+        };
+        Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 12.0))
+    }
+
+    fn new(
+        interval: f64,
+        MinMeanMax { min, mean, max }: MinMeanMax,
+        variance: f64,
+    ) -> HeartbeatGap {
+        let is_interval = min == interval && max == interval;
+        HeartbeatGap { min, mean, max, mean_age: mean / 2.0 + variance / (2.0 * mean), is_interval }
+    }
+
+    /// Its name in formulas.
+    pub(super) fn name(&self) -> &'static str {
+        if self.is_interval { "interval" } else { "gap" }
+    }
+}

@@ -1,0 +1,57 @@
+//! The most important predictions about a scenario, for places without room for formulas.
+
+use hbsim_base::units::{MinMax, Span};
+use hbsim_engine::metrics::DetectedBy;
+use hbsim_engine::topologies::DetectionModel;
+
+use super::claim::{Observable, PredictedValue};
+use super::detection::detection_claims;
+use super::messages::messages_per_second;
+use super::observer::Observer;
+use crate::scenario::Scenario;
+
+/// The detection time and the traffic of a scenario.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Prediction {
+    /// Whose detection it is. Where followers elect a leader, it is the first one that detects the
+    /// crash of the old one.
+    pub detected_by: DetectedBy,
+    /// The minimum detection time in seconds.
+    pub earliest: PredictedValue,
+    /// The mean detection time.
+    pub mean: PredictedValue,
+    /// The maximum detection time.
+    pub latest: PredictedValue,
+    /// Messages per second while all nodes are up.
+    pub messages_per_s: PredictedValue,
+}
+
+impl Prediction {
+    /// The predictions for a scenario.
+    pub fn of(scenario: &Scenario) -> Prediction {
+        let claims = detection_claims(scenario);
+        let value = |number: usize| claims.get(number).unwrap_or(&claims[0]).value.clone();
+        Prediction {
+            detected_by: match claims[0].observable {
+                Some(Observable::ShortestDetection(detected_by)) => detected_by,
+                _ => DetectedBy::Authority,
+            },
+            earliest: value(0),
+            mean: value(1),
+            latest: value(2),
+            messages_per_s: messages_per_second(scenario, 1.0).value,
+        }
+    }
+}
+
+/// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it
+/// includes the time until the last one has failed.
+pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
+    match (scenario.topology_model().detection, Observer::of(scenario)) {
+        (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => Some(MinMax {
+            min: Span::from_seconds(timeout.min),
+            max: Span::from_seconds(timeout.max),
+        }),
+        _ => scenario.timeout_range(),
+    }
+}

@@ -1,0 +1,153 @@
+//! The detection time where members probe each other, as in SWIM.
+
+use hbsim_base::units::{MinMax, Span};
+use hbsim_engine::faults::FaultConfig;
+use hbsim_engine::metrics::DetectedBy;
+use hbsim_engine::network::Transport;
+use hbsim_engine::protocol::Authority;
+
+use super::claim::{PredictedValue, TheoryClaim};
+use super::detection::claims_without_values;
+use super::sum::Sum;
+use super::{MinMeanMax, latency_range, may_restart_within};
+use crate::scenario::Scenario;
+
+/// The members that each member probes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProbedMembers {
+    pub(super) count: u32,
+    /// Whether all are probed once before one is repeated.
+    pub(super) round_robin: bool,
+}
+
+/// Claims for members that probe each other: the first probe without a reply starts a suspicion.
+pub(super) fn detection_claims(
+    scenario: &Scenario,
+    probed: ProbedMembers,
+    MinMax { min: min_suspicion, max: max_suspicion }: MinMax<Span>,
+) -> Result<[TheoryClaim; 3], String> {
+    if probed.count == 0 {
+        return Err("there is no other member to probe it".to_owned());
+    }
+    if let Some(why) = obstacle(scenario, max_suspicion.seconds()) {
+        return Err(why);
+    }
+    let interval = scenario.topology_model().heartbeat_schedule.interval.seconds();
+    let MinMeanMax { mean: latency, max: max_latency, .. } = latency_range(scenario);
+    let events = |fault: &FaultConfig| {
+        fault.implementation().expected_events(&scenario.cluster(), scenario.duration)
+    };
+    let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
+    // After several crashes fewer members probe, and a suspicion lasts longer if few members
+    // confirm it.
+    let is_exact = min_suspicion == max_suspicion && crashes <= 1.0;
+    // The time until most members know is random.
+    let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
+    let [earliest, mean, latest] = claims_without_values(if is_by_majority {
+        DetectedBy::First
+    } else {
+        DetectedBy::Authority
+    });
+    let sum = Sum::of("interval", interval).plus("suspicion", min_suspicion.seconds());
+    Ok([
+        earliest.with_sum(sum.clone().minus("latency", max_latency), PredictedValue::AtLeast),
+        mean.with_sum(
+            sum.plus("first probe", interval * probed.mean_intervals_until_first_probe())
+                .minus("latency", latency),
+            if is_exact { PredictedValue::Exactly } else { PredictedValue::AtLeast },
+        ),
+        latest.unknown("the time of the first probe and the number of confirmations are random"),
+    ])
+}
+
+/// Why the detection time has no formula, if that is so.
+fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
+    let network = &scenario.network;
+    let changes_messages =
+        |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
+    if network.can_lose_messages() {
+        Some("with packet loss, a node may be suspected before it crashes".to_owned())
+    } else if 2.0 * latency_range(scenario).max > scenario.heartbeat_timing().interval.seconds() {
+        Some(
+            "a reply may take longer than an interval, so a node may be suspected before it crashes"
+                .to_owned(),
+        )
+    } else if network.has_special_links()
+        || network.default.transport() != Transport::Udp
+        || scenario.members.capacity.is_some()
+    {
+        Some("links differ, or messages wait for each other".to_owned())
+    } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {
+        Some("members do not probe at a fixed interval with random phases".to_owned())
+    } else if may_restart_within(scenario, latest) {
+        Some("nodes may restart before their crash is detected".to_owned())
+    } else {
+        let fault = scenario.faults.iter().find(changes_messages)?;
+        Some(format!("a fault of kind {} may change which messages arrive", fault.kind()))
+    }
+}
+
+impl ProbedMembers {
+    /// The mean time from a crash to the first probe of the crashed member. Each member sends one
+    /// probe per interval, with a random phase.
+    ///
+    /// Between whole intervals, the probability that a certain member has not probed yet falls
+    /// linearly, so its power for all members can be integrated.
+    fn mean_intervals_until_first_probe(self) -> f64 {
+        const NEGLIGIBLE: f64 = 1e-15;
+        let probers = f64::from(self.count);
+        let (mut mean, mut before, mut probes) = (0.0, 1.0, 0);
+        while libm::pow(before, probers) > NEGLIGIBLE {
+            probes += 1;
+            let after = self.not_probed_probability(probes);
+            let powers = libm::pow(before, probers + 1.0) - libm::pow(after, probers + 1.0);
+            mean += powers / ((probers + 1.0) * (before - after));
+            before = after;
+        }
+        mean
+    }
+
+    /// The probability that a certain member has not probed the crashed one with so many probes.
+    ///
+    /// With round robin, `done` of the members were already probed in the present round at the time
+    /// of the crash, which can be any number. Then the others follow, and then the next round.
+    fn not_probed_probability(self, probes: u32) -> f64 {
+        let (all, probes) = (f64::from(self.count), f64::from(probes));
+        if !self.round_robin {
+            return libm::pow(1.0 - 1.0 / all, probes);
+        }
+        let after = |done: u32| {
+            let (done, left) = (f64::from(done), all - f64::from(done));
+            match probes <= left {
+                true => 1.0 - probes / all,
+                false => done / all * (1.0 - (probes - left).min(all) / all),
+            }
+        };
+        (0..self.count).map(after).sum::<f64>() / all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Members, round robin, mean in intervals.
+    #[test]
+    fn mean_time_until_the_first_probe() {
+        for (members, round_robin, known) in [
+            (4, false, 0.8552632),
+            (8, false, 0.93937),
+            (32, false, 0.9864708),
+            (128, false, 0.9967058),
+            (500, false, 0.9991621079),
+            (4, true, 0.7743611),
+            (8, true, 0.8841314),
+            (32, true, 0.9695403),
+            (128, true, 0.9922418),
+        ] {
+            let found = ProbedMembers { count: members - 1, round_robin }
+                .mean_intervals_until_first_probe();
+            assert!((found - known).abs() < 1e-6, "{members} {round_robin}: {found}, not {known}");
+        }
+    }
+}

@@ -1,0 +1,272 @@
+//! How often an observer suspects a living node because heartbeats are lost or late.
+//!
+//! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts
+//! and counted misses, with any latency distribution and with independent losses or bursts.
+
+use hbsim_base::units::{Span, format_number, format_seconds};
+use hbsim_engine::detectors::{DetectorKind, Misses};
+use hbsim_engine::metrics::{Metric, RunRecord};
+use hbsim_engine::monitoring::HeartbeatTimestamp;
+use hbsim_engine::network::BurstLoss;
+use hbsim_engine::protocol::Latency;
+use hbsim_engine::topologies::DetectionModel;
+
+use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
+use super::observer::Observer;
+use crate::scenario::Scenario;
+
+const SECONDS_PER_DAY: f64 = 86_400.0;
+
+/// The wrong opinions of one observer about one living node.
+#[derive(Clone, Debug, PartialEq)]
+struct WrongOpinions {
+    /// The mean time from one to the next, in seconds; infinite if there are none.
+    recurrence_s: f64,
+    /// The formula in words.
+    formula: String,
+    /// The formula with its numbers.
+    numbers: String,
+}
+
+/// The number of wrong opinions of one observer about one living node per day, if there is a
+/// formula.
+pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
+    WrongOpinions::of(scenario).ok().map(|known| SECONDS_PER_DAY / known.recurrence_s)
+}
+
+/// Claims about wrong opinions and false positives in these runs, or in the planned ones if there
+/// are none.
+pub(super) fn false_positive_claims(
+    scenario: &Scenario,
+    records: &[RunRecord],
+) -> Vec<TheoryClaim> {
+    let claim = |what: &str, unit, metric| {
+        TheoryClaim::of(ClaimTopic::FalsePositives, what, unit)
+            .measured_by(Observable::Metric(metric))
+    };
+    let all = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
+    let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
+        Ok(known) => known,
+        Err(why) => return vec![all.unknown(why)],
+    };
+    if recurrence_s.is_infinite() {
+        return vec![all.with_value(formula, numbers, PredictedValue::Exactly(0.0))];
+    }
+    let cluster = scenario.cluster();
+    let observers = scenario.topology_model().cost.watches;
+    let counted_s = (scenario.duration - scenario.warmup).seconds();
+    // Only pairs whose nodes are both up count.
+    let (runs, pairs) = match records.len() as f64 {
+        0.0 => (f64::from(scenario.replications), f64::from(cluster.members) * observers),
+        runs => (runs, records.iter().map(RunRecord::pair_s).sum::<f64>() / (runs * counted_s)),
+    };
+    let expected = pairs * counted_s * runs / recurrence_s;
+    let per_node_day =
+        claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
+    // Wrong opinions of several observers at once are one false positive, or none without a quorum.
+    let exact_or_limit =
+        if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
+    vec![
+        claim(
+            "time between wrong opinions",
+            ValueUnit::Seconds,
+            Metric::WrongOpinionRecurrenceMean,
+        )
+        .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
+        all.with_value(
+            "pairs × measured time × runs / time between wrong opinions",
+            format!(
+                "{} × {} × {runs} / {}",
+                format_number(pairs),
+                format_seconds(counted_s),
+                format_seconds(recurrence_s)
+            ),
+            PredictedValue::Exactly(expected),
+        ),
+        TheoryClaim::of(ClaimTopic::FalsePositives, "probability of seeing none", ValueUnit::Share)
+            .with_value(
+                "e ^ −wrong opinions",
+                format!("e ^ −{}", format_number(expected)),
+                PredictedValue::Exactly(libm::exp(-expected)),
+            ),
+        per_node_day.with_value(
+            "observers × day / time between wrong opinions",
+            format!("{} × 86,400 s / {}", format_number(observers), format_seconds(recurrence_s)),
+            exact_or_limit(observers * SECONDS_PER_DAY / recurrence_s),
+        ),
+    ]
+}
+
+impl WrongOpinions {
+    /// The wrong opinions in a scenario, or why there is no formula.
+    fn of(scenario: &Scenario) -> Result<WrongOpinions, String> {
+        let topology = scenario.topology_model();
+        if !matches!(topology.detection, DetectionModel::Observers { .. }) {
+            return Err(topology.no_false_positive_formula.to_owned());
+        }
+        let observer = Observer::of(scenario)?;
+        if scenario.faults.iter().any(|fault| fault.crash_profile().min_duration.is_some()) {
+            return Err("a node that restarts may be suspected until its first heartbeat arrives"
+                .to_owned());
+        }
+        if observer.trusts_living_nodes() {
+            let formula = "0, because every heartbeat arrives in time".to_owned();
+            return Ok(WrongOpinions {
+                recurrence_s: f64::INFINITY,
+                formula,
+                numbers: String::new(),
+            });
+        }
+        if observer.confirmation_jitter > 0.0 {
+            return Err("the confirmation takes a random time".to_owned());
+        }
+        if let Some(why) = obstacle(scenario, &observer) {
+            return Err(why.to_owned());
+        }
+        match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
+            (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
+            (Some(_), DetectorKind::Misses(misses)) => {
+                WrongOpinions::by_probes(scenario, &observer, misses)
+            }
+            (Some(_), DetectorKind::Unanswered(_)) => {
+                Err("a later reply can end the timeout".to_owned())
+            }
+            (Some(_), _) => Err("the timeout counts from the last reply".to_owned()),
+        }
+    }
+
+    /// Wrong opinions where nodes send heartbeats.
+    fn by_heartbeats(scenario: &Scenario, observer: &Observer<'_>) -> WrongOpinions {
+        let interval = observer.gap.mean;
+        let times = suspicion_times(scenario, observer);
+        let silent: f64 =
+            times.iter().map(|time| silence_probability(scenario, interval, *time)).sum();
+        let per_heartbeat = silent / times.len() as f64;
+        WrongOpinions {
+            recurrence_s: interval / per_heartbeat,
+            formula:
+                "interval / probability that a heartbeat arrives, but no other one before the \
+                suspicion"
+                    .to_owned(),
+            numbers: format!("{} / {}", format_seconds(interval), format_number(per_heartbeat)),
+        }
+    }
+
+    /// Wrong opinions where nodes are probed, and several consecutive probes must fail.
+    fn by_probes(
+        scenario: &Scenario,
+        observer: &Observer<'_>,
+        detector: &Misses,
+    ) -> Result<WrongOpinions, String> {
+        let (interval, misses) = (observer.gap.mean, detector.misses);
+        let last_probe_s =
+            observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
+        let resets = scenario.detector.kind.implementation().resets_on_reply();
+        if !resets || observer.check_interval > 0.0 || last_probe_s > interval {
+            return Err(
+                "a reply may arrive between the last missed probe and the suspicion".to_owned()
+            );
+        }
+        let successes = scenario.verdict.policy.map_or(1, |policy| policy.successes);
+        let until_dead = mean_trials_until_run(observer.loss, misses);
+        let until_alive = mean_trials_until_run(1.0 - observer.loss, successes);
+        Ok(WrongOpinions {
+            recurrence_s: interval * (until_dead + until_alive),
+            formula: format!(
+                "interval × (probes until {misses} in a row fail + probes until {successes} \
+                 succeed)"
+            ),
+            numbers: format!(
+                "{} × ({} + {})",
+                format_seconds(interval),
+                format_number(until_dead),
+                format_number(until_alive)
+            ),
+        })
+    }
+}
+
+/// Why the rate of wrong opinions has no formula, if that is so.
+fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str> {
+    /// Longer timeouts would take too long to calculate.
+    const MAX_INTERVALS: f64 = 1000.0;
+    let topology = scenario.topology_model();
+    let policy = scenario.verdict.policy?;
+    let is_probed = scenario.heartbeat_timing().probe_timeout.is_some();
+    let exchanges_votes =
+        matches!(topology.detection, DetectionModel::Observers { quorum, .. } if quorum > 1);
+    let counts_from_sending = scenario.detector.timestamp == HeartbeatTimestamp::Sent;
+    if !topology.heartbeat_schedule.is_strict_fixed_rate() {
+        Some("heartbeats are not sent at a fixed rate")
+    } else if topology.has_single_observer && scenario.cluster().monitors > 1 {
+        Some("standby monitors can take over")
+    } else if policy.limit.is_some() {
+        Some("the number of nodes that can be declared dead at a time is limited")
+    } else if policy.probation > Span::ZERO || (policy.successes > 1 && !is_probed) {
+        Some("a suspected node is trusted again only after several heartbeats")
+    } else if scenario.network.default.bursts.is_some() && (exchanges_votes || is_probed) {
+        Some("losses come in bursts that affect other messages, too")
+    } else if observer.wait_after_tick().is_some() {
+        Some("ticks and checks happen at fixed times")
+    } else if counts_from_sending && observer.latency.max > observer.timeout.min {
+        Some("a heartbeat may arrive after its timeout")
+    } else if observer.timeout.max > MAX_INTERVALS * observer.gap.mean {
+        Some("the timeout is longer than 1000 intervals")
+    } else {
+        None
+    }
+}
+
+/// Equally likely times from the sending of a heartbeat to the suspicion, if no other heartbeat
+/// arrives. They represent all combinations of latency, timeout and wait for the next check.
+fn suspicion_times(scenario: &Scenario, observer: &Observer<'_>) -> Vec<f64> {
+    const COUNT: u32 = 4_000;
+    /// The fractional parts of the multiples of these numbers cover all combinations evenly. They
+    /// are the powers of 1 / x with x⁴ = x + 1.
+    const STEPS: [f64; 3] =
+        [0.819_172_513_396_164_5, 0.671_043_606_703_789_3, 0.549_700_477_901_971_2];
+    let time = |number: u32| {
+        let [level, timeout, check] = STEPS.map(|step| (0.5 + f64::from(number) * step).fract());
+        observer.timeout.min
+            + timeout * (observer.timeout.max - observer.timeout.min)
+            + observer.timeout.latency_sign * scenario.network.default.latency.quantile(level)
+            + check * observer.check_interval
+            + observer.confirmation
+    };
+    (0..COUNT).map(time).collect()
+}
+
+/// The probability that a heartbeat arrives, but none of the following ones within `time` after it
+/// was sent.
+fn silence_probability(scenario: &Scenario, interval: f64, time: f64) -> f64 {
+    const NEGLIGIBLE: f64 = 1e-30;
+    /// Latencies are whole nanoseconds. This makes comparisons independent of rounding errors.
+    const HALF_NANOSECOND: f64 = 0.5e-9;
+    let delivery = scenario.message_delivery();
+    let no_bursts = BurstLoss { good_to_bad: 0.0, bad_to_good: 1.0, loss_good: 0.0, loss_bad: 0.0 };
+    let bursts = delivery.bursts.unwrap_or(no_bursts);
+    let BurstLoss { good_to_bad, bad_to_good, .. } = bursts;
+    let arrives =
+        [bursts.loss_good, bursts.loss_bad].map(|loss| (1.0 - loss) * (1.0 - delivery.loss));
+    // The probability of silence while the link is good, and while it is bad.
+    let share_bad = bursts.share_bad();
+    let mut silent = [(1.0 - share_bad) * arrives[0], share_bad * arrives[1]];
+    let mut age = time - interval + HALF_NANOSECOND;
+    while age >= 0.0 && silent[0] + silent[1] > NEGLIGIBLE {
+        let [good, bad] = silent;
+        let late = delivery.latency.tail(age);
+        let missing = arrives.map(|arrives| 1.0 - arrives + arrives * late);
+        silent = [
+            (good * (1.0 - good_to_bad) + bad * bad_to_good) * missing[0],
+            (good * good_to_bad + bad * (1.0 - bad_to_good)) * missing[1],
+        ];
+        age -= interval;
+    }
+    silent[0] + silent[1]
+}
+
+/// The mean number of trials until `count` consecutive successes, which each have this probability.
+fn mean_trials_until_run(probability: f64, count: u32) -> f64 {
+    let all = libm::pow(probability, f64::from(count));
+    if probability >= 1.0 { f64::from(count) } else { (1.0 - all) / ((1.0 - probability) * all) }
+}

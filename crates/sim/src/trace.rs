@@ -1,0 +1,162 @@
+//! Writes the events of one run as JSON lines: one object for each event, ordered by time.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use hbsim_base::units::{Time, TimeRange};
+use hbsim_engine::ENGINE_REVISION;
+use hbsim_engine::event_log::{Event, RecordedEvents, TimedEvent};
+use hbsim_engine::protocol::{DegradedLinks, FaultEffect, NodeId};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::scenario::Scenario;
+
+/// The events of a run, and where they come from.
+pub struct Trace<'a> {
+    /// The scenario.
+    pub scenario: &'a Scenario,
+    /// The number of the run.
+    pub run: u32,
+    /// The start and the end of the traced time.
+    pub window: TimeRange<Time>,
+    /// The traced nodes as given by the user; `None` for all nodes.
+    pub nodes: Option<&'a str>,
+    /// The recorded events.
+    pub event_log: &'a RecordedEvents,
+}
+
+/// Describes a trace.
+#[derive(Serialize)]
+#[serde(tag = "event", rename = "trace")]
+struct Metadata<'a> {
+    scenario: &'a str,
+    seed: u64,
+    run: u32,
+    engine: u32,
+    from_s: Time,
+    until_s: Time,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nodes: Option<&'a str>,
+    /// How many events are missing at the end because of the limit.
+    #[serde(skip_serializing_if = "is_zero")]
+    omitted_events: u64,
+    /// How many events are missing in the state at the start.
+    #[serde(skip_serializing_if = "is_zero")]
+    omitted_earlier_events: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+/// An event with the names of everything that takes part in it.
+#[derive(Serialize)]
+struct JsonLine<'a> {
+    t_s: Time,
+    /// By role, such as `observer`, `subject` or `channel`.
+    #[serde(flatten)]
+    names: BTreeMap<&'static str, Value>,
+    #[serde(flatten)]
+    event: &'a Event,
+    /// Whether it is an earlier event that still lasts when the trace begins.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    before: bool,
+}
+
+impl Trace<'_> {
+    /// The trace as JSON lines. The first one describes the trace.
+    pub fn to_json_lines(&self) -> serde_json::Result<String> {
+        let mut lines = serde_json::to_string(&self.metadata())?;
+        for (logged_events, before) in
+            [(&self.event_log.active_before, true), (&self.event_log.events, false)]
+        {
+            for TimedEvent { at, event } in logged_events {
+                let line = JsonLine { t_s: *at, names: self.names_in(event), event, before };
+                lines.push('\n');
+                lines.push_str(&serde_json::to_string(&line)?);
+            }
+        }
+        lines.push('\n');
+        Ok(lines)
+    }
+
+    fn names_in(&self, event: &Event) -> BTreeMap<&'static str, Value> {
+        let mut names: BTreeMap<&'static str, Value> =
+            event.nodes().map(|(role, node)| (role, self.name(node).into())).collect();
+        let list = |ranges: &Vec<Range<u32>>| -> Value {
+            ranges.iter().map(|range| self.names(range)).collect()
+        };
+        match event {
+            Event::Message { message, .. } => {
+                names.extend(
+                    self.channel(message.channel).map(|channel| ("channel", channel.into())),
+                );
+            }
+            Event::OpinionChanged(change) => {
+                names
+                    .extend(change.reported_by.map(|node| ("reported_by", self.name(node).into())));
+            }
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => match &fault.effect {
+                FaultEffect::Partition(partition) if !partition.sides.is_empty() => {
+                    names.insert("sides", partition.sides.iter().map(list).collect());
+                }
+                FaultEffect::Degradation(degradation) => match &degradation.links {
+                    DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => (),
+                    DegradedLinks::ToAndFrom(nodes) => _ = names.insert("nodes", list(nodes)),
+                    DegradedLinks::Between(from, to) => {
+                        names.extend([("from", list(from)), ("to", list(to))])
+                    }
+                },
+                _ => (),
+            },
+            _ => (),
+        }
+        if let Event::FaultStarted(fault) | Event::FaultEnded(fault) = event {
+            let channel = fault.effect.channel().and_then(|number| self.channel(number));
+            names.extend(channel.map(|channel| ("channel", channel.into())));
+        }
+        names
+    }
+
+    fn metadata(&self) -> Metadata<'_> {
+        Metadata {
+            scenario: &self.scenario.name,
+            seed: self.scenario.seed,
+            run: self.run,
+            engine: ENGINE_REVISION,
+            from_s: self.window.from,
+            until_s: self.complete_until(),
+            nodes: self.nodes,
+            omitted_events: self.event_log.omitted,
+            omitted_earlier_events: self.event_log.omitted_before,
+        }
+    }
+
+    /// The time up to which no event is missing.
+    pub fn complete_until(&self) -> Time {
+        let last = self.event_log.events.last().filter(|_| self.event_log.omitted > 0);
+        last.map_or(self.window.until, |last| last.at)
+    }
+
+    fn name(&self, node: NodeId) -> String {
+        self.scenario.node_name(node)
+    }
+
+    /// Consecutive nodes: `n3`, or `n0..n9`.
+    fn names(&self, range: &Range<u32>) -> String {
+        let [first, last] =
+            [range.start, range.end.saturating_sub(1)].map(|node| self.name(NodeId(node)));
+        if first == last { first } else { format!("{first}..{last}") }
+    }
+
+    /// The name of a channel, if there are several.
+    fn channel(&self, number: u8) -> Option<&str> {
+        let channels = &self.scenario.network.channels;
+        let channel = channels.get(usize::from(number)).filter(|_| channels.len() > 1);
+        channel.map(|channel| channel.name.as_str())
+    }
+}
+
+#[cfg(test)]
+mod tests;

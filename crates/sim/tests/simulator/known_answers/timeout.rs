@@ -1,0 +1,151 @@
+//! Detection time of a timeout where nodes send heartbeats.
+
+use super::answer_table::AnswerTable;
+use super::experiment::Distribution::{Constant, Exponential, LogNormal, Toml, Uniform};
+use super::experiment::{Distribution, Experiment, timeout_detector};
+
+/// Mean and standard deviation.
+type Moments = (f64, f64);
+
+/// interval, timeout, latency; mean and standard deviation, quantiles at 5, 50, 95 and 99 %
+const TIMEOUT: [(f64, f64, Distribution, Moments, [f64; 4]); 8] = [
+    (1.0, 3.0, Constant(0.1), (2.6, 0.2886751), [2.15, 2.6, 3.05, 3.09]),
+    (2.0, 6.0, Constant(0.05), (5.05, 0.5773503), [4.15, 5.05, 5.95, 6.03]),
+    (5.0, 15.0, Constant(0.1), (12.6, 1.443376), [10.35, 12.6, 14.85, 15.05]),
+    (10.0, 40.0, Exponential(0.05), (35.05, 2.887184), [30.55, 35.05, 39.55, 39.95]),
+    (1.0, 5.0, Exponential(0.2), (4.7, 0.3511885), [4.160244, 4.693769, 5.275907, 5.597794]),
+    (2.0, 10.0, LogNormal(0.05, 0.02), (9.05, 0.5776966), [8.149979, 9.05, 9.95, 10.03073]),
+    (0.5, 2.0, LogNormal(0.2, 0.1), (1.95, 0.1755942), [1.677319, 1.947499, 2.235891, 2.381454]),
+    (2.0, 6.0, Uniform(0.05, 0.1), (5.075, 0.5775307), [4.175, 5.075, 5.975, 6.055279]),
+];
+
+/// Detection time = T + D − U: mean T + E D − η/2, variance Var D + η²/12.
+#[test]
+fn detection_time() {
+    let mut answers = AnswerTable::new("timeout");
+    for (seed, (interval, timeout, latency, (mean, sd), quantiles)) in (101..).zip(TIMEOUT) {
+        let detector = timeout_detector(timeout);
+        let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
+        let crashes = experiment.crashes(10, timeout + 10.0);
+        answers.case(parameters!(interval, timeout, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_quantiles(&mut answers, &[0.05, 0.5, 0.95, 0.99], &quantiles);
+    }
+    answers.close();
+}
+
+/// latency, its mean and variance
+const FURTHER_DISTRIBUTIONS: [(Distribution, f64, f64); 6] = [
+    (Toml("{ kind = 'gamma', mean = '200ms', shape = 4.0 }"), 0.2, 0.01),
+    (Toml("{ kind = 'weibull', scale = '200ms', shape = 2.0 }"), 0.177_245_4, 0.008_584_073),
+    (Toml("{ kind = 'pareto', scale = '100ms', shape = 3.0 }"), 0.15, 0.0075),
+    // Cut off at zero, six standard deviations away.
+    (Toml("{ kind = 'normal', mean = '300ms', deviation = '50ms' }"), 0.3, 0.0025),
+    // 9 of 10 messages take 1 ms, the others 1 s on average.
+    (
+        Toml(
+            "{ kind = 'mixture', parts = [{ weight = 9, kind = 'constant', value = '1ms' }, \
+             { weight = 1, kind = 'exponential', mean = '1s' }] }",
+        ),
+        0.1009,
+        0.189_820_09,
+    ),
+    (Toml("{ kind = 'exponential', mean = '200ms', floor = '100ms' }"), 0.3, 0.04),
+];
+
+/// Mean detection time = T + E D − η/2, whatever the distribution of D.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn only_the_mean_latency_changes_the_mean_detection_time() {
+    let mut answers = AnswerTable::new("timeout-latency-distributions");
+    for (seed, (latency, latency_mean, variance)) in (121..).zip(FURTHER_DISTRIBUTIONS) {
+        let detector = timeout_detector(5.0);
+        let crashes =
+            Experiment { seed, detector, latency, ..Experiment::default() }.crashes(20, 60.0);
+        answers.case(format!("interval=1 timeout=5 latency={latency}"));
+        crashes.compare_mean(
+            &mut answers,
+            5.0 + latency_mean - 0.5,
+            f64::sqrt(variance + 1.0 / 12.0),
+        );
+    }
+    answers.close();
+}
+
+/// interval, timeout, loss, latency; detection time, 0 if the node was already declared dead; share
+/// of crashes without that; detection time if it counts as negative
+const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
+    (1.0, 3.5, 0.1, Constant(0.05), (2.939086, 0.4527045), 0.999495, (2.938889, 0.4547418)),
+    (
+        2.0,
+        10.0,
+        0.05,
+        LogNormal(0.05, 0.02),
+        (8.944737, 0.7437782),
+        0.9999996949,
+        (8.944737, 0.7452114),
+    ),
+    (1.0, 2.5, 0.3, Exponential(0.02), (1.63673, 0.688562), 0.94276, (1.591429, 0.8342531)),
+    (5.0, 15.0, 0.2, Constant(0.1), (11.37921, 3.00623), 0.992128, (11.35, 3.145764)),
+    (1.0, 2.0, 0.5, Exponential(0.05), (0.9128125, 0.713781), 0.75625, (0.55, 1.444241)),
+];
+
+/// The last K heartbeats before the crash are lost, with K geometric: detection time = T + D − U −
+/// Kη. It is 0 if that is negative, because the node was already declared dead. The mean with
+/// negative times is T + E D − η/2 − ηp/(1 − p).
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn packet_loss() {
+    let mut answers = AnswerTable::new("timeout-packet-loss");
+    for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in
+        (201..).zip(PACKET_LOSS)
+    {
+        let detector = timeout_detector(timeout);
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        let crashes = experiment.crashes(45, timeout + 10.0);
+        answers.case(parameters!(interval, timeout, loss, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_share_not_declared(&mut answers, share);
+        crashes.compare_signed_mean(&mut answers, signed.0, signed.1);
+    }
+    answers.close();
+}
+
+/// A heartbeat that was overtaken is ignored, so the detection time is that of [`detection_time`].
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn heartbeats_that_overtake_one_another() {
+    let mut answers = AnswerTable::new("timeout-late-heartbeats");
+    let (seed, interval, timeout, latency) = (1104, 1.0, 5.0, Exponential(1.0));
+    let detector = timeout_detector(timeout);
+    let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
+    let crashes = experiment.crashes(60, timeout + 100.0 * interval);
+    answers.case(parameters!(interval, timeout, latency));
+    crashes.compare_mean(&mut answers, 5.5, 1.040833);
+    answers.close();
+}
+
+/// interval, timeout, loss, latency; detection time
+const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
+    (1.0, 3.0, 0.0, Exponential(0.05), (2.5, 0.2886751)),
+    (2.0, 6.0, 0.0, Constant(0.05), (5.0, 0.5773503)),
+    (1.0, 3.5, 0.1, Exponential(0.05), (2.888889, 0.4547418)),
+    (10.0, 40.0, 0.02, Constant(0.05), (34.79592, 3.227352)),
+];
+
+/// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash.
+/// Mean: T − η/2 − ηp/(1 − p).
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn timeout_since_the_heartbeat_was_sent() {
+    let mut answers = AnswerTable::new("timeout-since-sent");
+    for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {
+        let detector = format!("{}, timestamp = 'sent'", timeout_detector(timeout));
+        let experiment =
+            Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
+        answers.case(parameters!(interval, timeout, loss, latency));
+        experiment.crashes(45, timeout + 10.0).compare_signed_mean(&mut answers, mean, sd);
+    }
+    answers.close();
+}

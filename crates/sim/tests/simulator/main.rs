@@ -1,0 +1,11 @@
+//! Tests of the simulator, without the program. Each module tests one promise to users.
+
+mod fast_path;
+mod fault_plans;
+mod generated;
+mod known_answers;
+mod papers;
+mod selectors;
+mod shared_traffic;
+mod slice;
+mod systems;
