@@ -13,7 +13,7 @@ use std::rc::Rc;
 use super::protocol::{Cluster, NodeId, Pair};
 
 /// The position of a node in the engine's arrays.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct NodeIndex(pub u32);
 
 impl NodeIndex {

@@ -105,6 +105,7 @@ pub(crate) trait TopologyVisitor {
 
 impl TopologyConfig {
     /// Reads the `[topology]` table.
+    #[inline] // As in `table!`.
     pub fn read_for(
         table: &mut TableReader<'_>,
         mut context: TopologyReadContext<'_>,
@@ -122,6 +123,7 @@ impl TopologyConfig {
     }
 
     /// All keys of the `[topology]` table.
+    #[inline]
     pub fn table() -> TableDeclaration {
         TopologyConfig::declaration().with_part(<HeartbeatSchedule as Table>::declaration())
     }

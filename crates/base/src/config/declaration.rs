@@ -213,6 +213,22 @@ pub enum DefaultValue {
     Computed(&'static str),
 }
 
+impl DefaultValue {
+    /// The value comes as TOML, because the code that writes all tables as TOML is needed anyway.
+    fn new(
+        text: Option<&'static str>,
+        value: Option<Result<toml::Value, toml::ser::Error>>,
+    ) -> DefaultValue {
+        match (text, value) {
+            (Some(text), _) => DefaultValue::Computed(text),
+            (None, None) => DefaultValue::Required,
+            (None, Some(Ok(value))) => DefaultValue::Value(serde_json::json!(value)),
+            // TOML has no value for `None`.
+            (None, Some(Err(_))) => DefaultValue::None,
+        }
+    }
+}
+
 impl TableDeclaration {
     /// All keys that do not depend on `kind`.
     pub fn all_keys(&self) -> Vec<&KeyDeclaration> {
@@ -378,12 +394,7 @@ impl<T> Key<T> {
     where
         T: FromValue<C> + Serialize,
     {
-        let default = match (self.default_text, self.default.map(serde_json::to_value)) {
-            (Some(text), _) => DefaultValue::Computed(text),
-            (None, None) => DefaultValue::Required,
-            (None, Some(Ok(value))) if !value.is_null() => DefaultValue::Value(value),
-            (None, Some(_)) => DefaultValue::None,
-        };
+        let default = DefaultValue::new(self.default_text, self.default.map(toml::Value::try_from));
         KeyDeclaration {
             name: name.trim_start_matches("r#"),
             about: about.trim(),

@@ -487,11 +487,15 @@ impl<'a> ValuePosition<'a> {
 
     /// Reports that a value has another type than this one. Returns `None`.
     pub fn mismatch<T>(&self, value: &Value, expected: ValueType) -> Option<T> {
+        self.report_mismatch(value, expected);
+        None
+    }
+
+    fn report_mismatch(&self, value: &Value, expected: ValueType) {
         let expected = expected.with_bounds(self.bounds);
         let help = expected.correction(self.key, &value.kind);
         let reason = format!("expected {expected}, found {}", value.kind.describe());
         self.diagnostics.add(&value.origin, reason, help);
-        None
     }
 
     /// Reports that `value` could be right in another scenario. Returns `None`.

@@ -1,15 +1,17 @@
 //! Paused processes, and the events that wait until they resume.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use hbsim_base::units::Time;
+use rustc_hash::FxHashMap;
 
 use crate::node_order::NodeIndex;
 use crate::protocol::{FaultId, PauseEffect, ResumeOrder};
 
 /// All paused processes. `E` is an event.
 pub(super) struct PausedNodes<E> {
-    by_node: BTreeMap<NodeIndex, PausedNode<E>>,
+    /// Nothing iterates over it. A tree for each topology would take much longer to compile.
+    by_node: FxHashMap<NodeIndex, PausedNode<E>>,
 }
 
 /// A paused process.
@@ -35,7 +37,7 @@ pub(super) enum TimerPosition {
 
 impl<E> PausedNodes<E> {
     pub(super) fn new() -> PausedNodes<E> {
-        PausedNodes { by_node: BTreeMap::new() }
+        PausedNodes { by_node: FxHashMap::default() }
     }
 
     /// Whether no process is paused.

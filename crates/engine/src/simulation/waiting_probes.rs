@@ -3,9 +3,10 @@
 //! It remembers its place in the backlog, not a time, because the node can be paused while it
 //! waits.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use hbsim_base::units::{Span, Time};
+use rustc_hash::FxHashMap;
 
 use super::events::{DeliveredOf, InFlight, ScheduledEvent};
 use super::node_state::NodeFlag;
@@ -22,7 +23,8 @@ const NEGLIGIBLE: f64 = 1e-3;
 /// The backlogs, and the probes in them by node.
 pub(super) struct WaitingProbes<T: FullTopology> {
     backlogs: Box<dyn Backlogs>,
-    by_node: BTreeMap<NodeIndex, VecDeque<WaitingProbe<T::Message>>>,
+    /// Nothing iterates over it. A tree for each topology would take much longer to compile.
+    by_node: FxHashMap<NodeIndex, VecDeque<WaitingProbe<T::Message>>>,
 }
 
 #[derive(Clone, Copy)]
@@ -36,7 +38,7 @@ struct WaitingProbe<M> {
 
 impl<T: FullTopology> WaitingProbes<T> {
     pub(super) fn new(load: &dyn Load) -> Self {
-        WaitingProbes { backlogs: load.empty_backlogs(), by_node: BTreeMap::new() }
+        WaitingProbes { backlogs: load.empty_backlogs(), by_node: FxHashMap::default() }
     }
 
     /// The work of a member, and the probes that wait there. `None` for other nodes.
