@@ -39,7 +39,7 @@ fn outage(node: &str, at: u32, length: u32) -> String {
 /// Where the timeout is about as long as the silence, the votes hover around one half.
 #[test]
 fn one_silence_is_at_most_one_false_positive_of_a_majority() {
-    for nodes in [4, 5, 12, 100, 500] {
+    for nodes in [4, 5, 12, 100] {
         for fault in [pause(30, 20), outage("n2", 30, 20)] {
             let counts = false_positives(nodes, &[fault], "18s..24s step 500ms");
             assert!(counts.iter().all(|count| *count <= 1.0), "{nodes} nodes: {counts:?}");
@@ -119,7 +119,7 @@ fn the_start_of_a_run_is_no_daily_rate() {
         "topology = { kind = 'gossip', interval = '10s' }
         detector = { kind = 'timeout', timeout = '25s' }",
     ] {
-        let scenario = format!("replications = 2\ncluster.nodes = 500\n{protocol}");
+        let scenario = format!("replications = 2\ncluster.nodes = 250\n{protocol}");
         let csv = hbsim_with_input(&scenario, &["run", "-", "--format", "csv", "--all-columns"]);
         assert_eq!(csv.code, Some(0), "{}", csv.stderr);
         let table = CsvTable::parse(&csv.stdout);

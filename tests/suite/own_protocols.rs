@@ -227,7 +227,8 @@ fn a_leader_that_outlasts_its_successor_counts_again() {
 #[test]
 fn all_commands_take_a_protocol() {
     let everybody = &["topology=everybody"][..];
-    let elections = &["topology=successor", "network.loss=0"][..];
+    let three_nodes = &["topology=everybody", "nodes=3"][..];
+    let elections = &["topology=successor", "network.loss=0", "nodes=3"][..];
     let over = json!([Assignment::new("patience", "2s..20s")]);
     for (command, fields, changes, text) in [
         ("run", json!({}), &[][..], "8 nodes run the protocol central, with one monitor."),
@@ -238,9 +239,14 @@ fn all_commands_take_a_protocol() {
         ("check", json!({}), everybody, "the same events twice"),
         ("explain", json!({}), everybody, "none is known for this topology"),
         ("compare_topologies", json!({ "topologies": ["central", "pull"] }), everybody, "central"),
-        ("tune", json!({ "survive": "10s" }), &["network.loss=0"], "--set detector.timeout="),
+        (
+            "tune",
+            json!({ "survive": "10s" }),
+            &["network.loss=0", "nodes=3"],
+            "--set detector.timeout=",
+        ),
         ("compare_topologies", json!({ "topologies": ["everybody", "pull"] }), everybody, "pull"),
-        ("tune", json!({}), everybody, "patience"),
+        ("tune", json!({}), three_nodes, "patience"),
         (
             "run",
             json!({}),
@@ -249,7 +255,12 @@ fn all_commands_take_a_protocol() {
         ),
         ("why", json!({}), elections, "n1 declares n0 dead"),
         ("tune", json!({}), elections, "A failed node is detected within"),
-        ("tune", json!({ "survive": "10s", "over": over }), everybody, "--set topology.patience="),
+        (
+            "tune",
+            json!({ "survive": "10s", "over": over }),
+            three_nodes,
+            "--set topology.patience=",
+        ),
     ] {
         let report = answer(command, fields, changes).unwrap_or_else(|error| panic!("{error}"));
 

@@ -346,8 +346,13 @@ fn the_trade_off_of_a_review_has_shorter_and_longer_timeouts() {
 
 #[test]
 fn the_trade_off_leaves_out_timeouts_with_which_restarts_loop() {
-    let slow_start =
-        ["tune", "kubernetes-liveness", "--set=cluster.startup=25s", "--set=failureThreshold=4"];
+    let slow_start = [
+        "tune",
+        "kubernetes-liveness",
+        "--nodes=2",
+        "--set=cluster.startup=25s",
+        "--set=failureThreshold=4",
+    ];
     let page = report_of(&scratch("reports-trade-off-loop"), &slow_start);
     for (threshold, is_drawn) in [(2, false), (3, false), (6, true), (8, true)] {
         let label = format!(">failureThreshold={threshold}</text>");

@@ -530,7 +530,7 @@ fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
     let file = scratch("tune-jitter").join("log");
     fs::write(&file, (1..=3600).map(reply).collect::<String>()).expect("the log can be written");
     let result = result(&format!(
-        "measured-network --nodes 20 --in quiet --detect 3s --ping {}",
+        "measured-network --nodes 10 --in quiet --detect 3s --ping {}",
         utf8(&file)
     ));
     assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");

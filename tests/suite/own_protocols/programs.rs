@@ -56,7 +56,8 @@ fn all_commands_take_a_program() {
         ("report results --out -", "2 nodes run the protocol pair."),
         ("run pair.toml --report page.html", "A crash is detected"),
         (
-            "run first --nodes 2 --set faults=[] --set topology=pair --replications 1",
+            "run first --nodes 2 --set faults=[] --set topology=pair --set duration=2m \
+             --replications 1",
             "run the protocol pair",
         ),
         ("sweep pair.toml --sweep topology=pair,swim", "swim"),
