@@ -20,6 +20,7 @@ export default defineConfig({
   use: {
     viewport: { width: 1280, height: 900 },
     actionTimeout: LONGEST_WAIT_MS,
+    screenshot: "only-on-failure",
     launchOptions: { executablePath: process.env.CHROMIUM },
   },
 });

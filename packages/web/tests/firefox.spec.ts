@@ -1,10 +1,9 @@
 // The essay in the Firefox of the system. Playwright needs a Firefox of its own, so Puppeteer drives this one.
 
-import { mkdirSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "@playwright/test";
 import { launch } from "puppeteer-core";
-import { FIGURES, PLAYGROUND, SCREENSHOTS } from "./support";
+import { FIGURES, PLAYGROUND } from "./support";
 
 test("all figures work in Firefox", async () => {
   const browser = await launch({ browser: "firefox", executablePath: process.env.FIREFOX });
@@ -18,11 +17,9 @@ test("all figures work in Firefox", async () => {
       page.evaluate((selector) => document.querySelector(selector)?.textContent, selector);
     await expect.poll(textOf(".time")).toMatch(/^[1-9]/);
 
-    mkdirSync(SCREENSHOTS, { recursive: true });
     for (const name of FIGURES) {
       await page.$eval(`[data-figure="${name}"]`, (figure) => figure.scrollIntoView({ block: "center" }));
       await page.waitForSelector(`[data-figure="${name}"] .fresh :is(canvas, svg)`, { timeout: 0 });
-      await page.screenshot({ path: `${SCREENSHOTS}/firefox-${name}.png`, captureBeyondViewport: false });
     }
     await page.focus('[data-figure="truth"] [type=range]');
     await page.keyboard.press("End");

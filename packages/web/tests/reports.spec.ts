@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { expect, type Page } from "@playwright/test";
 import { launch } from "puppeteer-core";
-import { answer, expectAccessibleAndNarrow, open, PROJECT, screenshot, shell, test, VIEWS } from "./support";
+import { answer, expectAccessibleAndNarrow, open, PROJECT, shell, test, VIEWS } from "./support";
 
 const COMMANDS = {
   ...Object.fromEntries(
@@ -53,7 +53,6 @@ async function checkReports(page: Page, name: string, command: string) {
     // The chart that gives the answer, or the table where there is none.
     const main = page.locator("main > :is(figure, .table)").first();
     if (name in COMMANDS) await expect.soft(main, view.name).toBeInViewport({ ratio: 1 });
-    await screenshot(page, `report-${name}-${view.name}`);
     if (view.name === "light") await expectPrintable(page);
     await page.locator("details").evaluateAll((all) => all.map((details) => details.setAttribute("open", "")));
     await expectAccessibleAndNarrow(page);

@@ -1,7 +1,7 @@
-// Each screen is accessible, and its picture and its task fit the first screen. This also takes the screenshots.
+// Each screen is accessible, and its picture and its task fit the first screen.
 
 import { expect } from "@playwright/test";
-import { expectAccessibleAndNarrow, FIGURES, open, screenshot, show, test, VIEWS } from "./support";
+import { expectAccessibleAndNarrow, FIGURES, frames, open, show, test, VIEWS } from "./support";
 
 /** Each screen with its link, and the last thing that must be on the first screen. */
 const SCREENS = [
@@ -22,7 +22,6 @@ for (const [name, hash, essential] of SCREENS) {
       await page.emulateMedia(view);
       await expect.soft(page.locator(essential).first(), view.name).toBeInViewport({ ratio: 0.9 });
       await expectAccessibleAndNarrow(page);
-      await screenshot(page, `playground-${name}-${view.name}`);
     }
   });
 }
@@ -37,10 +36,11 @@ test("essay", async ({ page }) => {
     await page.evaluate(() => scrollTo(0, 0));
     await expect.soft(page.locator(".cluster").first(), view.name).toBeInViewport({ ratio: 1 });
     await expectAccessibleAndNarrow(page);
-    await screenshot(page, `essay-${view.name}`);
   }
 });
 
+/** A picture learns of its new size in one frame, and has it in the next. */
+const FRAMES_TO_RESIZE = 2;
 const PROJECTORS = [
   { width: 1280, height: 720 },
   { width: 1920, height: 1080 },
@@ -54,8 +54,7 @@ for (const name of FIGURES) {
       for (const size of PROJECTORS) {
         await page.setViewportSize(size);
         await page.locator(".stage.fresh :is(canvas, svg)").first().waitFor({ state: "attached" });
-        // A screenshot waits for the next frame, in which the pictures have their new size.
-        await screenshot(page, `slide-${name}-${state}-${size.height}`, false);
+        await frames(page, FRAMES_TO_RESIZE);
         const height = await page.evaluate(() => document.documentElement.scrollHeight);
         expect.soft(height, state).toBeLessThanOrEqual(size.height);
       }

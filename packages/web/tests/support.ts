@@ -9,7 +9,6 @@ import axe from "axe-core";
 
 export const PROJECT = resolve(import.meta.dirname, "../../..");
 export const PLAYGROUND = resolve(PROJECT, "packages/web/dist/playground.html");
-export const SCREENSHOTS = resolve(PROJECT, "target/web/screenshots");
 const PROGRAMS = process.env.HBSIM_PROGRAMS ?? resolve(PROJECT, "target/release");
 
 export const VIEWS = [
@@ -63,8 +62,11 @@ export async function slide(page: Page, name: string, value: number) {
   await page.getByRole("slider", { name, exact: true }).fill(String(value));
 }
 
-export async function screenshot(page: Page, name: string, fullPage = true) {
-  await page.screenshot({ path: resolve(SCREENSHOTS, `${name}.png`), fullPage });
+/** Waits until the page has drawn this many frames. */
+export async function frames(page: Page, count: number) {
+  await page.evaluate(async (count) => {
+    for (let frame = 0; frame < count; frame++) await new Promise(requestAnimationFrame);
+  }, count);
 }
 
 export async function expectAccessibleAndNarrow(page: Page) {
