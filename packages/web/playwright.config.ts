@@ -4,14 +4,15 @@ import { defineConfig } from "@playwright/test";
 
 // This only ends a test that hangs. On a busy machine, a search of Tune can take minutes.
 const LONGEST_WAIT_MS = 300_000;
+/** Each project has a folder of its own in it, because it empties that folder while the other may be running. */
+const FAILURES = "../../target/web/failures";
 
 export default defineConfig({
   testDir: "tests",
   projects: [
-    { name: "playground", testMatch: "*.spec.ts", testIgnore: "site.spec.ts" },
-    { name: "documents", testMatch: "site.spec.ts" },
+    { name: "playground", testMatch: "*.spec.ts", testIgnore: "site.spec.ts", outputDir: `${FAILURES}/playground` },
+    { name: "documents", testMatch: "site.spec.ts", outputDir: `${FAILURES}/documents` },
   ],
-  outputDir: "../../target/web/failures",
   reporter: "list",
   // The page has two threads of its own.
   workers: 1,

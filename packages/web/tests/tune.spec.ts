@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { expect } from "@playwright/test";
+import { ifExhaustive } from "./slice";
 import { answer, open, PROJECT, score, shell, test } from "./support";
 
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
@@ -78,8 +79,13 @@ test("a system has a readable title, and its first answer needs no search", asyn
       if (!order.call?.includes('"tune"')) post.call(this, order);
     };
   });
-  await open(page, "#/tune?scenario=zookeeper-session");
-  await expect(answer(page)).toContainText("is detected within");
+  // Only the exhaustive checks build the page with the answers for all systems.
+  for (const system of ["kafka-consumer", ...ifExhaustive("zookeeper-session")]) {
+    await open(page, `#/tune?scenario=${system}`);
+    await expect(page.locator(".fresh .setup")).toContainText(system);
+    await expect(answer(page)).toContainText("is detected within");
+  }
+  await page.getByLabel("System").selectOption("zookeeper-session");
   await expect(page).toHaveTitle(/^ZooKeeper sessions: \S+ \| hbsim$/);
   const titles = await page.getByLabel("System").locator("option").allTextContents();
   expect(titles.filter((title) => title.length > 55)).toEqual([]);
