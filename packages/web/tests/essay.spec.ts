@@ -2,7 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
-import { FIGURES, figure, open, PROJECT, shell, show, slide, test } from "./support";
+import { PROJECT, shell } from "./native";
+import { FIGURES, figure, open, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
 

@@ -3,7 +3,8 @@
 import { pathToFileURL } from "node:url";
 import { expect, test } from "@playwright/test";
 import { launch } from "puppeteer-core";
-import { FIGURES, PLAYGROUND } from "./support";
+import { PLAYGROUND } from "./native";
+import { FIGURES } from "./support";
 
 test("all figures work in Firefox", async () => {
   const browser = await launch({ browser: "firefox", executablePath: process.env.FIREFOX });

@@ -4,7 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { expect, type Page } from "@playwright/test";
 import { launch } from "puppeteer-core";
-import { answer, expectAccessibleAndNarrow, open, PROJECT, shell, test, VIEWS } from "./support";
+import { PROJECT, shell } from "./native";
+import { answer, expectAccessibleAndNarrow, open, test, VIEWS } from "./support";
 
 const COMMANDS = {
   ...Object.fromEntries(

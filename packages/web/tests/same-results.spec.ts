@@ -2,7 +2,8 @@
 
 import { readFileSync, statSync } from "node:fs";
 import { expect, type Page } from "@playwright/test";
-import { answer, open, PLAYGROUND, score, shell, slide, test } from "./support";
+import { PLAYGROUND, shell } from "./native";
+import { answer, open, score, slide, test } from "./support";
 
 const names = (kind: string): string[] =>
   shell(`hbsim list ${kind} --format csv`)

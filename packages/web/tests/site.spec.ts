@@ -4,7 +4,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "@playwright/test";
-import { open, PROJECT, test as testOffline } from "./support";
+import { PROJECT } from "./native";
+import { open, test as testOffline } from "./support";
 
 const SITE = join(PROJECT, "packages/web/dist/site");
 

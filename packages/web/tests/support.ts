@@ -1,15 +1,11 @@
 // What all tests in the browser share.
 
-import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { test as base, expect, type Page } from "@playwright/test";
 import axe from "axe-core";
-
-export const PROJECT = resolve(import.meta.dirname, "../../..");
-export const PLAYGROUND = resolve(PROJECT, "packages/web/dist/playground.html");
-const PROGRAMS = process.env.HBSIM_PROGRAMS ?? resolve(PROJECT, "target/release");
+import { PLAYGROUND, PROJECT } from "./native";
 
 export const VIEWS = [
   { name: "light", width: 1280, height: 900, colorScheme: "light" },
@@ -39,19 +35,6 @@ export const test = base.extend({
 
 export async function open(page: Page, hash = "", file = PLAYGROUND) {
   await page.goto(pathToFileURL(file).href + hash);
-}
-
-/** Runs a command line in which `hbsim` is the native program. Returns what it prints. */
-export function shell(command: string, cwd = PROJECT): string {
-  const env = {
-    ...process.env,
-    PATH: `${PROGRAMS}:${process.env.PATH}`,
-    HBSIM_PLAYGROUND: PLAYGROUND,
-  };
-  const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { encoding: "utf8", env, cwd });
-  // 1 means that a goal was not met.
-  expect([0, 1], `${command}: ${stderr}`).toContain(status);
-  return stdout;
 }
 
 /** The results of the run in the picture, once they are up to date. */

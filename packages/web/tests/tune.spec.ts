@@ -3,8 +3,9 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { expect } from "@playwright/test";
+import { PROJECT, shell } from "./native";
 import { ifExhaustive } from "./slice";
-import { answer, open, PROJECT, score, shell, test } from "./support";
+import { answer, open, score, test } from "./support";
 
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
