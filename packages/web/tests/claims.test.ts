@@ -1,11 +1,11 @@
-// What the essay says is true: at both ends, in the middle and at the start of each slider, for each choice, and with several seeds.
+// What the essay says is true: at both ends, in the middle and at the start of each slider, and for each choice.
 // These tests need the built engine, but no browser.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { ask } from "../scripts/engine";
+import { send } from "../scripts/engine";
 import { essayAsMarkdown } from "../scripts/essay";
-import type { Metrics, Recording } from "../src/engine/types";
+import type { Answer, Ask, Metrics, Recording, Request } from "../src/engine/types";
 import {
   type Control,
   type Figure,
@@ -23,11 +23,12 @@ import { downAtEnd } from "../src/essay/figures/outage";
 import { detectionTime, isOverloaded, isWorst, ROWS } from "../src/essay/figures/race";
 import { spreadOf } from "../src/essay/figures/topologies";
 import { gapsOf, isTooLong } from "../src/picture/moment";
+import { ifExhaustive } from "./slice";
 
 const HTML = readFileSync("src/essay/essay.html", "utf8");
 const textOf = (html: string) => html.replace(/<[^>]+>/g, "").replace(/\s+/g, " ");
 /** Without a seed, a figure is as readers see it. */
-const SEEDS = [undefined, 11, 12];
+const SEEDS = [undefined, ...ifExhaustive(11, 12)];
 const LONGEST_TEST_MS = 900_000;
 
 /** A figure with some values. */
@@ -52,6 +53,15 @@ function gridOf({ controls }: Figure): Values[] {
     [{}],
   );
 }
+
+const answers = new Map<string, Answer>();
+
+/** The cases of a figure share many requests. For example, each position of a slider needs the same sweep. */
+const ask: Ask = async <Data>(request: Request) => {
+  const key = JSON.stringify(request);
+  if (!answers.has(key)) answers.set(key, send({ answer: request }));
+  return answers.get(key) as Answer<Data>;
+};
 
 const known = new Map<string, Case>();
 
