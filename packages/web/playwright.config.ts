@@ -1,9 +1,8 @@
 // `.ci/web` sets the variables, and runs the tests.
 
 import { defineConfig } from "@playwright/test";
+import { LONG_WAIT_MS, WAIT_MS } from "./tests/waits";
 
-// This only ends a test that hangs. On a busy machine, a search of Tune can take minutes.
-const LONGEST_WAIT_MS = 300_000;
 /** Each project has a folder of its own in it, because it empties that folder while the other may be running. */
 const FAILURES = "../../target/web/failures";
 
@@ -16,11 +15,11 @@ export default defineConfig({
   reporter: "list",
   // The page has two threads of its own.
   workers: 1,
-  timeout: 2 * LONGEST_WAIT_MS,
-  expect: { timeout: LONGEST_WAIT_MS },
+  timeout: 2 * LONG_WAIT_MS,
+  expect: { timeout: WAIT_MS },
   use: {
     viewport: { width: 1280, height: 900 },
-    actionTimeout: LONGEST_WAIT_MS,
+    actionTimeout: WAIT_MS,
     screenshot: "only-on-failure",
     launchOptions: { executablePath: process.env.CHROMIUM },
   },

@@ -4,24 +4,28 @@ import { expect, type Page } from "@playwright/test";
 import { answer, open, score, test } from "./support";
 
 const SMALL = "duration = '1m'\ncluster.nodes = 5\ntopology.kind = 'swim'\n";
+/** The first scenario of Explore would simulate for seconds. */
+const QUICK_SCENARIO = "#/explore?scenario=fencing";
 const HTML = "</script><img src=x onerror=alert(1)>";
 
 const editor = (page: Page) => page.getByLabel("The scenario as TOML");
 
-for (const [hash, message] of [
+const DAMAGED_LINKS = [
   ["#/explore?toml=cut-off", "This link cannot be opened: its scenario is cut off"],
   [`#/${HTML}`, "This link cannot be opened: there is no screen"],
   ["#/learn?seed=1e99", 'This link cannot be opened: "seed" is not a number'],
-]) {
-  test(`the link ${hash} leaves the editor as it is`, async ({ page }) => {
-    await open(page, "#/explore");
-    await expect(score(page)).toBeVisible();
-    await editor(page).fill(`# mine\n${SMALL}`);
+] as const;
+
+test("a damaged link leaves the editor as it is", async ({ page }) => {
+  await open(page, QUICK_SCENARIO);
+  await expect(score(page)).toBeVisible();
+  await editor(page).fill(`# mine\n${SMALL}`);
+  for (const [hash, message] of DAMAGED_LINKS) {
     await open(page, hash);
-    await expect(page.getByRole("alert")).toContainText(message ?? "");
-    await expect(editor(page)).toContainText("# mine");
-  });
-}
+    await expect(page.getByRole("alert"), hash).toContainText(message);
+    await expect(editor(page), hash).toContainText("# mine");
+  }
+});
 
 for (const [hash, message] of [
   [`#/explore?scenario=${HTML}`, "there is no scenario </script>"],
@@ -41,6 +45,8 @@ for (const [hash, message] of [
 }
 
 test("a link can only give a figure the values of its controls", async ({ page }) => {
+  // Otherwise, the sentence only appears after the race has played.
+  await page.emulateMedia({ reducedMotion: "reduce" });
   await open(
     page,
     `#/learn?figure=race&answer=1&nodes=1000000&set=nodes=1000000&set=cluster.nodes=1000000&set=fault=${HTML}&at=${HTML}`,
@@ -59,22 +65,24 @@ test("a link of another engine says so", async ({ page }) => {
   await expect(page.locator(".warning")).toContainText("engine revision 1");
 });
 
-for (const [text, message, underlined] of [
+const WRONG_TEXTS = [
   ["# größer\ncluster.nodes = 'many'\ntopology.kind = 'swim'", "expected", "'many'"],
   ["cluster.nodes = 5\n[topology\n", "error in scenario.toml", null],
   [SMALL.replace("5", "1000000"), /memory|events/, null],
-] as const) {
-  test(`${JSON.stringify(text)} gets an error, and can be repaired`, async ({ page }) => {
-    await open(page, "#/explore");
-    await expect(score(page)).toBeVisible();
+] as const;
+
+test("a wrong text gets an error, and can be repaired", async ({ page }) => {
+  await open(page, QUICK_SCENARIO);
+  await expect(score(page)).toBeVisible();
+  for (const [text, message, underlined] of WRONG_TEXTS) {
     await editor(page).fill(text);
     await expect(page.getByRole("alert")).toContainText(message);
     if (underlined) await expect(page.locator(".cm-lintRange-error")).toHaveText(underlined);
     await expect(editor(page)).toContainText("cluster.nodes = ");
     await editor(page).fill(SMALL);
     await expect(page.locator(".fresh .setup")).toContainText("5 nodes");
-  });
-}
+  }
+});
 
 test("HTML in the name of a scenario is only text, also in its report", async ({ page }) => {
   await open(page, `#/explore?tab=report&text=${encodeURIComponent(`name = '${HTML}'\nabout = '${HTML}'\n${SMALL}`)}`);
@@ -84,7 +92,7 @@ test("HTML in the name of a scenario is only text, also in its report", async ({
 });
 
 test("an edited scenario can be brought back after another one was chosen", async ({ page }) => {
-  await open(page, "#/explore");
+  await open(page, QUICK_SCENARIO);
   await expect(score(page)).toBeVisible();
   await editor(page).fill(`# mine\n${SMALL}`);
   await page.getByRole("link", { name: /^game/ }).click();

@@ -3,15 +3,10 @@
 import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
 import { PROJECT, shell } from "./native";
-import { FIGURES, figure, open, show, slide, test } from "./support";
+import { ifExhaustive } from "./slice";
+import { FIGURES, FRAMES_TO_MOVE, figure, frames, open, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
-
-/** Waits for some frames. A figure that rests does not change in them. */
-const frames = (figure: Locator) =>
-  figure.evaluate(async () => {
-    for (let frame = 0; frame < 20; frame++) await new Promise(requestAnimationFrame);
-  });
 
 test("the first figure moves without a click, and its node can be crashed", async ({ page }) => {
   // Only the test moves the time. Otherwise, a moment could pass between two looks at the page.
@@ -37,7 +32,7 @@ test("a figure rests while it is off the screen", async ({ page }) => {
   const first = await show(page, "heartbeat");
   await expect(timeOf(await show(page, "partition"))).toHaveText(/^[1-9]/);
   const before = await timeOf(first).textContent();
-  await frames(first);
+  await frames(page, FRAMES_TO_MOVE);
   expect(await timeOf(first).textContent()).toBe(before);
 });
 
@@ -45,7 +40,7 @@ test("with reduced motion, a figure shows its outcome, and only moves when asked
   await page.emulateMedia({ reducedMotion: "reduce" });
   await open(page, "#/learn?figure=partition&answer=1");
   const partition = await show(page, "partition");
-  await frames(partition);
+  await frames(page, FRAMES_TO_MOVE);
   await expect(timeOf(partition)).toHaveText("15.5 s");
   await expect(partition.getByRole("img", { name: "n0: declared dead" })).toBeVisible();
   await partition.getByRole("button", { name: /^Play/ }).press("Enter");
@@ -144,7 +139,12 @@ test("the address of a figure keeps its values, and leads to its scenario", asyn
   await expect(page.locator(".score.fresh")).toContainText("2 false positives");
 });
 
-for (const values of ["set=nodes=10", "set=nodes=500&set=fault=busiest&seed=7", "set=nodes=5000&set=fault=cut-off"]) {
+for (const values of [
+  "set=nodes=10",
+  "set=nodes=50&set=fault=busiest&seed=7",
+  "set=nodes=50&set=fault=cut-off",
+  ...ifExhaustive("set=nodes=500&set=fault=busiest&seed=7", "set=nodes=5000&set=fault=cut-off"),
+]) {
   test(`the race with ${values} has the results of its commands`, async ({ page }) => {
     await page.emulateMedia({ reducedMotion: "reduce" });
     await open(page, `#/learn?figure=race&answer=1&${values}`);
@@ -225,28 +225,6 @@ test("each side of the partition has its own truth, unless it needs a quorum", a
   await page.getByLabel("a quorum of three").check();
   await expect(page.locator(".side > p")).toHaveText([/without n3 and n4/, /no quorum/]);
 });
-
-/** All marks that show a result. */
-const RESULTS =
-  ".stage :is(dd, .plot, .lane .timeout, .backlog, .dead, .false-positive, .legend, .worst, button):visible";
-
-for (const name of FIGURES.filter((name) => name !== "game")) {
-  test(`the slide ${name} waits with its question until Space is pressed`, async ({ page }) => {
-    await open(page, `#/learn?figure=${name}`);
-    const stage = page.locator(".stage.fresh");
-    await expect(page.getByRole("heading")).toHaveText(/\?$/);
-    await frames(stage);
-    await expect(page.locator(RESULTS)).toHaveCount(0);
-    await expect(stage.getByRole("img", { name: /declared dead|^[1-9].* gaps/ })).toHaveCount(0);
-    const given = await page.locator(".sentence").innerText();
-
-    await page.keyboard.press("Space");
-    await expect(page.locator(RESULTS).first()).toBeVisible();
-    await expect(page.locator(".sentence")).not.toHaveText(given);
-    await page.keyboard.press("Space");
-    await expect(page.locator(".sentence")).toHaveText(given);
-  });
-}
 
 test("a presenter shows the answer first, and then the next question", async ({ page }) => {
   await open(page, "#/learn?figure=timeout");

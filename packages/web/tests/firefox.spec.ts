@@ -5,6 +5,7 @@ import { expect, test } from "@playwright/test";
 import { launch } from "puppeteer-core";
 import { PLAYGROUND } from "./native";
 import { FIGURES } from "./support";
+import { WAIT_MS } from "./waits";
 
 test("all figures work in Firefox", async () => {
   const browser = await launch({ browser: "firefox", executablePath: process.env.FIREFOX });
@@ -20,7 +21,7 @@ test("all figures work in Firefox", async () => {
 
     for (const name of FIGURES) {
       await page.$eval(`[data-figure="${name}"]`, (figure) => figure.scrollIntoView({ block: "center" }));
-      await page.waitForSelector(`[data-figure="${name}"] .fresh :is(canvas, svg)`, { timeout: 0 });
+      await page.waitForSelector(`[data-figure="${name}"] .fresh :is(canvas, svg)`, { timeout: WAIT_MS });
     }
     await page.focus('[data-figure="truth"] [type=range]');
     await page.keyboard.press("End");

@@ -5,16 +5,21 @@ import { pathToFileURL } from "node:url";
 import { expect, type Page } from "@playwright/test";
 import { launch } from "puppeteer-core";
 import { PROJECT, shell } from "./native";
-import { answer, expectAccessibleAndNarrow, open, test, VIEWS } from "./support";
+import { FEW_NODES } from "./slice";
+import { answer, expectAccessible, expectNarrow, isScanned, open, test, VIEWS, type ViewName } from "./support";
+import { expectAfterSearch } from "./waits";
 
-const COMMANDS = {
-  ...Object.fromEntries(
-    ["first", "split-brain", "gossip", "isolated-leader", "bad-hour"].map((name) => [name, `run ${name}`]),
-  ),
-  sweep: "sweep interval-timeout --replications 2",
-  compare: "compare same-heartbeats --nodes 60 --replications 2",
-  topologies: "compare gossip --topologies --nodes 30 --replications 4",
-  tune: "tune kafka-consumer --detect '< 40s' --survive 20s",
+/** Each command, with the view of its usual scan. */
+const COMMANDS: Record<string, ViewName> = {
+  "run first": "light",
+  "run split-brain": "dark",
+  "run gossip": "phone",
+  "run isolated-leader": "phone-dark",
+  "run bad-hour": "light",
+  "sweep interval-timeout --replications 2": "dark",
+  "compare same-heartbeats --nodes 60 --replications 2": "phone",
+  "compare gossip --topologies --nodes 30 --replications 4": "phone-dark",
+  [`tune kafka-consumer --detect '< 40s' --survive 20s ${FEW_NODES.option}`]: "light",
 };
 
 /** The texts that reach beyond their picture. Runs in the page. */
@@ -42,7 +47,7 @@ async function expectPrintable(page: Page) {
 }
 
 /** Runs a command, and checks its report and its chart. */
-async function checkReports(page: Page, name: string, command: string) {
+async function checkReports(page: Page, command: string, scanned: ViewName) {
   const [report, chart] = [test.info().outputPath("report.html"), test.info().outputPath("chart.svg")];
   shell(`hbsim ${command} --report '${report}' --report '${chart}'`);
   for (const view of VIEWS) {
@@ -53,10 +58,11 @@ async function checkReports(page: Page, name: string, command: string) {
     await expect(page.getByRole("img")).toHaveCount(await page.locator("figure").count());
     // The chart that gives the answer, or the table where there is none.
     const main = page.locator("main > :is(figure, .table)").first();
-    if (name in COMMANDS) await expect.soft(main, view.name).toBeInViewport({ ratio: 1 });
+    if (command in COMMANDS) await expect.soft(main, view.name).toBeInViewport({ ratio: 1 });
     if (view.name === "light") await expectPrintable(page);
     await page.locator("details").evaluateAll((all) => all.map((details) => details.setAttribute("open", "")));
-    await expectAccessibleAndNarrow(page);
+    if (isScanned(view.name, scanned)) await expectAccessible(page);
+    await expectNarrow(page);
   }
 
   await open(page, "", chart);
@@ -65,9 +71,9 @@ async function checkReports(page: Page, name: string, command: string) {
   return { report, chart };
 }
 
-for (const [name, command] of Object.entries(COMMANDS)) {
+for (const [command, scanned] of Object.entries(COMMANDS)) {
   test(`hbsim ${command}`, async ({ page }) => {
-    await checkReports(page, name, command);
+    await checkReports(page, command, scanned);
   });
 }
 
@@ -80,7 +86,7 @@ test("twelve scenarios with long and hostile names, also in Firefox", async ({ p
     writeFileSync(file, `name = '${name}'\n${scenario.replace(/^name = .*/m, "")}\n${crash}`);
     return `'${file}'`;
   });
-  const written = await checkReports(page, "long-names", `compare ${files.join(" ")} --replications 2`);
+  const written = await checkReports(page, `compare ${files.join(" ")} --replications 2`, "phone");
 
   const firefox = await launch({ browser: "firefox", executablePath: process.env.FIREFOX });
   try {
@@ -96,13 +102,15 @@ test("twelve scenarios with long and hostile names, also in Firefox", async ({ p
 });
 
 test("the playground saves the chart that the command line writes", async ({ page }, info) => {
-  await open(page, "#/tune?in=zone");
-  await expect(answer(page)).toBeVisible();
+  await open(page, `#/tune?in=zone${FEW_NODES.link}`);
+  await expectAfterSearch(answer(page)).toBeVisible();
+  const save = page.getByRole("button", { name: "Save as SVG" }).first();
+  await expectAfterSearch(save).toBeVisible();
   const download = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Save as SVG" }).first().click();
+  await save.click();
   expect(await page.evaluate(cutOffTexts)).toEqual([]);
 
   const file = info.outputPath("chart.svg");
-  shell(`hbsim tune kafka-consumer --in zone --report '${file}'`);
+  shell(`hbsim tune kafka-consumer --in zone ${FEW_NODES.option} --report '${file}'`);
   expect(readFileSync(await (await download).path(), "utf8")).toBe(readFileSync(file, "utf8"));
 });

@@ -3,7 +3,9 @@
 import { readFileSync, statSync } from "node:fs";
 import { expect, type Page } from "@playwright/test";
 import { PLAYGROUND, shell } from "./native";
+import { ifExhaustive } from "./slice";
 import { answer, open, score, slide, test } from "./support";
+import { expectAfterSearch } from "./waits";
 
 const names = (kind: string): string[] =>
   shell(`hbsim list ${kind} --format csv`)
@@ -17,17 +19,26 @@ async function expectDigestOfCommand(page: Page) {
   expect(shell(command ?? "")).toContain(`digest ${await page.locator(".digest").textContent()}`);
 }
 
-for (const kind of ["scenarios", "sweeps", "systems"]) {
+async function expectNativeDigests(page: Page, names: string[]) {
+  const permit = page.getByRole("button", { name: "Simulate it" }).first();
+  await page.addLocatorHandler(permit, () => permit.click(), { noWaitAfter: true });
+  for (const name of names) {
+    await open(page, `#/explore?scenario=${name}&tab=replay&set=replications=1`);
+    await expect(page.locator(".repeat pre"), name).toContainText(`hbsim run ${name} `);
+    await expectDigestOfCommand(page);
+  }
+}
+
+// digests.test.ts compares the two engines with more scenarios, because it needs no browser.
+test("a scenario, a sweep and a system have the native digest, by their copied command", async ({ page }) => {
+  await expectNativeDigests(page, ["measured-pauses", "interval-timeout", "etcd-raft"]);
+});
+
+for (const kind of ifExhaustive("scenarios", "sweeps", "systems")) {
   test(`all built-in ${kind} have the native digest, by their copied command`, async ({ page }) => {
-    test.setTimeout(1_200_000);
-    const permit = page.getByRole("button", { name: "Simulate it" }).first();
-    await page.addLocatorHandler(permit, () => permit.click(), { noWaitAfter: true });
+    test.slow();
     expect(names(kind).length).toBeGreaterThan(3);
-    for (const name of names(kind)) {
-      await open(page, `#/explore?scenario=${name}&tab=replay&set=replications=1`);
-      await expect(page.locator(".repeat pre"), name).toContainText(`hbsim run ${name} `);
-      await expectDigestOfCommand(page);
-    }
+    await expectNativeDigests(page, names(kind));
   });
 }
 
@@ -42,21 +53,24 @@ test("the command of a changed replay gives its digest", async ({ page }) => {
 
 for (const [system, goals, options] of [
   ["kafka-consumer", "", ""],
-  ["kafka-consumer", "detect=40&survive=20", "--detect 40s --survive 20s"],
-  ["kafka-consumer", "detect=2&survive=20", "--detect 2s --survive 20s"],
-  ["kubernetes-node", "detect=40", "--detect 40s"],
-  ["kubernetes-liveness", "survive=60", "--survive 60s"],
   ["consul-check", "survive=20&fault=stall&nodes=5", "--survive stall=20s --nodes 5"],
-  ["haproxy", "detect=5&nodes=10", "--detect 5s --nodes 10"],
-  ["etcd-raft", "survive=3&in=rack", "--survive 3s --in rack"],
-  ["zookeeper-session", "survive=40&in=busy", "--survive 40s --in busy"],
-  ["patroni", "detect=20", "--detect 20s"],
-  ["bfd", "in=wan", "--in wan"],
+  ["kafka-consumer", "detect=40&survive=20&nodes=3&in=rack", "--detect 40s --survive 20s --nodes 3 --in rack"],
+  ...ifExhaustive(
+    ["kafka-consumer", "detect=40&survive=20", "--detect 40s --survive 20s"],
+    ["kafka-consumer", "detect=2&survive=20", "--detect 2s --survive 20s"],
+    ["kubernetes-node", "detect=40", "--detect 40s"],
+    ["kubernetes-liveness", "survive=60", "--survive 60s"],
+    ["haproxy", "detect=5&nodes=10", "--detect 5s --nodes 10"],
+    ["etcd-raft", "survive=3&in=rack", "--survive 3s --in rack"],
+    ["zookeeper-session", "survive=40&in=busy", "--survive 40s --in busy"],
+    ["patroni", "detect=20", "--detect 20s"],
+    ["bfd", "in=wan", "--in wan"],
+  ),
 ]) {
   test(`Tune says the same as hbsim tune ${system} ${options}`, async ({ page }) => {
     const native = JSON.parse(shell(`hbsim tune ${system} ${options} --format json`));
     await open(page, `#/tune?scenario=${system}&${goals}`);
-    await expect(answer(page)).toHaveText(native.answer);
+    await expectAfterSearch(answer(page)).toHaveText(native.answer);
     if (native.recommendation && !native.kept) {
       await expect(page.locator(".code pre").first()).toHaveText(native.recommendation.settings.join("\n"));
     }

@@ -5,7 +5,9 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "@playwright/test";
 import { PROJECT } from "./native";
-import { open, test as testOffline } from "./support";
+import { FEW_NODES, IS_EXHAUSTIVE } from "./slice";
+import { FIGURES, open, test as testOffline } from "./support";
+import { expectAfterSearch } from "./waits";
 
 const SITE = join(PROJECT, "packages/web/dist/site");
 
@@ -45,10 +47,14 @@ test("each document is in the book", () => {
 testOffline("each link of the lecture shows a result", async ({ page }) => {
   const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
   expect(links.length).toBeGreaterThan(10);
-  for (const link of links) {
+  // slides.spec.ts opens exactly these links.
+  const slides = FIGURES.map((name) => `#/learn?figure=${name}`);
+  for (const link of links.filter((link) => IS_EXHAUSTIVE || !slides.includes(link))) {
     await page.goto("about:blank");
-    await open(page, link);
-    await expect(page.locator(".slide .fresh, .score.fresh, .fresh .answer").first(), link).toBeVisible();
+    const isSearch = link.startsWith("#/tune");
+    await open(page, isSearch ? link + FEW_NODES.link : link);
+    const expectResult = isSearch ? expectAfterSearch : expect;
+    await expectResult(page.locator(".slide .fresh, .score.fresh, .fresh .answer").first(), link).toBeVisible();
     await expect(page.getByRole("alert"), link).toHaveCount(0);
   }
 });

@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { test as base, expect, type Page } from "@playwright/test";
 import axe from "axe-core";
 import { PLAYGROUND, PROJECT } from "./native";
+import { IS_EXHAUSTIVE } from "./slice";
 
 export const VIEWS = [
   { name: "light", width: 1280, height: 900, colorScheme: "light" },
@@ -13,6 +14,11 @@ export const VIEWS = [
   { name: "phone", width: 390, height: 800, colorScheme: "light" },
   { name: "phone-dark", width: 390, height: 800, colorScheme: "dark" },
 ] as const;
+
+export type ViewName = (typeof VIEWS)[number]["name"];
+
+/** A scan for accessibility takes seconds. So each page usually gets one, and the pages differ in its view. */
+export const isScanned = (view: ViewName, usual: ViewName) => IS_EXHAUSTIVE || view === usual;
 
 /** Each test fails if its page asks for anything but a file that the test opens, shows a dialog, or logs an error. */
 export const test = base.extend({
@@ -45,6 +51,16 @@ export async function slide(page: Page, name: string, value: number) {
   await page.getByRole("slider", { name, exact: true }).fill(String(value));
 }
 
+/** A picture learns of its new size in one frame, and has it in the next. */
+const FRAMES_TO_RESIZE = 2;
+/** A figure that does not rest changes within this many frames. */
+export const FRAMES_TO_MOVE = 20;
+
+export async function resize(page: Page, size: { width: number; height: number }) {
+  await page.setViewportSize(size);
+  await frames(page, FRAMES_TO_RESIZE);
+}
+
 /** Waits until the page has drawn this many frames. */
 export async function frames(page: Page, count: number) {
   await page.evaluate(async (count) => {
@@ -52,7 +68,7 @@ export async function frames(page: Page, count: number) {
   }, count);
 }
 
-export async function expectAccessibleAndNarrow(page: Page) {
+export async function expectAccessible(page: Page) {
   await page.evaluate(axe.source);
   const violations = await page.evaluate(async () => {
     const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "best-practice"];
@@ -60,6 +76,9 @@ export async function expectAccessibleAndNarrow(page: Page) {
     return violations.map(({ help, nodes }) => `${help}: ${nodes[0]?.html.slice(0, 160)}`);
   });
   expect.soft(violations).toEqual([]);
+}
+
+export async function expectNarrow(page: Page) {
   const { scrollWidth, clientWidth } = await page
     .locator("html")
     .evaluate(({ scrollWidth, clientWidth }) => ({ scrollWidth, clientWidth }));

@@ -4,19 +4,20 @@ import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { expect } from "@playwright/test";
 import { PROJECT, shell } from "./native";
-import { ifExhaustive } from "./slice";
+import { FEW_NODES, ifExhaustive } from "./slice";
 import { answer, open, score, test } from "./support";
+import { expectAfterSearch } from "./waits";
 
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune?in=zone");
-  await expect(answer(page)).toContainText("A failed node is detected within 45 s");
-  await expect(page.locator(".chart")).toContainText("session.timeout.ms=90s");
+  await expectAfterSearch(answer(page)).toContainText("A failed node is detected within 45 s");
+  await expectAfterSearch(page.locator(".chart")).toContainText("session.timeout.ms=90s");
   await expect(page.locator(".chart")).toContainText("cut off (outage)");
   await expect(page.getByRole("row", { name: /^false positives/ })).toContainText("0");
   await expect(page.getByText("has an upper limit of 310 a day")).toBeVisible();
   await page.getByLabel("Detect a crash within").fill("40");
-  await expect(answer(page)).toContainText("Use session.timeout.ms=32000");
+  await expectAfterSearch(answer(page)).toContainText("Use session.timeout.ms=32000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 32000 |");
   await page.getByRole("link", { name: "Watch it" }).click();
@@ -24,30 +25,30 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
 });
 
 test("impossible goals offer no configuration, but the nearest goal does", async ({ page }) => {
-  await open(page, "#/tune?detect=10&survive=30&fault=pause");
-  await expect(answer(page)).toContainText("No setting");
+  await open(page, `#/tune?detect=10&survive=30&fault=pause${FEW_NODES.link}`);
+  await expectAfterSearch(answer(page)).toContainText("No setting");
   await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
   const button = page.getByRole("button", { name: /^Accept detection/ });
   const [offer] = (await button.innerText()).match(/[\d.]+/) ?? [];
   await expect(page.getByText("Option: accept")).toContainText(new RegExp(`time of ${offer}\\s`));
   await button.click();
-  await expect(answer(page)).toContainText(/meets? both goals/);
+  await expectAfterSearch(answer(page)).toContainText(/meets? both goals/);
 });
 
 test("a search can be cancelled, and the next one works", async ({ page }) => {
   await open(page, "#/tune?scenario=memberlist-lan&detect=5&survive=20");
   await page.getByRole("button", { name: "Cancel" }).click();
   await expect(page.getByText("Cancelled.")).toBeVisible();
-  await page.getByLabel("System").selectOption("bfd");
-  await expect(page.locator(".fresh .setup")).toContainText("bfd");
+  await page.getByLabel("System").selectOption("vrrp");
+  await expectAfterSearch(page.locator(".fresh .setup")).toContainText("vrrp");
 });
 
 test("a gzipped log is used, and stays out of the link", async ({ page }) => {
-  await open(page, "#/tune");
+  await open(page, `#/tune?scenario=kafka-consumer${FEW_NODES.link}`);
   await page.getByText("My logs", { exact: true }).click();
   const buffer = gzipSync(readFileSync(`${PROJECT}/scenarios/measured/gc.log`));
   await page.getByLabel("GC logs").setInputFiles({ name: "mine.gz", mimeType: "application/gzip", buffer });
-  await expect(page.locator(".result .fresh")).toContainText("mine.gz");
+  await expectAfterSearch(page.locator(".result .fresh")).toContainText("mine.gz");
   expect(page.url()).not.toContain("mine");
 });
 
@@ -56,20 +57,20 @@ test("the visitor's settings are the start of the search, also in its command", 
   await open(page, "#/tune?detect=40&nodes=50");
   await page.getByText("My current settings").click();
   await page.getByLabel("session.timeout.ms").fill("60000");
-  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/32000.*60000/);
+  await expectAfterSearch(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/32000.*60000/);
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
   const command = (await page.evaluate(() => navigator.clipboard.readText())).match(/^hbsim tune .*$/m)?.[0];
-  await expect(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
+  await expectAfterSearch(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
 });
 
 test("a stall has an answer of its own, and no option of the command line is shown", async ({ page }) => {
   await open(page, "#/tune?nodes=6");
-  await expect(answer(page)).toContainText("a stall of");
+  await expectAfterSearch(answer(page)).toContainText("a stall of");
   await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
   await page.getByRole("spinbutton", { name: /^Survive a fault of/ }).fill("420");
-  await expect(answer(page)).toContainText("session.timeout.ms=");
+  await expectAfterSearch(answer(page)).toContainText("session.timeout.ms=");
   await page.getByLabel("Kind of fault").selectOption("stall");
-  await expect(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
+  await expectAfterSearch(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
   await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
 });
 
