@@ -20,6 +20,10 @@ test("a damaged link leaves the editor as it is", async ({ page }) => {
   await open(page, QUICK_SCENARIO);
   await expect(score(page)).toBeVisible();
   await editor(page).fill(`# mine\n${SMALL}`);
+  // The new replay writes its moment into the address, and any such change removes the message.
+  await expect(page.locator(".fresh .setup")).toContainText("5 nodes");
+  await expect(score(page)).toBeVisible();
+  await expect(page).toHaveURL(/(?=.*[?&]toml=).*[?&]t=/);
   for (const [hash, message] of DAMAGED_LINKS) {
     await open(page, hash);
     await expect(page.getByRole("alert"), hash).toContainText(message);
