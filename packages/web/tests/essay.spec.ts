@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { expect, type Locator } from "@playwright/test";
 import { PROJECT, shell } from "./native";
-import { ifExhaustive } from "./slice";
+import { IS_EXHAUSTIVE, ifExhaustive } from "./slice";
 import { FIGURES, FRAMES_TO_MOVE, figure, frames, open, show, slide, test } from "./support";
 
 const timeOf = (figure: Locator) => figure.locator(".tools .time");
@@ -64,7 +64,8 @@ test("the sentences of the build are those of the page", async ({ page }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   // With the default seed in the link, nothing is taken from the build.
   await open(page, "#/learn?seed=1");
-  for (const name of FIGURES) {
+  // Some of the later figures simulate for seconds.
+  for (const name of IS_EXHAUSTIVE ? FIGURES : ["heartbeat", "timeout", "interval", "game", "truth"]) {
     await expect((await show(page, name)).locator(".sentence")).toHaveText(built[name]?.replace(/<[^>]+>/g, "") ?? "");
   }
 });
