@@ -1,4 +1,5 @@
-//! What results say: one [`Report`](hbsim_report::Report) for each command, and the files of `--out`.
+//! What results say: one [`Report`](hbsim_report::Report) for each command, and the files of
+//! `--out`.
 //!
 //! The commands that simulate have a module of their name. For example, the first sentences of
 //! `hbsim run` are in `run/headline.rs`. The other modules are parts that several answers share.

@@ -391,6 +391,8 @@ pub(crate) fn lesson_of(exercise: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use hbsim_sim::scenario::Conditions;
+
     use super::*;
 
     #[test]
@@ -406,6 +408,7 @@ mod tests {
         for name in names {
             let found = find(name).expect("found by its name");
             assert!(found.has_name(name), "{name}: {}", found.path);
+            assert_eq!(Conditions::built_in_text(name), None, "{name}");
         }
     }
 

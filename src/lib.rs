@@ -83,6 +83,7 @@
     not(feature = "cli"),
     allow(
         dead_code,
+        unreachable_pub,
         unused_imports,
         reason = "only the command line stores results and writes traces"
     )

@@ -125,10 +125,17 @@ def check_wheel(dist: Path, tag: str) -> None:
 
 
 def check_crate(dist: Path) -> None:
-    [crate] = dist.glob("*.crate")
-    folder = unpack(Path(shutil.copy(crate, "crate.tar.gz")))
-    run(["cargo", "install", "--locked", "--path", folder, "--root", "installed"])
-    check_digests(crate.name, [Path("installed/bin/hbsim").absolute()], dist)
+    # The libraries are not published yet, so Cargo must take them from here.
+    patches = []
+    for crate in sorted(dist.glob("hbsim-[a-z]*.crate")):
+        shutil.unpack_archive(crate, "crates", "gztar")
+        name, _version = crate.stem.rsplit("-", 1)
+        patches += ["--config", f"patch.crates-io.{name}.path='{Path('crates', crate.stem).absolute()}'"]
+
+    [program] = dist.glob("hbsim-[0-9]*.crate")
+    shutil.unpack_archive(program, "crates", "gztar")
+    run(["cargo", "install", "--locked", *patches, "--path", Path("crates", program.stem), "--root", "installed"])
+    check_digests(program.name, [Path("installed/bin/hbsim").absolute()], dist)
 
 
 def check_checksums(dist: Path) -> None:

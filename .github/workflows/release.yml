@@ -68,7 +68,7 @@ jobs:
       id-token: write
     steps:
       - uses: actions/checkout@v5
-      - run: cargo publish --locked
+      - run: cargo publish --locked --workspace
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
       - uses: actions/download-artifact@v5

@@ -105,7 +105,7 @@ def stored(name: str) -> dict[str, dict[str, Summary]]:
 
 
 def build(package: Path, program: str) -> Path:
-    target = Path(os.environ.get("CARGO_TARGET_DIR", PROJECT / "target")).resolve() / "libraries"
+    target = Path(os.environ.get("CARGO_TARGET_DIR", PROJECT / "target")).resolve()
     subprocess.run(["cargo", "build", "--quiet", "--release", "--target-dir", target], cwd=package, check=True)
     return target / "release" / program
 

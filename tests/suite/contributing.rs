@@ -15,7 +15,7 @@ const RECIPES: [(&str, &str); 2] =
     [("CONTRIBUTING.md", "Adding a topology"), ("CONTRIBUTING.md", "Adding other parts")];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 10] = [
+const SOURCES: [&str; 9] = [
     "Cargo.toml",
     "Cargo.lock",
     "build.rs",
@@ -23,8 +23,7 @@ const SOURCES: [&str; 10] = [
     "crates",
     "tests/support",
     "scenarios",
-    "examples/own_detector.rs",
-    "examples/ring.rs",
+    "examples",
     "tests/suite/main.rs",
 ];
 
@@ -74,12 +73,6 @@ fn the_recipes_work_to_the_letter() {
     for name in SOURCES {
         copy(&project().join(name), &folder.join(name));
     }
-    // Another name, so that it does not replace the program that other tests run.
-    for (name, addition) in [("Cargo.toml", "\n[lib]\nname = \"hbsim\"\n"), ("Cargo.lock", "")] {
-        let text = fs::read_to_string(folder.join(name)).expect("it was copied");
-        let text = text.replace("name = \"hbsim\"", "name = \"recipes\"") + addition;
-        fs::write(folder.join(name), text).expect("a file can be written");
-    }
     let mut commands = Vec::new();
     for (page, heading) in RECIPES {
         let page = fs::read_to_string(project().join(page)).expect("a page can be read");
@@ -89,20 +82,21 @@ fn the_recipes_work_to_the_letter() {
     }
     assert_eq!(commands.len(), 4, "{commands:#?}");
 
-    let target =
-        Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target directory");
+    // A folder of its own, so that it does not replace the program that other tests run.
+    let target = &Path::new(env!("CARGO_TARGET_TMPDIR")).join("recipes-build");
     for command in commands {
         // Without optimization it compiles much faster. One short run is enough.
         let command = command.replace("--release -- run", "--quiet -- run --replications 1");
         let mut shell = Command::new("sh");
         shell.args(["-c", &command]).current_dir(&folder).env("CARGO_TARGET_DIR", target);
+        shell.env("CARGO_PROFILE_DEV_DEBUG", "false");
         assert!(shell.status().expect("a shell can be started").success(), "{command}");
     }
 
     // `tune` needs no formula for a new topology. Its last heartbeat can be a second old.
     let ring = "tune peers --set topology={kind='ring',interval='1s'} --set \
         detector={kind='timeout',timeout='3500ms'} --set faults=[] --format json";
-    let output = run(Command::new(target.join("debug/recipes")).args(ring.split(' ')));
+    let output = run(Command::new(target.join("debug/hbsim")).args(ring.split(' ')));
     let review: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
     let survived = review["current"]["survives_pause_s"].as_f64();
     assert!(survived.is_some_and(|seconds| (2.25..=2.5).contains(&seconds)), "{review}");

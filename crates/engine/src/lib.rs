@@ -1,11 +1,11 @@
 //! Simulates one run: the event loop, the network, failure detection, and the comparison with the
 //! truth.
 //!
-//! [`topologies`], [`detectors`], [`faults`] and [`latencies`] have one file for each kind, with its
-//! keys and its behaviour. If settings were a layer of their own, a new kind would be spread over
-//! several places, and a key could be read without having an effect. [`metrics`] and [`clients`]
-//! calculate the results of a finished run. This crate does not know a scenario as a whole:
-//! `hbsim-sim` reads one, and calls [`simulate`].
+//! [`topologies`], [`detectors`], [`faults`] and [`latencies`] have one file for each kind, with
+//! its keys and its behaviour. If settings were a layer of their own, a new kind would be spread
+//! over several places, and a key could be read without having an effect. [`metrics`] and
+//! [`clients`] calculate the results of a finished run. This crate does not know a scenario as a
+//! whole: `hbsim-sim` reads one, and calls [`simulate`].
 //!
 //! The other modules know no particular topology, detector, fault or latency distribution. So a new
 //! one cannot change the results of the others, and all are measured by the same code.

@@ -1,5 +1,5 @@
-//! A [`Report`] holds the sentences, tables and charts of an answer as data. This crate writes it as
-//! text, HTML, SVG, JSON or CSV.
+//! A [`Report`] holds the sentences, tables and charts of an answer as data. This crate writes it
+//! as text, HTML, SVG, JSON or CSV.
 //!
 //! It knows nothing about simulations, so every command of hbsim gets all formats.
 

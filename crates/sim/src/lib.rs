@@ -28,8 +28,8 @@
 //! - [`single_run`] is the only module that starts the engine, and [`cost`] estimates what that
 //!   will take.
 //! - [`runner`] simulates many runs on several cores, and can continue after an interruption.
-//! - [`results`] and [`events`] are what comes out. [`run_files`] and [`trace`] write them for other
-//!   programs.
+//! - [`results`] and [`events`] are what comes out. [`run_files`] and [`trace`] write them for
+//!   other programs.
 //! - [`theory`] has formulas, which explain results and check the engine.
 
 pub mod cell;

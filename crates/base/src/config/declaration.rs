@@ -45,8 +45,8 @@ use super::values::FromValue;
 /// given together. `check function;` names a function that is called if all keys are valid. It
 /// reports what is wrong otherwise, and can complete the value.
 ///
-/// The readers are `#[inline]`, so the crate that calls them compiles them. The engine declares most
-/// tables, and would spend much longer on optimising them.
+/// The readers are `#[inline]`, so the crate that calls them compiles them. The engine declares
+/// most tables, and would spend much longer on optimising them.
 #[macro_export]
 macro_rules! table {
     (
