@@ -30,8 +30,9 @@ fn number(value: &Value) -> f64 {
 /// The longer timeout once seemed to have a thousand times as many false positives.
 #[test]
 fn a_sweep_in_conditions_shows_what_its_runs_have_counted() {
-    let world = "bfd --in wan --nodes 10 --set faults=[] --set duration=5d --replications 2";
-    let rows = json("", &format!("sweep {world} --sweep detect-multiplier=3,10"));
+    let world = "bfd --in wan --nodes 10 --set faults=[] --set duration=5d --replications 2 \
+        --set transmit-interval=1500";
+    let rows = json("", &format!("sweep {world} --sweep detect-multiplier=2,3"));
 
     let [short, long] = [0, 1].map(|row| number(&rows[row]["false_positives"]));
     assert!(0.0 < long && long < short, "{rows}");
@@ -243,9 +244,9 @@ fn the_sweep_that_tune_prints_counts_the_same_setting_for_longer() {
         "haproxy --nodes 3 --in rack --detect 10s",
         "first --nodes 30 --detect 10s",
         "first --nodes 30 --set misses=5",
-        "lossy-network --in zone --set timeout=7s --detect 5s",
+        "lossy-network --nodes 100 --in zone --set timeout=7s --detect 5s",
         "swim --nodes 8",
-        "leader --survive 5s",
+        "leader --nodes 3 --survive 500ms",
         "measured-network --nodes 20 --gc scenarios/measured/gc.log --detect 1m",
     ] {
         let command = format!("tune {question} --set duration=1h");

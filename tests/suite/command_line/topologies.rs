@@ -201,7 +201,8 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
         (&["--set", "quorum=2", "--topologies", "pull,peers"], "dropped topology.quorum"),
         (&["--topologies", "leader"], "topology.election_timeout="),
     ] {
-        let output = hbsim_with_input(CLUSTER, &[&["compare", "-", "--all"], arguments].concat());
+        let command = ["compare", "-", "--all", "--set=interval=2s"];
+        let output = hbsim_with_input(CLUSTER, &[&command, arguments].concat());
         let text = sentences(&output) + &output.stderr;
         assert!(text.contains(words), "{arguments:?}: {words}\n{text}");
     }

@@ -143,9 +143,11 @@ fn the_rule_changes_as_little_as_the_goals_require() {
 #[ignore = "long: run by .ci/all"]
 fn recommended_values_are_round() {
     for question in [
-        "leader --set election_timeout=['3.1s','5.397s'] --survive 6s",
-        "leader --set election_timeout=['3.1s','5.397s'] --detect 4s",
-        "leader --set election_timeout=['2s','2s'] --survive 3.7s",
+        "leader --nodes 3 --set interval=500ms \
+         --set election_timeout=['3.1s','5.397s'] --survive 6s",
+        "leader --nodes 3 --set interval=500ms \
+         --set election_timeout=['3.1s','5.397s'] --detect 4s",
+        "leader --nodes 3 --set interval=500ms --set election_timeout=['2s','2s'] --survive 3.7s",
         "first --nodes 30 --set interval=1500ms --survive 7.77s",
         "first --nodes 30 --detect 7.77s",
         "cassandra --nodes 3 --survive 23.4s",
@@ -398,7 +400,11 @@ fn the_recommended_scenario_can_be_run() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn simulated_results_do_not_depend_on_the_threads() {
-    for question in ["cassandra --nodes 6 --detect 30s", "etcd-raft --survive 2s", "cascade"] {
+    for question in [
+        "cassandra --nodes 3 --detect 30s",
+        "etcd-raft --nodes 3 --set interval=200ms --survive 1s",
+        "cascade",
+    ] {
         let [one, five] = [1, 5].map(|threads| result(&format!("{question} --threads {threads}")));
         assert_eq!(one, five, "{question}");
     }
@@ -530,7 +536,7 @@ fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
     let file = scratch("tune-jitter").join("log");
     fs::write(&file, (1..=3600).map(reply).collect::<String>()).expect("the log can be written");
     let result = result(&format!(
-        "measured-network --nodes 10 --in quiet --detect 3s --ping {}",
+        "measured-network --nodes 20 --in quiet --detect 3s --ping {}",
         utf8(&file)
     ));
     assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
