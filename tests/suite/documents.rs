@@ -41,7 +41,7 @@ use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 16] = [
+const NOT_RUN: [(&str, &str); 15] = [
     ("packages/web/", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
@@ -56,7 +56,6 @@ const NOT_RUN: [(&str, &str); 16] = [
     ),
     ("hbsim run first --set 'network.latency={kind=\"detour\"", "contributing.rs runs it"),
     ("cargo test", "runs this test"),
-    ("CARGO_INCREMENTAL=", "runs this test"),
     ("SNAPSHOTS=", "changes stored results"),
     ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/all"),
     ("ping ", "takes an hour and needs a network"),
