@@ -1,7 +1,8 @@
-"""Runs the three scripts of docs/guides/plots.md on the CSV of every built-in scenario. `.ci/plots` calls it."""
+"""Runs the three scripts of docs/guides/plots.md on the CSV of built-in scenarios. `.ci/plots` calls it."""
 
 import contextlib
 import csv
+import os
 import re
 import runpy
 import subprocess
@@ -17,13 +18,15 @@ HBSIM = Path(sys.argv[1]).resolve()
 # The language of each code block, and its program. Python runs in this process, which saves loading pandas each time.
 PROGRAMS = {"python": None, "gnuplot": "gnuplot", "r": "Rscript"}
 MISSED_GOAL = 1
+# The tables of a group differ little, so only an exhaustive check plots all of them.
+ONE_IN = 1 if os.environ.get("HBSIM_SLICE") == "all" else 10
 
 
 def commands() -> Iterator[list[str]]:
     for group, command in {"scenarios": "run", "systems": "run", "sweeps": "sweep"}.items():
         table = subprocess.check_output([HBSIM, "list", group, "--format=csv"], text=True)
         _, *rows = csv.reader(table.splitlines())
-        yield from ([command, name] for name, *_ in rows)
+        yield from ([command, name] for name, *_ in rows[::ONE_IN])
     yield ["compare", "same-heartbeats"]
     yield ["compare", "game", "--topologies"]
 

@@ -38,7 +38,7 @@ def read(path: Path) -> dict[str, Any]:
 
 
 def scenario_files(*folders: str) -> list[Path]:
-    return sorted(path for folder in folders for path in Path(folder).rglob("*.toml") if "conditions" not in path.parts)
+    return sorted(path for folder in folders for path in Path(folder).rglob("*.toml"))
 
 
 def not_in_schema(table: str) -> set[str]:

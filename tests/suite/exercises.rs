@@ -172,7 +172,7 @@ fn only_the_solution_passes_an_exercise_in_python() {
 fn with_ten_seeds_only_the_solution_passes_and_each_answer_takes_at_most_five_seconds() {
     for Exercise { name, solution, tempting, .. } in exercises() {
         for (changes, code) in [(Vec::new(), 1), (solution, 0), (tempting, 1)] {
-            for seed in 1..=10 {
+            for seed in slice(3, 1..=10) {
                 let mut command = with_limits(&arguments(name, &changes));
                 let output = run(command.args(["--threads=1", &format!("--seed={seed}")]));
                 assert_eq!(output.code, Some(code), "{name} {changes:?} {seed}\n{}", output.stderr);

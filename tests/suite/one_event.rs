@@ -1,5 +1,7 @@
 //! One event counts once, and as what it is.
 
+use hbsim_test_support::slice::is_exhaustive;
+
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim_with_input, scratch, utf8};
 
@@ -39,7 +41,8 @@ fn outage(node: &str, at: u32, length: u32) -> String {
 /// Where the timeout is about as long as the silence, the votes hover around one half.
 #[test]
 fn one_silence_is_at_most_one_false_positive_of_a_majority() {
-    for nodes in [4, 5, 12, 100] {
+    let sizes: &[u32] = if is_exhaustive() { &[4, 5, 12, 100, 500] } else { &[4, 5, 12, 100] };
+    for &nodes in sizes {
         for fault in [pause(30, 20), outage("n2", 30, 20)] {
             let counts = false_positives(nodes, &[fault], "18s..24s step 500ms");
             assert!(counts.iter().all(|count| *count <= 1.0), "{nodes} nodes: {counts:?}");

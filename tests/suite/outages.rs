@@ -3,6 +3,7 @@
 use std::fs;
 
 use hbsim_test_support::project;
+use hbsim_test_support::slice::slice;
 use hbsim_test_support::snapshots::is_rewriting;
 
 use crate::csv_table::CsvTable;
@@ -27,7 +28,7 @@ const CLEARLY: f64 = 20.0;
 #[ignore = "long: run by .ci/all"]
 fn with_ten_seeds_each_cure_removes_nearly_all_harm() {
     for (name, metric) in OUTAGES {
-        for seed in 1..=10 {
+        for seed in slice(3, 1..=10) {
             let seed = format!("--seed={seed}");
             let output = hbsim_ok(&[
                 "sweep",

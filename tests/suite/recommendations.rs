@@ -2,6 +2,7 @@
 
 use hbsim::{ConditionsInput, Metric, ScenarioInput};
 use hbsim_base::statistics::Bounds;
+use hbsim_test_support::slice::slice;
 use serde_json::Value;
 
 use crate::library::summary_with;
@@ -41,7 +42,7 @@ const KEEP: &str = "";
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn answers_to_operators_change_only_what_misses_a_goal_and_hold_in_plain_runs() {
-    for (system, nodes, conditions, limit, expected) in QUESTIONS {
+    for (system, nodes, conditions, limit, expected) in slice(8, QUESTIONS) {
         let cluster = format!("{system} --nodes {nodes} --in {conditions}");
         let command = format!("tune {cluster} --detect {limit}s --format json");
         let output = hbsim(&Vec::from_iter(command.split(' ')));

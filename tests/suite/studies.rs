@@ -9,12 +9,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use hbsim_test_support::project;
+use hbsim_test_support::slice::is_exhaustive;
 use hbsim_test_support::snapshots::{difference, is_rewriting};
 
 use crate::program::{hbsim_ok, scratch, utf8};
 
 /// Results that are not published, because they differ from run to run or are large.
 const UNPUBLISHED: [&str; 3] = ["manifest.toml", "records.part", "runs.csv"];
+
+/// These take ten times as long as all others together, so only an exhaustive check repeats them.
+const LARGE: [&str; 2] = ["cluster-size", "topologies"];
 
 /// Whether a file shows or explains the results, and so is not written by the command.
 fn is_presentation(name: &str) -> bool {
@@ -88,6 +92,10 @@ fn studies_are_up_to_date() {
     let scratch = scratch("studies");
     let mut outdated = Vec::new();
     for (name, command) in studies {
+        if LARGE.contains(&name.as_str()) && !is_exhaustive() && !is_rewriting() {
+            continue;
+        }
+
         let (published, current) = (project().join("results").join(&name), scratch.join(&name));
         let arguments = command.replace(&format!("results/{name}"), utf8(&current));
         hbsim_ok(&arguments.split_whitespace().skip(1).chain(["--quiet"]).collect::<Vec<_>>());

@@ -1,7 +1,6 @@
 //! Randomly damaged scenarios are accepted or rejected with a message. They never cause a panic.
 
 use std::fs;
-use std::ops::Range;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::path::Path;
 
@@ -10,6 +9,7 @@ use hbsim_sim::scenario::Scenario;
 use hbsim_sim::sweep::Sweep;
 use hbsim_test_support::built_in::scenarios;
 use hbsim_test_support::project;
+use hbsim_test_support::slice::slice;
 
 /// A SplitMix64 generator. It gives the same cases on every machine.
 struct Random(u64);
@@ -141,23 +141,23 @@ impl Counts {
 
 #[test]
 fn a_damaged_scenario_never_causes_a_panic() {
-    damage_each_scenario(0..150);
+    damage_each_scenario(&Vec::from_iter(0..150));
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn many_more_damaged_scenarios_never_cause_a_panic() {
-    damage_each_scenario(150..1500);
+    damage_each_scenario(&slice(200, 150..1500));
 }
 
-fn damage_each_scenario(cases: Range<u64>) {
+fn damage_each_scenario(cases: &[u64]) {
     let built_in = scenarios().into_iter().map(|name| format!("scenarios/{name}.toml"));
     let all_keys = ["every-distribution", "all-that-goes-wrong"]
         .map(|name| format!("tests/data/all-keys/{name}.toml"));
     let mut counts = Counts::default();
     for (number, file) in built_in.chain(all_keys).enumerate() {
         let original = fs::read(project().join(file)).expect("the scenario can be read");
-        for case in cases.clone() {
+        for case in cases {
             let mut random = Random((number as u64) << 32 | case);
             let mut bytes = original.clone();
             for _ in 0..=random.below(4) {

@@ -25,7 +25,7 @@ fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn the_same_holds_for_all_other_systems() {
-    let goals = check(slice(8, systems().filter(|(_, system)| system.name() != "aws-target")));
+    let goals = check(slice(2, systems().filter(|(_, system)| system.name() != "aws-target")));
     assert!(goals > 0);
 }
 
@@ -33,7 +33,7 @@ fn the_same_holds_for_all_other_systems() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_a_review_of_each_system() {
     let mut by_system = Vec::new();
-    for (seed, system) in systems() {
+    for (seed, system) in slice(8, systems()) {
         let generated = Generated::of_preset(system.text, seed);
         let json = tune("review", &generated, &[]).1["recommendation"].clone();
         if json.is_object() {

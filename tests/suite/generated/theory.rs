@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use hbsim_test_support::generated::{Generated, for_each_scenario};
+use hbsim_test_support::slice::is_exhaustive;
 
 use crate::theory::agreeing_claims;
 
@@ -21,7 +22,7 @@ fn theory_agrees_with_the_simulation() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn theory_agrees_in_many_more_scenarios() {
-    check(90..900);
+    check(if is_exhaustive() { 90..900 } else { 90..180 });
 }
 
 /// Most formulas do not apply there, and must say so.

@@ -18,7 +18,7 @@ fn plain_runs_repeat_each_row() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
-    let were_compared = for_each_scenario(slice(30, 20..200), Generated::anywhere, compare);
+    let were_compared = for_each_scenario(slice(6, 20..200), Generated::anywhere, compare);
     assert!(were_compared.contains(&true));
     if is_exhaustive() {
         assert_many_were_compared(&were_compared);

@@ -9,6 +9,8 @@ use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
+use hbsim_test_support::slice::is_exhaustive;
+
 use super::failing_disk::compile_library;
 use super::interruptions::send_signal;
 use super::{Files, Random, SWEEP, TestFolder, files_in};
@@ -28,6 +30,8 @@ const COMMANDS: [(&str, &str); 8] = [
 
 /// Each command meets each kind of disturbance several times.
 const DISTURBED_COMMANDS: usize = 600;
+/// Unless the check is exhaustive, it ends after so many.
+const FIRST_COMMANDS: usize = 150;
 
 /// What happens to a process.
 #[derive(Clone, Copy, Debug)]
@@ -136,7 +140,8 @@ fn disturbed_commands_give_the_same_results_and_change_no_file_of_the_user() {
     });
     let library = compile_library();
     let (mut random, mut count) = (Random(8), 0);
-    while count < DISTURBED_COMMANDS {
+    let wanted = if is_exhaustive() { DISTURBED_COMMANDS } else { FIRST_COMMANDS };
+    while count < wanted {
         clear();
         let number = random.below(COMMANDS.len());
         let (arguments, target) = COMMANDS[number];

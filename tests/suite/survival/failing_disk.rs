@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use hbsim_test_support::project;
+use hbsim_test_support::slice::is_exhaustive;
 
 use super::{Files, TestFolder, assert_same_files, results_in};
 use crate::program::{ProgramOutput, run, scratch};
@@ -114,7 +115,12 @@ impl Task<'_> {
         let (expected, names_after) = (self.results(), self.folder.names());
         assert!(expected.is_some());
         let mut operations = 0;
-        for failure in ["fail", "full", "torn", "kill", "torn-kill"] {
+        // The first two are the worst error and the worst kill.
+        let mut failures = vec!["full", "torn-kill"];
+        if is_exhaustive() {
+            failures.extend(["fail", "torn", "kill"]);
+        }
+        for failure in failures {
             for operation in 1.. {
                 self.prepare();
                 let Some(output) = self.fail_at(operation, failure) else { break };
