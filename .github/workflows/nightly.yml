@@ -19,8 +19,9 @@ jobs:
       matrix:
         arguments:
           - ""
-          - --exhaustive advice
-          - --exhaustive generated
+          - --exhaustive advice promises
+          - --exhaustive tests generated simulator survival other-tests documents exercises studies plots
+          - --exhaustive claims browser book
           - --exhaustive measurements fuzz advisories
           - --exhaustive benchmarks
     steps:
