@@ -9,6 +9,7 @@
 //! let scenario = Scenario::from_toml(
 //!     r#"
 //!     duration = "2m"
+//!     replications = 10
 //!     cluster.nodes = 50
 //!     topology = { kind = "centralized", interval = "1s" }
 //!     detector = { kind = "timeout", timeout = "3s" }
@@ -20,8 +21,12 @@
 //!
 //! let seconds = estimates.get(Metric::DetectionMean).expect("a node has crashed");
 //! assert!((2.0..3.0).contains(&seconds.value));
+//! let interval = seconds.interval.expect("there are several runs");
+//! println!("{:.2} s ({:.2} to {:.2})", seconds.value, interval.low, interval.high);
 //! # Ok::<(), hbsim_sim::Error>(())
 //! ```
+//!
+//! [`Metric`] lists all that is measured, such as false positives and messages.
 //!
 //! - [`scenario`] reads and checks a file, and [`sweep`] varies it. Neither simulates, so both are
 //!   quick.
