@@ -400,11 +400,9 @@ fn the_recommended_scenario_can_be_run() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn simulated_results_do_not_depend_on_the_threads() {
-    for question in [
-        "cassandra --nodes 3 --detect 30s",
-        "etcd-raft --nodes 3 --set interval=200ms --survive 1s",
-        "cascade",
-    ] {
+    for question in
+        ["cassandra --nodes 3 --detect 30s", "etcd-raft --nodes 3 --survive 1s", "cascade"]
+    {
         let [one, five] = [1, 5].map(|threads| result(&format!("{question} --threads {threads}")));
         assert_eq!(one, five, "{question}");
     }
