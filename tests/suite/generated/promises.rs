@@ -67,7 +67,7 @@ const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune() {
-    judge_slice(&for_each_scenario(slice(5, 0..20), Generated::for_tuning, |generated| {
+    assert_most_are_kept(&for_each_scenario(0..20, Generated::for_tuning, |generated| {
         let promises = try_promises(generated);
         if promises.is_empty() { Vec::from_iter(try_refusal(generated)) } else { promises }
     }));
@@ -77,7 +77,7 @@ fn plain_runs_keep_the_promises_of_tune() {
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_with_messages_of_other_sizes() {
     let generate = |seed| Generated::for_tuning(seed).with_sizes();
-    judge_slice(&for_each_scenario(slice(3, 0..12), generate, try_promises));
+    assert_most_are_kept(&for_each_scenario(0..12, generate, try_promises));
 }
 
 #[test]
@@ -141,15 +141,11 @@ fn frequent_false_positives_do_not_pass_for_a_detection() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
-    judge_slice(&check_promises(slice(2, (20..355).filter(|seed| !ONCE_FAILED.contains(seed)))));
-}
-
-/// A promise that is far off has failed already. A slice is too small to judge the share of the
-/// others.
-fn judge_slice(by_scenario: &[Vec<Promise>]) {
+    let by_scenario =
+        check_promises(slice(2, (20..355).filter(|seed| !ONCE_FAILED.contains(seed))));
     assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
-        assert_most_are_kept(by_scenario);
+        assert_most_are_kept(&by_scenario);
     }
 }
 

@@ -61,7 +61,7 @@ fn all_commands_take_a_program() {
             "run the protocol pair",
         ),
         ("sweep pair.toml --sweep topology=pair,swim", "swim"),
-        ("compare pair.toml --topologies pull", "pull"),
+        ("compare pair.toml --topologies pair,pull", "pull"),
         ("why pair.toml", "n1 declares n0 dead"),
         ("check pair.toml", "the same events twice"),
         ("show pair.toml --resolved", "bytes = 5"),
