@@ -21,7 +21,7 @@ jobs:
           - ""
           - --exhaustive advice promises
           - --exhaustive tests generated simulator survival other-tests documents exercises studies plots
-          - --exhaustive claims browser book
+          - --exhaustive claims browser book libraries schema
           - --exhaustive measurements fuzz advisories
           - --exhaustive benchmarks
     steps:

@@ -31,6 +31,8 @@ SLACK_SHARE, SLACK_OF_COUNT = 0.02, 0.1
 # From this size on, a run takes seconds.
 LARGE_CLUSTER = 1000
 MIN_RUNS, MIN_LARGE_RUNS = 4, 2
+# Larger clusters take most of the time, and have the same faults as the smaller ones.
+MAX_QUICK_NODES = 160
 
 
 @dataclass(frozen=True)
@@ -193,13 +195,17 @@ def compare(experiments: list[Experiment]) -> list[list[str]]:
         return [row for task in tasks for row in task.result()]
 
 
-def check_stored(rows: list[list[str]]) -> None:
-    """The table must be up to date, and the validation must state its scores."""
-    path, table = HERE / "comparison.csv", "".join(",".join(row) + "\n" for row in [COLUMNS, *rows])
-    if os.environ.get("SNAPSHOTS") == "overwrite":
-        path.write_text(table)
-    if difference := "".join(difflib.unified_diff(path.read_text().splitlines(True), table.splitlines(True), n=0)):
-        sys.exit(f"{difference}error: {path.name} differs; to accept that, set SNAPSHOTS=overwrite")
+def check_stored(rows: list[list[str]], left_out: set[str]) -> None:
+    """The table must be up to date, except for the experiments left out. The validation must state its scores."""
+    path = HERE / "comparison.csv"
+    lines = [",".join(row) + "\n" for row in [COLUMNS, *rows]]
+    if os.environ.get("SNAPSHOTS") == "overwrite" and not left_out:
+        path.write_text("".join(lines))
+
+    title = COLUMNS.index("experiment")
+    expected = [line for line in path.read_text().splitlines(True) if line.split(",")[title] not in left_out]
+    if difference := "".join(difflib.unified_diff(expected, lines, n=0)):
+        sys.exit(f"{difference}error: {path.name} differs; to accept that, set SNAPSHOTS=overwrite and omit --quick")
 
     page = (PROJECT / "docs/reference/validation.md").read_text()
     for model in MODELS:
@@ -243,9 +249,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("pattern", nargs="?", default="", help="only these experiments, such as 'foca 100 crash'")
     parser.add_argument("--record", action="store_true", help="run the libraries in the harness, and print samples")
+    parser.add_argument("--quick", action="store_true", help=f"only clusters of up to {MAX_QUICK_NODES} nodes")
     arguments = parser.parse_args()
     known = [*all_experiments()] if arguments.record else [*all_experiments(), *elections(), *memberships()]
-    experiments = [one for one in known if re.search(arguments.pattern, one.title)]
+    left_out = {one.title for one in known if arguments.quick and one.nodes > MAX_QUICK_NODES}
+    experiments = [one for one in known if re.search(arguments.pattern, one.title) and one.title not in left_out]
     if not experiments:
         parser.error("no experiment matches; samples.csv has their names")
 
@@ -255,7 +263,7 @@ def main() -> None:
     rows = compare(experiments)
     csv.writer(sys.stdout, lineterminator="\n").writerows([COLUMNS, *rows])
     if not arguments.pattern:
-        check_stored(rows)
+        check_stored(rows, left_out)
         check_answers_of_raft()
 
 
