@@ -4,6 +4,7 @@ Usage: check_schema.py HBSIM, in the project folder. `.ci/schema` installs the p
 """
 
 import json
+import os
 import subprocess
 import sys
 import tomllib
@@ -18,6 +19,8 @@ from jsonschema import Draft7Validator
 
 HBSIM = Path(sys.argv[1]).resolve()
 OTHER_VALUES = {"boolean": True, "integer": -7, "float": -0.5, "string": "#", "array": [], "table": {}}
+# Each scenario is changed in about a hundred ways, so only an exhaustive check changes all scenarios.
+ONE_IN = 1 if os.environ.get("HBSIM_SLICE") == "all" else 8
 
 
 def hbsim(*arguments: str) -> str:
@@ -132,11 +135,13 @@ class Schema(unittest.TestCase):
         files = scenario_files("scenarios", "tests/data/all-keys")
         files = [path for path in files if "systems" not in path.parts and "sweep" not in read(path)]
         with ProcessPoolExecutor() as pool:
-            judged = [row for rows in pool.map(judge_changes, files) for row in rows]
-        self.assertGreater(len(judged), 5000)
+            judged = [row for rows in pool.map(judge_changes, files[::ONE_IN]) for row in rows]
+        self.assertGreater(len(judged), 5000 / ONE_IN)
         self.assertEqual({change for change, by_schema, by_hbsim in judged if by_hbsim and not by_schema}, set())
         only_by_schema = {change for change, by_schema, by_hbsim in judged if by_schema and not by_hbsim}
-        self.assertEqual(only_by_schema, not_in_schema("changes"))
+        self.assertEqual(only_by_schema - not_in_schema("changes"), set())
+        if ONE_IN == 1:
+            self.assertEqual(not_in_schema("changes") - only_by_schema, set())
 
 
 if __name__ == "__main__":
