@@ -67,17 +67,18 @@ const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune() {
-    assert_most_are_kept(&for_each_scenario(0..20, Generated::for_tuning, |generated| {
+    let by_scenario = for_each_scenario(slice(4, 0..20), Generated::for_tuning, |generated| {
         let promises = try_promises(generated);
         if promises.is_empty() { Vec::from_iter(try_refusal(generated)) } else { promises }
-    }));
+    });
+    judge_slice(&by_scenario);
 }
 
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_with_messages_of_other_sizes() {
     let generate = |seed| Generated::for_tuning(seed).with_sizes();
-    assert_most_are_kept(&for_each_scenario(0..12, generate, try_promises));
+    judge_slice(&for_each_scenario(slice(2, 0..12), generate, try_promises));
 }
 
 #[test]
@@ -141,11 +142,16 @@ fn frequent_false_positives_do_not_pass_for_a_detection() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
-    let by_scenario =
-        check_promises(slice(2, (20..355).filter(|seed| !ONCE_FAILED.contains(seed))));
+    let seeds = (20..355).filter(|seed| !ONCE_FAILED.contains(seed));
+    judge_slice(&check_promises(slice(2, seeds)));
+}
+
+/// A promise that is far off has failed before. The share of those that are a little off can only
+/// be judged with all scenarios.
+fn judge_slice(by_scenario: &[Vec<Promise>]) {
     assert!(by_scenario.iter().any(|promises| !promises.is_empty()));
     if is_exhaustive() {
-        assert_most_are_kept(&by_scenario);
+        assert_most_are_kept(by_scenario);
     }
 }
 
