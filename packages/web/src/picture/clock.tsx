@@ -1,7 +1,7 @@
 // The moment that the picture shows, and the buttons that move it.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Period } from "../engine/types";
 import { REDUCED_MOTION, useMedia } from "../parts/screen";
 
@@ -52,7 +52,8 @@ export function useClock({ from, until }: Period, start: number, firstSpeed: num
 }
 
 export function Transport({ clock, children }: { clock: Clock; children?: ComponentChildren }) {
-  useEffect(() => {
+  // A later effect would miss a key that is pressed as soon as the picture appears.
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (
         event.key !== " " ||
