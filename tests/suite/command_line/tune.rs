@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use hbsim_test_support::slice::slice;
 use serde_json::{Value, json};
 
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
@@ -142,18 +143,21 @@ fn the_rule_changes_as_little_as_the_goals_require() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn recommended_values_are_round() {
-    for question in [
-        "leader --nodes 3 --set interval=500ms \
+    for question in slice(
+        3,
+        [
+            "leader --nodes 3 --set interval=500ms \
          --set election_timeout=['3.1s','5.397s'] --survive 6s",
-        "leader --nodes 3 --set interval=500ms \
+            "leader --nodes 3 --set interval=500ms \
          --set election_timeout=['3.1s','5.397s'] --detect 4s",
-        "leader --nodes 3 --set interval=500ms --set election_timeout=['2s','2s'] --survive 3.7s",
-        "first --nodes 30 --set interval=1500ms --survive 7.77s",
-        "first --nodes 30 --detect 7.77s",
-        "cassandra --nodes 3 --survive 23.4s",
-        "worker-ttl --nodes 3 --detect 17.3s",
-        "patroni --survive 43.21s",
-    ] {
+            "leader --nodes 3 --set interval=500ms --set election_timeout=['2s','2s'] --survive 3.7s",
+            "first --nodes 30 --set interval=1500ms --survive 7.77s",
+            "first --nodes 30 --detect 7.77s",
+            "cassandra --nodes 3 --survive 23.4s",
+            "worker-ttl --nodes 3 --detect 17.3s",
+            "patroni --survive 43.21s",
+        ],
+    ) {
         let changes = result(question)["recommendation"]["set"].to_string();
         let numbers = changes.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
         let digits = numbers.map(|number| number.replace('.', "").trim_matches('0').len());
@@ -225,51 +229,54 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
 #[ignore = "long: run by .ci/all"]
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
-    for (question, changes, line) in [
-        (
-            "kubernetes-liveness --nodes 3 --survive stall=21s",
-            "timeoutSeconds=6",
-            "timeoutSeconds: 6",
-        ),
-        (
-            "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
-            "failureThreshold=4",
-            "failureThreshold: 4",
-        ),
-        (
-            "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive \
+    for (question, changes, line) in slice(
+        5,
+        [
+            (
+                "kubernetes-liveness --nodes 3 --survive stall=21s",
+                "timeoutSeconds=6",
+                "timeoutSeconds: 6",
+            ),
+            (
+                "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
+                "failureThreshold=4",
+                "failureThreshold: 4",
+            ),
+            (
+                "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive \
              30s",
-            "timeoutSeconds=13",
-            "timeoutSeconds: 13",
-        ),
-        (
-            "kubernetes-eviction --nodes 6 --survive 10m",
-            "tolerationSeconds=700",
-            "tolerationSeconds: 700",
-        ),
-        (
-            "consul-check --nodes 3 --survive 25s",
-            "failures_before_critical=2",
-            "failures_before_critical = 2",
-        ),
-        ("haproxy --set option=httpchk --nodes 4 --survive stall=20s", "fall=6", "fall 6"),
-        (
-            "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
-            "session.timeout.ms=28000",
-            "session.timeout.ms=28000",
-        ),
-        (
-            &format!("kubernetes-leader-election {lease} --survive 120s"),
-            "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
-            "--leader-elect-renew-deadline=131s",
-        ),
-        ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=650", "heartbeat=650"),
-        (
-            "aws-target --nodes 3 --survive 10m",
-            "HealthCheckIntervalSeconds=100 and UnhealthyThresholdCount=9",
-            "100",
-        ),
-    ] {
+                "timeoutSeconds=13",
+                "timeoutSeconds: 13",
+            ),
+            (
+                "kubernetes-eviction --nodes 6 --survive 10m",
+                "tolerationSeconds=700",
+                "tolerationSeconds: 700",
+            ),
+            (
+                "consul-check --nodes 3 --survive 25s",
+                "failures_before_critical=2",
+                "failures_before_critical = 2",
+            ),
+            ("haproxy --set option=httpchk --nodes 4 --survive stall=20s", "fall=6", "fall 6"),
+            (
+                "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
+                "session.timeout.ms=28000",
+                "session.timeout.ms=28000",
+            ),
+            (
+                &format!("kubernetes-leader-election {lease} --survive 120s"),
+                "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
+                "--leader-elect-renew-deadline=131s",
+            ),
+            ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=650", "heartbeat=650"),
+            (
+                "aws-target --nodes 3 --survive 10m",
+                "HealthCheckIntervalSeconds=100 and UnhealthyThresholdCount=9",
+                "100",
+            ),
+        ],
+    ) {
         let result = result(question);
         let answer = result["answer"].as_str().expect("a text");
         assert!(answer.starts_with(&format!("Use {changes}. ")), "{question}: {answer}");
@@ -400,9 +407,10 @@ fn the_recommended_scenario_can_be_run() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn simulated_results_do_not_depend_on_the_threads() {
-    for question in
-        ["cassandra --nodes 3 --detect 30s", "etcd-raft --nodes 3 --survive 1s", "cascade"]
-    {
+    for question in slice(
+        1,
+        ["cassandra --nodes 3 --detect 30s", "etcd-raft --nodes 3 --survive 1s", "cascade"],
+    ) {
         let [one, five] = [1, 5].map(|threads| result(&format!("{question} --threads {threads}")));
         assert_eq!(one, five, "{question}");
     }
