@@ -72,7 +72,7 @@ def draw_columns() -> None:
 def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
     """A line for each topology, with the first of its cases that works at each size."""
     for topology, style in STYLES.items():
-        healthy = cells[(cells.topology == topology) & cells.problem.isna()].drop_duplicates("nodes")
+        healthy = cells[(cells.topology == topology) & cells.finding.isna()].drop_duplicates("nodes")
         axes.plot(healthy.nodes, healthy[column], label=topology, **style)
     axes.set(xlabel="nodes", xscale="log")
     axes.xaxis.set_major_formatter(PLAIN_NUMBER)
@@ -80,7 +80,7 @@ def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
 
 def draw_size() -> None:
     cells = pd.read_csv(RESULTS / "cluster-size/summary.csv")
-    cells = cells.assign(is_overloaded=cells.problem == "overload")
+    cells = cells.assign(is_overloaded=cells.finding == "overload")
 
     figure, (messages, traffic) = pyplot.subplots(1, 2, figsize=(9, 4.2))
     draw_growth(messages, cells, "busiest_node_messages_per_s")
@@ -105,8 +105,8 @@ def draw_overload(cells: pd.DataFrame) -> None:
     states = {
         "works": (~cells.is_overloaded & cells.queue_wait_s_mean.notna(), "o", "#0072B2"),
         "overloaded": (cells.is_overloaded, "X", "#D55E00"),
-        "too large for UDP": (cells.problem == "too large", "s", "#E69F00"),
-        "no overload simulated": (cells.queue_wait_s_mean.isna() & cells.problem.isna(), ".", "0.5"),
+        "too large for UDP": (cells.finding == "too large", "s", "#E69F00"),
+        "no overload simulated": (cells.queue_wait_s_mean.isna() & cells.finding.isna(), ".", "0.5"),
     }
     for name, (applies, marker, colour) in states.items():
         axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)

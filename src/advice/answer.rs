@@ -5,12 +5,12 @@ mod data;
 mod table;
 
 use hbsim_base::units::{
-    counted, format_number, format_seconds, percent, round_with, short_duration,
+    Span, counted, format_number, format_seconds, percent, round_with, short_duration,
 };
 use hbsim_report::{Block, Remark, Report, Section};
-use hbsim_sim::model::in_one_unit;
+use hbsim_sim::model::{DetectorKind, in_one_unit, rounded_up};
 use hbsim_sim::results::DetectedBy;
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::scenario::{ParameterRole, Scenario};
 
 use super::cascade::CascadeRisk;
 use super::count::Count;
@@ -238,6 +238,7 @@ impl Advice {
     fn warnings(&self) -> Vec<String> {
         let (Tuning { goals, chosen, meets_goals, .. }, scenario) = (&self.tuning, &self.scenario);
         let mut warnings = Vec::from_iter(self.false_positives_sentence());
+        warnings.extend(self.count.findings.iter().map(|finding| finding.sentence()));
         warnings.extend(self.cascade.map(cascade_warning));
         warnings
             .extend(self.warnings_of(chosen).iter().map(|warning| format!("Warning: {warning}.")));
@@ -297,7 +298,7 @@ impl Advice {
     }
 
     fn false_positives_sentence(&self) -> Option<String> {
-        let Count { false_positives, runs, simulated_s } = self.count;
+        let Count { false_positives, runs, simulated_s, .. } = self.count;
         (false_positives.value > 0.0).then(|| {
             format!(
                 "Warning: with {} settings, {} had {} in {}.",
@@ -494,7 +495,10 @@ fn times_in_words(setting: &Setting) -> Vec<String> {
             .map(|(key, value)| format!("{key}={}", in_one_unit(value))),
     );
     if others.is_empty() || others.len() < setting.assignments.len() {
-        texts.push(format!("a timeout of {}", format_seconds(scenario.stated_timeout().seconds())));
+        texts.push(format!(
+            "a timeout of {}",
+            format_seconds(timeout_of_system(scenario).seconds())
+        ));
     }
     [texts, others].concat()
 }
@@ -523,4 +527,17 @@ fn cascade_warning(risk: CascadeRisk) -> String {
          pause of {} at one node {effect}. Try {cures} or spare capacity.",
         short_duration(pause_s)
     )
+}
+
+/// What users of a real system call its timeout: the parameter, if that is most of the silence until
+/// a verdict.
+fn timeout_of_system(scenario: &Scenario) -> Span {
+    if let DetectorKind::Unanswered(detector) = &scenario.detector.kind {
+        return detector.timeout;
+    }
+    let silence = rounded_up(Span::from_seconds(scenario.time_scale().timeout));
+    let parameter = scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+    let stated =
+        parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
+    stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
 }

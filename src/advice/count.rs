@@ -10,6 +10,7 @@ use hbsim_sim::results::{Estimates, Metric};
 use hbsim_sim::scenario::Scenario;
 
 use crate::analysis::settings::{Setting, Settings};
+use crate::answers::Finding;
 
 /// The durations that a longer count can have.
 const LONG_DURATIONS: [&str; 10] = ["1h", "3h", "6h", "12h", "1d", "3d", "7d", "14d", "30d", "90d"];
@@ -20,18 +21,26 @@ const MOST_SECONDS: f64 = 30.0;
 const MOST_BYTES: f64 = 5e8;
 
 /// What plain runs of a setting have counted.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Count {
     pub false_positives: Bounds,
     pub runs: u32,
     /// The measured time of all runs together.
     pub simulated_s: f64,
+    /// What else went wrong in these runs.
+    pub findings: Vec<Finding>,
 }
 
 impl Count {
-    pub(crate) fn of(CellResult { records, .. }: &CellResult) -> Count {
+    pub(crate) fn of(CellResult { scenario, records }: &CellResult) -> Count {
+        let estimates = Estimates::of(records);
+        let mut findings = Finding::all_in(scenario, records, &estimates);
+        // The trials wait for a detection as long as it takes, while these runs can end before it.
+        findings.retain(|finding| !matches!(finding, Finding::Undetected(_)));
+
         Count {
-            false_positives: Estimates::of(records).get(Metric::FalsePositives).into(),
+            findings,
+            false_positives: estimates.get(Metric::FalsePositives).into(),
             runs: records.len() as u32,
             simulated_s: records.iter().map(|run| run.counted_s).sum(),
         }
@@ -53,7 +62,7 @@ impl LongerCount {
         settings: &Settings,
         setting: &Setting,
         scenario: &Scenario,
-        count: Count,
+        count: &Count,
     ) -> LongerCount {
         // Fewer runs give no reliable interval.
         let runs = (2 * count.runs).max(ENOUGH_RUNS as u32);

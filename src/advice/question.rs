@@ -109,7 +109,8 @@ impl Question {
             CascadeRisk::find(&scenario, chosen.detection.value, workers)
         })?;
         let count = Count::of(&steps.runs(Scenario { replications: runs, ..scenario.clone() })?);
-        let sweep = command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, count));
+        let sweep =
+            command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, &count));
 
         Ok(Advice {
             tuning,

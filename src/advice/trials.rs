@@ -174,6 +174,7 @@ impl<'a> Trials<'a> {
             injected: Vec::new(),
         };
         let faults = [recurring, &self.permanent].concat();
+        let faults = Vec::from_iter(faults.iter().enumerate());
         run.planned = plan_all(&faults, &self.scenario.cluster(), time(run.measured.end), streams);
         run
     }

@@ -16,7 +16,7 @@ use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
-use super::problem::{PROBLEMS, Problem};
+use super::findings::Finding;
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
 use columns::Column;
@@ -39,7 +39,9 @@ pub(crate) struct Alternative {
     /// The measured time of one run, added up over the nodes.
     node_seconds: f64,
     rare_faults: Box<[RareFault]>,
-    problem: Option<&'static Problem>,
+    /// The first of its findings.
+    finding: Option<Finding>,
+    burst: Option<String>,
     note: Option<String>,
     estimates: Vec<(Metric, Estimate)>,
 }
@@ -58,13 +60,14 @@ impl Alternative {
             labels,
             impossible: None,
             topology: scenario.topology.kind(),
-            timeout: scenario.fixed_timeout(),
+            timeout: scenario.timeout().shortest(),
             is_by_majority: scenario.topology_properties().authority == Authority::Majority,
             conditions: conditions_text(scenario),
             runs: summary.replications,
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone().into(),
-            problem: summary.problem,
+            finding: summary.findings.first().copied(),
+            burst: summary.burst.clone(),
             note: summary.note.clone(),
             estimates,
         }
@@ -142,16 +145,20 @@ impl Alternatives<'_> {
     }
 
     fn marks_sentence(&self) -> Option<String> {
-        let count = self.all.iter().filter(|one| one.problem.is_some()).count();
-        let marks = Vec::from_iter(self.problems().map(|problem| problem.mark)).join(", ");
+        let count = self.all.iter().filter(|one| one.finding.is_some()).count();
+        let marks = Vec::from_iter(self.findings().into_iter().map(Finding::mark)).join(", ");
         (count > 0).then(|| format!("{} marked: {marks}.", count_with_verb(count)))
     }
 
-    fn problems(&self) -> impl Iterator<Item = &'static Problem> {
-        let occurs = |problem: &&Problem| {
-            self.all.iter().any(|one| one.problem.is_some_and(|own| own.mark == problem.mark))
-        };
-        PROBLEMS.iter().filter(occurs)
+    /// One finding for each mark that occurs, in their fixed order.
+    fn findings(&self) -> Vec<Finding> {
+        let mut findings: Vec<Finding> = Vec::new();
+        for finding in self.all.iter().filter_map(|one| one.finding) {
+            if findings.iter().all(|known| known.mark() != finding.mark()) {
+                findings.insert(findings.partition_point(|known| *known < finding), finding);
+            }
+        }
+        findings
     }
 
     /// All except those that are impossible, or whose messages are too large.
@@ -164,10 +171,10 @@ impl Alternatives<'_> {
         let mut notes = Vec::from_iter(self.runs_sentence());
         notes.extend_from_slice(further);
         notes.extend(self.reading_aids(&self.main_columns()));
-        notes.extend(
-            self.problems()
-                .map(|problem| format!("{}: {}.", capitalised(problem.mark), problem.meaning)),
-        );
+        notes.extend(self.burst_sentence());
+        for finding in self.findings() {
+            notes.push(format!("{}: {}.", capitalised(finding.mark()), finding.meaning()));
+        }
         if self.has_any(Metric::FollowedNodes) {
             notes.push(
                 "In large clusters, false positives are counted in a sample of the nodes, and \
@@ -199,10 +206,16 @@ impl Alternatives<'_> {
         too_short_sentence(self.all.iter().flat_map(|one| &one.rare_faults))
     }
 
+    /// Why an interval of false positives is wide, for the first row in which it is.
+    fn burst_sentence(&self) -> Option<String> {
+        self.all.iter().find_map(|one| one.burst.clone())
+    }
+
     /// What readers of CSV and JSON should know about the numbers.
     pub(super) fn remarks(&self) -> Vec<Remark> {
         let few_runs = self.simulated().find_map(|one| few_runs_remark(one.runs));
-        few_runs.into_iter().chain(self.too_short_sentence().map(Remark::for_data)).collect()
+        let sentences = self.too_short_sentence().into_iter().chain(self.burst_sentence());
+        few_runs.into_iter().chain(sentences.map(Remark::for_data)).collect()
     }
 
     pub(super) fn has_any(&self, metric: Metric) -> bool {

@@ -6,7 +6,7 @@ use std::io;
 use hbsim_base::files::ResultsFolder;
 use hbsim_base::units::exact_seconds;
 use hbsim_report::{DataColumn, DataFormat, DataTable, DataWriter, Presence};
-use hbsim_sim::results::{CrashOutcome, CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
+use hbsim_sim::results::{CrashRecord, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::run_files::time_cell;
 use hbsim_sim::scenario::Scenario;
 
@@ -107,19 +107,13 @@ impl DetailFiles {
 }
 
 fn crash_cells(scenario: &Scenario, crash: &CrashRecord) -> [String; CRASH_COLUMNS.len()] {
-    let outcome = match crash.outcome(crash.declared) {
-        CrashOutcome::Detected => "detected",
-        CrashOutcome::AlreadyDead => "already-dead",
-        CrashOutcome::Missed => "missed",
-        CrashOutcome::Pending => "pending",
-    };
     let [by_cluster, by_first, by_majority, by_all] = DetectedBy::ALL.map(|observers| {
         crash.detection(observers.detection_time(crash)).map_or(String::new(), exact_seconds)
     });
     [
         scenario.node_name(crash.node),
         time_cell(Some(crash.at)),
-        outcome.to_owned(),
+        crash.outcome().name().to_owned(),
         by_cluster,
         by_first,
         by_majority,

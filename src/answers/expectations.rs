@@ -1,32 +1,47 @@
-//! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
+//! Checks the expectations of a scenario. A goal is met if its whole 95 % interval meets it, and
+//! missed if no part of the interval does. In between, more runs must decide.
 
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
-use hbsim_report::{Block, MET, MISSED, Remark, Report, ReportTable};
+use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
 use hbsim_sim::results::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
 use hbsim_sim::scenario::{Expectation, Scenario};
 
 use super::Summary;
+use super::findings::Finding;
 use super::uncertainty::with_interval;
 use crate::built_in::lesson_of;
+
+/// What the runs show of a goal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Grade {
+    Met,
+    Missed,
+    /// These runs show neither.
+    NotShown,
+}
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]
 struct ExpectationResult {
-    /// Whether it was met, at 95 % confidence.
-    met: bool,
+    grade: Grade,
     /// The metric and its limits.
     goal: String,
     /// The value and its interval.
     result: String,
-    /// Why it was missed, if the value alone does not show that.
+    /// Why it is not met, if the value alone does not show that.
     note: String,
 }
 
 impl ExpectationResult {
     /// All of it in one line.
     fn text(&self) -> String {
-        let goal = format!("goal {}: {}", if self.met { "met" } else { "not met" }, self.goal);
+        let grade = match self.grade {
+            Grade::Met => "met",
+            Grade::Missed => "missed",
+            Grade::NotShown => "not shown",
+        };
+        let goal = format!("goal {grade}: {}", self.goal);
         let parts = [goal.as_str(), &self.result, &self.note];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("; ")
     }
@@ -40,32 +55,44 @@ pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summ
         return;
     }
 
-    let missed = results.iter().filter(|result| !result.met).count();
-    let grade = match missed {
-        0 => "All goals are met.".to_owned(),
-        _ => format!("The scenario misses {missed} of {}.", counted(results.len() as f64, "goal")),
-    };
-    report.missed_goal = missed > 0;
-    report.grade = vec![Block::Paragraph(grade), Block::Table(table_of(&results))];
+    let are_all_met = results.iter().all(|result| result.grade == Grade::Met);
+    report.missed_goal = !are_all_met;
+    let sentence = grade_sentence(&results, summary.replications);
+    report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(&results))];
 
     if scenario.is_exercise() {
-        let texts = match missed {
-            0 => lesson_of(&scenario.name),
-            _ => vec![scenario.suggestion.clone()],
+        let texts = match are_all_met {
+            true => lesson_of(&scenario.name),
+            false => vec![scenario.suggestion.clone()],
         };
         report.grade.extend(texts.into_iter().map(Block::Paragraph));
     }
 
     for result in results {
-        report
-            .remarks
-            .push(Remark { is_important: !result.met, ..Remark::for_data(result.text()) });
+        let is_important = result.grade != Grade::Met;
+        report.remarks.push(Remark { is_important, ..Remark::for_data(result.text()) });
+    }
+}
+
+fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
+    let missed = results.iter().filter(|result| result.grade == Grade::Missed).count();
+    if missed > 0 {
+        format!("The scenario misses {missed} of {}.", counted(results.len() as f64, "goal"))
+    } else if results.iter().any(|result| result.grade == Grade::NotShown) {
+        format!("With {}, not all goals are shown to be met.", counted(runs.into(), "run"))
+    } else {
+        "All goals are met.".to_owned()
     }
 }
 
 fn table_of(results: &[ExpectationResult]) -> ReportTable {
-    let row = |ExpectationResult { met, goal, result, .. }: &ExpectationResult| {
-        vec![if *met { MET } else { MISSED }.to_owned(), goal.clone(), result.clone()]
+    let row = |ExpectationResult { grade, goal, result, .. }: &ExpectationResult| {
+        let mark = match grade {
+            Grade::Met => MET,
+            Grade::Missed => MISSED,
+            Grade::NotShown => NOT_SHOWN,
+        };
+        vec![mark.to_owned(), goal.clone(), result.clone()]
     };
     let table = ReportTable::new(&["", "goal", "result"], results.iter().map(row).collect());
     let mut table = ReportTable { key_columns: 1, ..table };
@@ -98,18 +125,21 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
             && summary.estimates.total(Metric::Detected) == 0.0
         {
             "there is nothing to measure, because each node was marked down before it crashed"
+        } else if matches!(metric.formula(), MetricFormula::CrashDuration(..))
+            && summary.estimates.total(Metric::Unnoticed) > 0.0
+        {
+            "there is nothing to measure, because each node was back before it was noticed"
         } else {
             "there is nothing to measure, because it never happened or cannot happen here"
         };
-        return ExpectationResult {
-            met: false,
-            goal,
-            result: String::new(),
-            note: reason.to_owned(),
+        let (grade, note) = match unnoticed_crash(expectation, summary) {
+            Some(note) => (Grade::Missed, note),
+            None => (Grade::NotShown, reason.to_owned()),
         };
+        return ExpectationResult { grade, goal, result: String::new(), note };
     };
 
-    let (met, note) = ExpectationCheck { expectation, estimate, metric, summary }.evaluate();
+    let (grade, note) = ExpectationCheck { expectation, estimate, metric, summary }.evaluate();
     let result = match estimate.value {
         f64::INFINITY if matches!(metric.formula(), MetricFormula::CrashDuration(..)) => {
             "never".to_owned()
@@ -117,7 +147,19 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
         _ if metric.formula().is_estimate() => with_interval(estimate, format),
         exact => format(exact),
     };
-    ExpectationResult { met, goal, result, note }
+    ExpectationResult { grade, goal, result, note }
+}
+
+/// The detection time leaves out crashes that were over before they were noticed. One that lasted
+/// longer than the limit of a goal should have been detected.
+fn unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
+    let is_about_detection = match expectation.metric.formula() {
+        MetricFormula::CrashDuration(duration, _) => duration != CrashDuration::Dissemination,
+        _ => [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric),
+    };
+    let longest = summary.estimates.value(Metric::UnnoticedMax)?;
+    (is_about_detection && longest > expectation.below?.as_number())
+        .then(|| format!("a crash lasted {} without being noticed", format_seconds(longest)))
 }
 
 /// An expectation and the estimate that it is checked against.
@@ -129,31 +171,46 @@ struct ExpectationCheck<'a> {
 }
 
 impl ExpectationCheck<'_> {
-    /// Returns whether the expectation is met. If the value alone does not show why it is not, the
-    /// text says so.
-    fn evaluate(&self) -> (bool, String) {
-        if let Some(reason) = self.stuck_nodes().or_else(|| self.undetected_crashes()) {
-            return (false, reason);
+    /// Returns the grade. If the value alone does not show why the goal is not met, the text says so.
+    fn evaluate(&self) -> (Grade, String) {
+        if self.estimate.value.is_infinite() && self.do_runs_end_too_soon() {
+            let note = "the runs end sooner after a crash than the limit: use a longer duration";
+            return (Grade::NotShown, note.to_owned());
+        }
+        let reason = self.stuck_nodes().or_else(|| self.undetected_crashes());
+        if let Some(reason) = reason.or_else(|| unnoticed_crash(self.expectation, self.summary)) {
+            return (Grade::Missed, reason);
         }
 
         let Estimate { value, interval } = self.estimate;
         let is_value_met = self.allows(Interval { low: value, high: value });
         if !self.metric.formula().is_estimate() || value.is_infinite() && interval.is_none() {
-            return (is_value_met, String::new());
+            return (if is_value_met { Grade::Met } else { Grade::Missed }, String::new());
         }
-        let Some(interval) = interval else { return (false, self.why_no_interval()) };
+        let Some(interval) = interval else { return (Grade::NotShown, self.why_no_interval()) };
+        if self.allows(interval) {
+            return (Grade::Met, String::new());
+        }
+        if self.excludes(interval) {
+            return (Grade::Missed, String::new());
+        }
         if self.expectation.below.is_some() && interval.high == f64::INFINITY {
-            return (false, self.why_no_upper_end());
-        }
-        if self.allows(interval) || !is_value_met {
-            return (is_value_met, String::new());
+            return (Grade::NotShown, self.why_no_upper_end());
         }
 
         // More runs would change a total itself.
         let is_total =
             matches!(self.metric.formula(), MetricFormula::RareCount(_) | MetricFormula::Sum(_));
-        let advice = if is_total { "" } else { "; more replications would narrow it" };
-        (false, format!("its 95 % interval reaches beyond the limit{advice}"))
+        let advice =
+            if is_total || !is_value_met { "" } else { "; more replications would narrow it" };
+        (Grade::NotShown, format!("its 95 % interval contains the limit{advice}"))
+    }
+
+    /// Whether the whole interval is beyond a limit.
+    fn excludes(&self, Interval { low, high }: Interval) -> bool {
+        let Expectation { below, above, .. } = self.expectation;
+        below.is_some_and(|limit| low >= limit.as_number())
+            || above.is_some_and(|limit| high <= limit.as_number())
     }
 
     /// Whether the whole interval is within the limits.
@@ -185,6 +242,17 @@ impl ExpectationCheck<'_> {
                 format_number(stuck)
             )
         })
+    }
+
+    /// Whether all undetected crashes could still have been detected within the limit.
+    fn do_runs_end_too_soon(&self) -> bool {
+        let is_detection = matches!(self.metric.formula(), MetricFormula::CrashDuration(..));
+        match (&self.summary.findings[..], self.expectation.below) {
+            ([Finding::Undetected(crashes)], Some(limit)) => {
+                is_detection && crashes.longest.seconds() < limit.as_number()
+            }
+            _ => false,
+        }
     }
 
     /// Explains a detection time that misses its upper limit because it is infinite.

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use hbsim_base::statistics::Estimate;
+use hbsim_base::statistics::{ENOUGH_RUNS, Estimate};
 use hbsim_base::units::{exact_seconds, precise_number};
 use hbsim_report::{DataColumn, DataTable, Presence, Remark};
 use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
@@ -10,9 +10,10 @@ use hbsim_sim::scenario::Scenario;
 use hbsim_sim::theory::wrong_opinions_per_pair_day;
 
 use self::ResultColumn::{Calculated, High, Low, Mark, Note, Replications, RunsDigest, Value};
-use super::problem::{IMPOSSIBLE, Problem};
+use super::findings::{Finding, IMPOSSIBLE};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
+use super::uncertainty::burst_sentence;
 
 /// The estimates of all metrics of a scenario.
 #[derive(Clone, Debug)]
@@ -23,7 +24,7 @@ pub struct Summary {
     pub(crate) replications: u32,
     /// The estimates.
     pub(crate) estimates: Estimates,
-    /// The counts on which all runs agree.
+    /// The counts on which all runs agree, if they are too many to do so by chance.
     pub(super) constant_counts: Vec<Metric>,
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not
     /// depend on the simulation.
@@ -31,7 +32,9 @@ pub struct Summary {
     /// The faults for which the runs are too short.
     pub(crate) rare_faults: Vec<RareFault>,
     /// What went wrong in the runs, besides false positives.
-    pub(crate) problem: Option<&'static Problem>,
+    pub(crate) findings: Vec<Finding>,
+    /// Why the interval of the false positives is wide, if a random fault makes it so.
+    pub(crate) burst: Option<String>,
     /// What was left out of the scenario.
     pub(crate) note: Option<String>,
     /// The digest of all runs.
@@ -55,14 +58,16 @@ impl Summary {
         records.iter().for_each(|record| digest.add_digest(record.digest));
         let estimates = Estimates::of(records);
         // A count in a sample of the nodes stays uncertain.
-        let is_exact = estimates.get(Metric::FollowedNodes).is_none();
+        let is_exact =
+            estimates.get(Metric::FollowedNodes).is_none() && records.len() >= ENOUGH_RUNS;
         let is_constant =
             |metric: &Metric| is_exact && metric.formula().counts_the_same_in(records);
         Summary {
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             note: scenario.left_out_text(),
             setting: setting_cells(scenario),
-            problem: Problem::of(scenario, &estimates),
+            findings: Finding::all_in(scenario, records, &estimates),
+            burst: burst_sentence(scenario, records, &estimates),
             replications: records.len() as u32,
             estimates,
             calculated: wrong_opinions_per_pair_day(scenario),
@@ -84,7 +89,8 @@ impl Summary {
     /// What readers of CSV and JSON should know about its numbers.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Remark> {
         let too_short = too_short_sentence(&self.rare_faults).map(Remark::for_data);
-        few_runs_remark(self.replications).into_iter().chain(too_short)
+        let burst = self.burst.clone().map(Remark::for_data);
+        few_runs_remark(self.replications).into_iter().chain(too_short).chain(burst)
     }
 
     /// A table with its row.
@@ -117,7 +123,7 @@ impl Summary {
             Value(metric) => value_cell(self.estimate(metric)),
             Low(metric) => number_cell(interval(metric).map(|ends| ends.low)),
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
-            Mark => self.problem.map_or("", |problem| problem.mark).to_owned(),
+            Mark => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
             Note => self.note.clone().unwrap_or_default(),
             Calculated => number_cell(self.calculated),
             RunsDigest => self.digest(),
@@ -147,7 +153,7 @@ pub(super) fn setting_cells(scenario: &Scenario) -> [String; SETTING_COLUMNS.len
         scenario.topology.kind().to_owned(),
         scenario.cluster().members.to_string(),
         exact_seconds(scenario.heartbeat_timing().interval),
-        scenario.fixed_timeout().map_or(String::new(), exact_seconds),
+        scenario.timeout().shortest().map_or(String::new(), exact_seconds),
         scenario.seed.to_string(),
     ]
 }
@@ -173,7 +179,7 @@ impl ResultColumn {
             Value(metric) => metric.name().to_owned(),
             Low(metric) => format!("{}_low", metric.name()),
             High(metric) => format!("{}_high", metric.name()),
-            Mark => "problem".to_owned(),
+            Mark => "finding".to_owned(),
             Note => "note".to_owned(),
             Calculated => "wrong_opinions_per_pair_day_calculated".to_owned(),
             RunsDigest => "digest".to_owned(),
@@ -205,6 +211,11 @@ const CORE_COLUMNS: &[ResultColumn] = &[
     Value(Metric::BusiestNodeMessagesPerSecond),
     Value(Metric::BusiestNodeBytesPerSecond),
     Mark,
+    // What the detection time and the rate of false positives leave out.
+    Value(Metric::AlreadyDead),
+    Value(Metric::Unnoticed),
+    Value(Metric::FalsePositivesAtStart),
+    Value(Metric::FalseDowntime),
 ];
 
 /// These follow in scenarios that have such things as regions, a leader or clients.

@@ -285,9 +285,10 @@ pub(super) fn all_values(scenario: &Scenario) -> Section {
     let keys =
         ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
     let fact = |key: &str| Some((key.to_owned(), values.as_ref()?.get(key)?.to_string()));
-    let faults = scenario.own_faults().iter().filter_map(|fault| toml::Value::try_from(fault).ok());
-    let faults =
-        faults.enumerate().map(|(number, fault)| (format!("faults.{number}"), fault.to_string()));
+    let faults = scenario.numbered_faults().into_iter().take(scenario.own_faults().len());
+    let faults = faults.filter_map(|(number, fault)| {
+        Some((format!("faults.{number}"), toml::Value::try_from(fault).ok()?.to_string()))
+    });
     Section::new(
         "All values",
         [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())],

@@ -224,7 +224,8 @@ fn up_to_200_settings_are_all_shown_and_a_note_says_where_the_rest_is() {
 #[test]
 fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
     for (change, mark) in [
-        ("faults.0.for=2s", Some("undetected")),
+        ("faults.0.for=2s", None),
+        ("faults.0.kind=hang", Some("undetected")),
         ("network.loss=1.0", Some("stuck down")),
         ("cluster.capacity.per_message=200ms", Some("overload")),
         ("detector.timeout=900ms", None),

@@ -44,10 +44,9 @@ impl<'a> Timeline<'a> {
     /// The nodes whose events say most about a run, and the filter that records these events.
     pub(crate) fn choose_nodes(
         scenario: &Scenario,
-        run: u32,
         outcome: &Outcome,
     ) -> (Vec<NodeId>, EventFilter) {
-        let nodes = shown_nodes::choose(scenario, run, outcome, shown_nodes::MAX_LANES);
+        let nodes = shown_nodes::choose(scenario, outcome, shown_nodes::MAX_LANES);
         let filter = shown_nodes::event_filter(scenario, &nodes, outcome);
         (nodes, filter)
     }

@@ -202,7 +202,7 @@ fn alternatives<'a>(
     let mut all = Vec::new();
     for row in rows {
         let CellResult { scenario, records } = &row.result;
-        let timeout = scenario.fixed_timeout().map_or("learned".to_owned(), |timeout| {
+        let timeout = scenario.timeout().shortest().map_or("learned".to_owned(), |timeout| {
             format!("{}s", format_number(timeout.seconds()))
         });
         all.push(Alternative::new(

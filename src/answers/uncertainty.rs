@@ -3,14 +3,37 @@
 //! If nothing was counted, the value is a plain 0, so that it cannot be taken for a small number.
 //! Its upper limit is then given once, below the table.
 
-use hbsim_base::statistics::{Estimate, Interval};
+use hbsim_base::statistics::{self, Bursts, Estimate, Interval};
 use hbsim_base::units::{format_number, round_with};
+use hbsim_sim::results::{Estimates, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
 
 use super::charts::{is_bound, upper_bound};
 
 /// Special cases, such as crashes of nodes that are already marked down, get a sentence or a column
 /// if they are more than this share of all. Fewer hardly change what a result means.
 pub(super) const NOTABLE_SHARE: f64 = 0.1;
+
+/// An upper limit needs an explanation if bursts make it this many times as high.
+const NOTABLY_HIGHER: f64 = 2.0;
+
+/// Says so if the upper limit of the false positives mostly stands for bursts that were not seen.
+pub(super) fn burst_sentence(
+    scenario: &Scenario,
+    runs: &[RunRecord],
+    results: &Estimates,
+) -> Option<String> {
+    let counts = Vec::from_iter(runs.iter().map(|run| run.outcome.false_positives));
+    let as_seen = statistics::count(&counts, Bursts::NONE).interval?;
+    if results.get(Metric::FalsePositives)?.interval?.high < NOTABLY_HIGHER * as_seen.high {
+        return None;
+    }
+
+    let (fault, nodes) = scenario.worst_burst()?;
+    Some(format!(
+        "The upper limit of false positives is high, because {fault} can evict {nodes} nodes at once."
+    ))
+}
 
 /// `12.6 s (12.5–12.7)`, or only the value if the interval says nothing more.
 pub(crate) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {

@@ -153,11 +153,8 @@ pub(crate) fn timeline<'a>(
         (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty())
     };
     let run = records.iter().min_by_key(dullness).map_or(0, |run| run.number);
-    let (nodes, filter) = Timeline::choose_nodes(
-        scenario,
-        run,
-        &run_in_detail(scenario, run, None, control)?.outcome,
-    );
+    let outcome = run_in_detail(scenario, run, None, control)?.outcome;
+    let (nodes, filter) = Timeline::choose_nodes(scenario, &outcome);
     let output = run_in_detail(scenario, run, Some(filter), control)?;
     Some(Timeline::new(scenario, run, nodes, &output.event_log, output.history))
 }

@@ -117,7 +117,8 @@ impl TopologiesCommand {
             if self.reference.topology_properties().elects_leader { "leader" } else { "random:1" };
         let crash =
             format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
-        let mut input = match self.reference.own_faults().len() {
+        let mut input = match self.reference.own_faults().len() + self.reference.empty_faults.len()
+        {
             0 => self.input.clone().set("faults", format!("[{crash}]")),
             count => self.input.clone().set(&format!("faults.{count}"), crash),
         };

@@ -214,4 +214,4 @@ def answers(lesson: SimpleNamespace) -> None:
 
     expect(lesson.swarm.detection_s_mean.item(), about=12.5, within=0.2)
     expect(lesson.swarm.detection_s_max.item(), between=(15, 16.5))
-    expect(lesson.restarts.missed.item() / lesson.restarts.crashes.item(), about=0.47, within=0.06)
+    expect(lesson.restarts.unnoticed.item() / lesson.restarts.crashes.item(), about=0.47, within=0.06)

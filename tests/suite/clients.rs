@@ -262,7 +262,7 @@ fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
         (
             "hung-node",
             &["faults.0.for=10s"],
-            &[("missed", 1.0), ("failed_requests", 20.0 * 9.0), ("failover_s_mean", 10.0)],
+            &[("unnoticed", 1.0), ("failed_requests", 20.0 * 9.0), ("failover_s_mean", 10.0)],
         ),
         (
             "hung-node",

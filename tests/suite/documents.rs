@@ -186,8 +186,10 @@ fn test_exit_code(command: &Command, folder: &CommandFolder) -> Option<String> {
         false => folder.run(&command.text),
     };
     // One run may not be enough to meet an expectation.
-    let is_unmet_expectation =
-        is_shortened && output.code == Some(1) && output.stdout.contains("The scenario misses ");
+    let has_grade = ["The scenario misses ", "not all goals are shown to be met"]
+        .iter()
+        .any(|words| output.stdout.contains(words));
+    let is_unmet_expectation = is_shortened && output.code == Some(1) && has_grade;
     let is_expected = output.code == Some(command.exit_code) || is_unmet_expectation;
     (!is_expected).then(|| format!("exits with {:?}\n{}", output.code, output.stdout))
 }
@@ -208,7 +210,8 @@ fn test_session(
         }
         let output = folder.run(&command.text);
         let place = format!("{}:{}: {}", page.name, command.line, command.text);
-        let shows_failure = |line: &String| line.starts_with("error: ") || line.starts_with('✗');
+        let shows_failure =
+            |line: &String| line.starts_with("error: ") || line.starts_with(['✗', '?']);
         if output.code != Some(0) && !command.output.iter().any(shows_failure) {
             errors.push(format!("{place}\nexits with {:?}\n{}", output.code, output.stdout));
         }

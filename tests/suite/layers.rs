@@ -148,6 +148,8 @@ fn each_layer_keeps_to_its_job() {
     for (module, forbidden) in [
         // An answer describes results. It never simulates.
         ("answers", &["sim::runner", "sim::cost", "sim::single_run", "sim::simulate"][..]),
+        // Nor does it work out again what a run did.
+        ("answers", &["plan_all", "FaultEvent", "Random"]),
         ("commands", &["std::fs", "File::", "Instant", "SystemTime", "stdout", "stderr"]),
         // The command line shows reports, and only commands make them.
         ("cli", &["Runner", "Plan", "sim::single_run", "crate::answers"]),

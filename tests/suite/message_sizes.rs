@@ -213,7 +213,7 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
         let table = CsvTable::parse(&output.stdout);
         assert_eq!(table.rows().len(), marks.len(), "{command}");
         for (row, is_too_large) in table.rows().zip(marks) {
-            assert_eq!(row.text("problem") == "too large", *is_too_large, "{command}");
+            assert_eq!(row.text("finding") == "too large", *is_too_large, "{command}");
             assert_eq!(row.number("messages_per_s").is_none(), *is_too_large, "{command}");
         }
         assert!(hbsim(text, command).stdout.contains("Too large: UDP cannot carry"), "{command}");

@@ -100,7 +100,7 @@ fn the_time_to_detect_a_crash_again_is_undetected_downtime() {
 #[test]
 fn an_undetected_crash_has_an_infinite_detection_time() {
     for undetected in [
-        "{kind='crash',nodes='n1',at='5m',for='1s'}",
+        "{kind='crash',nodes='n1',at='5m',for='1s'},{kind='crash',nodes='m0',at='4m',for='2m'}",
         "{kind='crash',nodes='n1',at='5m'},{kind='crash',nodes='m0',at='4m'}",
     ] {
         let faults = format!("faults=[{EARLY_CRASH},{undetected}]");
@@ -117,6 +117,14 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
             assert_goal_missed(&[&faults], metric, "never detected 2 of 4 crashes");
         }
     }
+}
+
+#[test]
+fn a_node_that_is_back_before_anybody_notices_is_left_out_of_the_detection_time() {
+    assert_values(
+        &[&format!("faults=[{EARLY_CRASH},{{kind='crash',nodes='n1',at='5m',for='1s'}}]")],
+        &[(Metric::Unnoticed, 2.0), (Metric::Undetected, 0.0), (Metric::DetectionMean, 2.501)],
+    );
 }
 
 #[test]

@@ -287,7 +287,7 @@ fn a_packet_beyond_udp_only_marks_its_row() {
     let report = answer("sweep", json!({ "axes": axes }), &["topology=faulty", "loss=0"]);
 
     let table = CsvTable::parse(&report.expect("one row works").to_csv(false));
-    assert_eq!(table.column("problem"), ["", "too large"]);
+    assert_eq!(table.column("finding"), ["", "too large"]);
 }
 
 #[test]

@@ -229,14 +229,14 @@ fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
                 "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
                  faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
             ),
-            "The runs end too soon after a crash to detect it.",
+            "before the run ends, which is up to 1 s later.",
         ),
         (
             format!(
                 "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\n\
                  faults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
             ),
-            "unknown: use a longer duration",
+            "unknown, because each run ends before a detection",
         ),
         (
             format!(

@@ -7,7 +7,7 @@
 //! |--------------------------------------------|------------------------------|
 //! | How large is it on average?                | [`mean`]                     |
 //! | What is the share, or the average per unit? | [`ratio`]                   |
-//! | How often does a rare event happen?        | [`rate()`], [`count`]        |
+//! | How often does a rare event happen?        | [`rate()`], [`count`], [`sum`] |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
 //!
 //! Only runs are independent: events within one run are correlated, so a thousand events of one run
@@ -31,7 +31,7 @@ mod quantiles;
 pub mod special;
 
 pub use means::{mean, ratio};
-pub use poisson::{count, expected_total_interval, rate};
+pub use poisson::{Bursts, count, expected_total_interval, rate, sum};
 pub use quantiles::{PooledSamples, observations_to_bound, quantile};
 
 /// A value with its 95 % interval.
@@ -91,9 +91,6 @@ pub(crate) const TAIL: f64 = 0.025;
 
 /// With fewer runs, the variance between them is too uncertain to correct an exact interval.
 pub const ENOUGH_RUNS: usize = 10;
-
-/// With fewer events, the variance between runs is too uncertain to be used at all.
-const ENOUGH_EVENTS: u64 = 10;
 
 impl Estimate {
     /// The estimate multiplied by `factor`.

@@ -10,6 +10,7 @@
 mod channel;
 mod duration;
 mod experiments;
+mod incidents;
 mod monitor_lease;
 mod recurrence;
 mod schedule;
@@ -27,9 +28,10 @@ use crate::protocol::{Cluster, Fault, FaultContext, FaultEvent, RandomStreams};
 use channel::Channel;
 pub(crate) use crash::CrashProfile;
 pub use duration::FaultDuration;
+pub use incidents::Incidents;
 pub use monitor_lease::apply_monitor_lease;
 pub(crate) use schedule::FaultSchedule;
-pub use selector::{NodeSet, Target};
+pub use selector::{NodeSet, Target, selector_in};
 pub use timing::FaultTiming;
 pub(crate) use timing::StartTimes;
 
@@ -46,6 +48,7 @@ hbsim_base::family! {
     "degrade" => degrade::Degrade,
     "clock" => clock_drift::ClockDrift,
     "replay" => replay::Replay,
+    "none" => none::NoFault,
 }
 
 impl FaultConfig {
@@ -99,21 +102,27 @@ impl FaultConfig {
         let is_shared = |nodes: &Option<Target>, timing: &FaultTiming| {
             nodes.as_ref().is_none_or(|nodes| nodes.set().is_some() && !timing.is_staggered())
         };
-        let target = match self {
+        match self {
+            FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => true,
+            FaultConfig::Degrade(one) if is_shared(&one.nodes, &one.timing) => true,
+            _ => self.target().is_some_and(Target::is_all_at_once),
+        }
+    }
+
+    /// The nodes that it hits, unless it names groups or links.
+    fn target(&self) -> Option<&Target> {
+        match self {
             FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
             FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
             FaultConfig::Leave(leave) => Some(&leave.schedule.nodes),
             FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
             FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
             FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
-            FaultConfig::Partition(one) if is_shared(&one.isolate, &one.timing) => return true,
-            FaultConfig::Degrade(one) if is_shared(&one.nodes, &one.timing) => return true,
             FaultConfig::Partition(partition) => partition.isolate.as_ref(),
             FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
             // A new kind of fault must compile without a line here.
             _ => None,
-        };
-        target.is_some_and(Target::is_all_at_once)
+        }
     }
 
     /// Whether it is a fault of the network between machines.
@@ -231,15 +240,16 @@ impl FaultReadContext<'_> {
 }
 
 /// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in
-/// the scenario.
+/// the scenario. Each fault comes with its number, which selects its random numbers.
 pub fn plan_all(
-    faults: &[FaultConfig],
+    faults: &[(usize, &FaultConfig)],
     cluster: &Cluster,
     end: Time,
     random_streams: RandomStreams,
 ) -> Vec<(Time, FaultEvent)> {
     let mut events: Vec<(Time, FaultEvent)> = Vec::new();
-    for (fault_index, fault) in (0..).zip(faults) {
+    for &(number, fault) in faults {
+        let fault_index = number as u64;
         let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
         events.extend(fault.implementation().plan(&context));
     }

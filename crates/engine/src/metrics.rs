@@ -11,14 +11,14 @@ mod formula;
 mod metric;
 mod run_record;
 
-use hbsim_base::statistics::Estimate;
+use hbsim_base::statistics::{Bursts, Estimate};
 
 use followed::with_unfollowed_members;
 pub(crate) use formula::CrashDurations;
 pub use formula::{CrashDuration, DetectedBy, MetricFormula, Statistic};
 use metric::DETECTION;
 pub use metric::Metric;
-pub use run_record::{PossibleEvents, RunRecord, RunSink};
+pub use run_record::{PossibleBursts, PossibleEvents, RunRecord, RunSink};
 
 /// The estimates of all metrics for some runs.
 #[derive(Clone, Debug)]
@@ -32,7 +32,8 @@ impl Estimates {
             if !metric.applies_to(records) {
                 return None;
             }
-            let counted = metric.formula().estimate(records, &samples)?;
+            let bursts = records.first().map_or(Bursts::NONE, |run| metric.bursts_in(run));
+            let counted = metric.formula().estimate(records, &samples, bursts)?;
             Some(with_unfollowed_members(counted, *metric, records))
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())

@@ -173,7 +173,7 @@ impl<D: Detector> FailureDetector<D> {
         for (slot, subject) in self.watched_pairs.slots_of(&self.node_order, observer) {
             self.subjects[slot].next_check = Time::NEVER;
             if std::mem::take(&mut self.subjects[slot].is_watched) {
-                self.observers.scorer.uptime.unwatched(self.node_order.node_at(subject), now);
+                self.observers.scorer.unwatched(self.node_order.node_at(subject), now);
             }
         }
 
@@ -226,7 +226,7 @@ impl<D: Detector> FailureDetector<D> {
         }
 
         if !was_watched {
-            self.observers.scorer.uptime.watched(ids.subject, now);
+            self.observers.scorer.watched(ids.subject, now);
         }
         self.reset_recovery(slot);
         self.schedule_check(pair, slot, now)
@@ -243,7 +243,7 @@ impl<D: Detector> FailureDetector<D> {
 
         self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
         if self.subjects[slot].is_watched {
-            self.observers.scorer.uptime.unwatched(ids.subject, now);
+            self.observers.scorer.unwatched(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.observers.policy.detector);
     }

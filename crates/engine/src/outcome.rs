@@ -33,7 +33,8 @@ use std::rc::Rc;
 use hbsim_base::units::{Span, Time};
 
 use super::protocol::{
-    Authority, Cluster, ElectionRole, FollowedMembers, NodeId, NodeMap, Pair, Properties,
+    Authority, Cluster, ElectionRole, FaultEffect, FollowedMembers, NodeId, NodeMap, Pair,
+    Properties,
 };
 use crashes::OpenCrash;
 pub use digest::Digest;
@@ -56,6 +57,11 @@ use wrong_opinions::{Details, Reason};
 
 /// A node that is declared dead again within this time counts as flapping.
 pub const FLAP_WITHIN: Span = Span::from_secs(60);
+
+/// An outcome names about this many nodes as examples, which is what a picture has room for.
+const MAX_EXAMPLES: usize = 10;
+/// A fault of many nodes must leave room for the other faults.
+const MAX_EXAMPLES_PER_FAULT: usize = 4;
 
 /// What an observer knew when it suspected a node or declared it dead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -85,6 +91,8 @@ impl SilenceEvidence {
 struct SubjectOpinions {
     /// Since when the subject has been marked down without a break.
     marked_down_since: Option<Time>,
+    /// When it was last marked down, unless a majority only flickered then.
+    last_verdict: Option<Time>,
     /// When it was last marked up.
     marked_up_at: Option<Time>,
     /// Since when the subject has been marked down although it is up.
@@ -120,6 +128,8 @@ pub struct Scorer {
     pub(crate) uptime: Uptime,
     /// The nodes whose protocol hangs with their application. They are up, but notice nothing.
     frozen: BTreeSet<NodeId>,
+    /// Whether the heartbeats of a hung node ever stop.
+    hangs_are_visible: bool,
     /// When nodes that had crashed last restarted.
     restarted: BTreeMap<NodeId, Time>,
     /// Pairs of nodes that have marked each other down.
@@ -192,6 +202,8 @@ impl Scorer {
             declaring_observers: NodeMap::default(),
             uptime: Uptime::new(cluster, properties, count_from),
             frozen: BTreeSet::new(),
+            hangs_are_visible: properties.process.needs_application()
+                || properties.process.stall_limit.is_some(),
             restarted: BTreeMap::new(),
             split_brain: SplitBrain::new(cluster, count_from),
             open_crashes: if has_tables { NodeMap::table() } else { NodeMap::default() },
@@ -229,6 +241,25 @@ impl Scorer {
             Some(history) if begins => history.begin(node, status, now),
             Some(history) => history.end(node, status, now),
             None => (),
+        }
+    }
+
+    /// A fault of the scenario begins at these nodes.
+    pub(crate) fn fault_started(&mut self, effect: &FaultEffect, node: Option<NodeId>, now: Time) {
+        let is_partition = matches!(effect, FaultEffect::Partition(_));
+        self.outcome.partitions += u64::from(is_partition && now >= self.count_from);
+
+        let disturbed = &mut self.outcome.first_disturbed;
+        if disturbed.len() >= MAX_EXAMPLES {
+            return;
+        }
+        let hit = node.into_iter().chain(effect.named_nodes());
+        let known = hit
+            .filter(|node| node.0 >= self.counted_nodes || self.followed.entry_of(*node).is_some());
+        for node in known.take(MAX_EXAMPLES_PER_FAULT) {
+            if !disturbed.contains(&node) {
+                disturbed.push(node);
+            }
         }
     }
 
@@ -296,11 +327,7 @@ impl Scorer {
     /// count.
     pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
         self.uptime.finish(end, &mut self.outcome);
-        for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
-            if let Some(crash) = self.open_crashes.remove(node) {
-                self.close_crash(*crash, observers, end);
-            }
-        }
+        self.close_all_crashes(observers_by_node, end);
         for pair in self.opinions.wrong_pairs() {
             self.end_wrong_opinion(pair, end, WrongOpinionEnd::RunEnded);
         }
@@ -310,7 +337,11 @@ impl Scorer {
         }
         self.outcome.restarts = self.restarts.finish(end);
         self.outcome.split_brain_nanos = self.split_brain.finish(end);
-        self.outcome.sample = self.followed.is_sample().then(|| self.sample_of_members());
+        if self.followed.is_sample() {
+            self.outcome.sample = Some(self.sample_of_members());
+            let entries = 0..self.followed.count(self.counted_nodes).min(MAX_EXAMPLES);
+            self.outcome.first_followed = entries.map(|one| self.followed.member_at(one)).collect();
+        }
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
         self.outcome.finish_digest();

@@ -21,6 +21,7 @@ pub(crate) mod payloads;
 pub(crate) mod prefetch;
 pub(crate) mod properties;
 pub(crate) mod rng;
+mod succession;
 mod topology;
 
 pub use cluster::{Cluster, NodeId, NodeRole, Pair, Region};
@@ -49,6 +50,7 @@ pub(crate) use payloads::PayloadId;
 pub(crate) use properties::MonitorLease;
 pub use properties::{Capacity, Properties};
 pub use rng::{Random, RandomPurpose, RandomStreams, mix};
+pub(crate) use succession::Succession;
 pub use topology::DisconnectPolicy;
 pub(crate) use topology::{
     ConnectionEvent, FullTopology, MessageRole, Shortcuts, Topology, Traffic,

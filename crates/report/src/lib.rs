@@ -40,6 +40,8 @@ pub const SVG_SIGNATURE: &str = r#"<svg data-generator="hbsim""#;
 pub const MET: &str = "✓";
 /// The mark of a goal that is missed.
 pub const MISSED: &str = "✗";
+/// The mark of a goal that the runs show to be neither met nor missed.
+pub const NOT_SHOWN: &str = "?";
 
 /// The answer to a request.
 ///

@@ -5,7 +5,7 @@ use anstyle::Style;
 
 use super::screen::{BAD, FAINT, GOOD, NAME, PLAIN, STRONG, Screen};
 use super::text::wrap_text;
-use super::{MET, MISSED, ReportTable, TableColumn};
+use super::{MET, MISSED, NOT_SHOWN, ReportTable, TableColumn};
 
 /// Between two columns.
 const GAP: &str = "  ";
@@ -107,7 +107,7 @@ impl ReportTable {
         let (value, interval) = split_interval(cell);
         let style = match value {
             MET => GOOD,
-            MISSED => BAD,
+            MISSED | NOT_SHOWN => BAD,
             _ if column.position < self.key_columns => NAME,
             _ if value.ends_with(": not met") => BAD,
             _ if value.ends_with(": met") => GOOD,

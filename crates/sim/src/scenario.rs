@@ -1,6 +1,7 @@
 //! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
 
 mod absent_roles;
+mod bursts;
 mod cluster;
 mod cluster_size;
 mod conditions;
@@ -35,7 +36,7 @@ use hbsim_base::error::{Diagnostics, Error, printable};
 use hbsim_base::units::Span;
 use hbsim_engine::clients::{Actions, Clients, ClientsReadContext};
 use hbsim_engine::detectors::{DetectorConfig, DetectorKind, HeartbeatTiming};
-use hbsim_engine::faults::{FaultConfig, FaultReadContext};
+use hbsim_engine::faults::{FaultConfig, FaultReadContext, NoFault};
 use hbsim_engine::monitoring::VerdictPolicy;
 use hbsim_engine::outcome::{Backlogs, Load};
 use hbsim_engine::protocol::{Cluster, NodeId, NodeRole, Properties};
@@ -57,7 +58,7 @@ use reading::{Protocol, World};
 pub use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::with_kind;
 pub use short_names::{full_path, main_key, set_key};
-pub use time_scale::TimeScale;
+pub use time_scale::{TimeScale, Timeout};
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
@@ -108,6 +109,9 @@ pub struct Scenario {
     /// The `[[faults]]` tables, followed by the faults of the conditions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultConfig>,
+    /// The numbers of the `[[faults]]` tables with `kind = "none"`, which are not in `faults`.
+    #[serde(skip)]
+    pub empty_faults: Vec<usize>,
     /// The `[[expect]]` tables.
     #[serde(rename = "expect", skip_serializing_if = "Vec::is_empty")]
     pub expectations: Vec<Expectation>,
@@ -359,6 +363,7 @@ impl Scenario {
             network: world.network?,
             conditions: world.conditions,
             faults: world.faults,
+            empty_faults: world.empty_faults,
             expectations,
             parameters,
             rules,
@@ -396,6 +401,11 @@ impl Scenario {
     /// How the topology behaves without faults.
     pub fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
+    }
+
+    /// Each fault with the number of its table, which selects its random numbers.
+    pub fn numbered_faults(&self) -> Vec<(usize, &FaultConfig)> {
+        (0..).filter(|number| !self.empty_faults.contains(number)).zip(&self.faults).collect()
     }
 
     /// Names what was left out; `None` if nothing was.
@@ -500,7 +510,11 @@ impl Scenario {
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
     pub fn to_resolved_toml(&self) -> Result<String, Error> {
-        toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
+        let mut faults = self.own_faults().to_vec();
+        for &number in &self.empty_faults {
+            faults.insert(number.min(faults.len()), FaultConfig::NoFault(NoFault {}));
+        }
+        toml::to_string(&Scenario { faults, ..self.clone() })
             .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
 }

@@ -83,6 +83,7 @@ pub fn short_runs(scenario: &Scenario, longer_by: f64) -> Scenario {
     let clients = scenario.clients.map(|clients| clients.with_backlog(None));
     Scenario {
         faults,
+        empty_faults: Vec::new(),
         conditions: None,
         clients,
         replications: runs as u32,

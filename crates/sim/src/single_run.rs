@@ -120,8 +120,8 @@ pub fn simulate_scenarios(
     let cluster = scenario.cluster();
     let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
     let end = Time::ZERO + scenario.duration;
-    let faults =
-        with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
+    let plan = plan_all(&scenario.numbered_faults(), &cluster, end, random_streams);
+    let faults = with_monitor_lease(plan, scenario);
     let setup = RunSetup {
         cluster,
         network: &scenario.network.to_network(),
@@ -227,6 +227,7 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
         several_regions: scenario.network.regions.len() > 1,
         one_off_fault: scenario.has_one_off_fault(),
         stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
+        bursts: scenario.possible_bursts(),
     };
     let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
     let clients = scenario.clients.zip(result.history.as_ref());

@@ -9,7 +9,7 @@ use hbsim_report::{DataTable, Report, serialize_precisely};
 use hbsim_sim::model::in_one_unit;
 use serde::Serialize;
 
-use super::{Advice, offer};
+use super::{Advice, offer, timeout_of_system};
 use crate::advice::cascade::CascadeRisk;
 use crate::advice::goals::GoalKind;
 use crate::advice::node_fault::NodeFault;
@@ -28,6 +28,7 @@ struct Answer<'a> {
     settings: BTreeMap<&'a str, Option<JsonSetting<'a>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cascade: Option<CascadeRisk>,
+    findings: Vec<&'static str>,
     sweep: &'a str,
     notes: &'a [String],
 }
@@ -67,7 +68,7 @@ impl Advice {
         let survived = |fault| review.survived.get(&fault).copied();
         let detected = |fault| review.detections.get(&fault).map(|one| one.time.value);
         let is_chosen = review.setting.assignments == self.tuning.chosen.setting.assignments;
-        let count = is_chosen.then_some(self.count);
+        let count = is_chosen.then_some(&self.count);
         [
             ("false_positives", count.map(|count| count.false_positives.value)),
             ("false_positives_high", count.map(|count| count.false_positives.high)),
@@ -111,6 +112,7 @@ impl Advice {
                 .map(|(name, review)| (name, review.map(|one| self.json_setting(one))))
                 .into(),
             cascade: self.cascade,
+            findings: self.count.findings.iter().map(|finding| finding.mark()).collect(),
             sweep: &self.sweep,
             notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
         }
@@ -123,7 +125,7 @@ impl Advice {
             [time.value, time.low, time.high, offer(review)].map(|one| Number(Some(one)));
         JsonSetting {
             interval: in_one_unit(setting.interval()),
-            timeout: in_one_unit(setting.scenario.stated_timeout()),
+            timeout: in_one_unit(timeout_of_system(&setting.scenario)),
             settings: self.lines_to_paste(review),
             set: &setting.assignments,
             detection: Goal {
@@ -156,7 +158,7 @@ impl Advice {
         let mut rows = Vec::new();
         for (name, review) in self.named_settings() {
             let Some(review) = review else { continue };
-            let times = [review.setting.interval(), review.setting.scenario.stated_timeout()];
+            let times = [review.setting.interval(), timeout_of_system(&review.setting.scenario)];
             let mut numbers = times.map(|time| Some(time.seconds())).to_vec();
             let detection = review.detection;
             numbers.extend([detection.value, detection.low, detection.high].map(Some));

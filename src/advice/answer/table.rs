@@ -121,7 +121,7 @@ impl Advice {
             ));
             rows.push(row(
                 "timeout",
-                both.map(|one| format_seconds(one.stated_timeout().seconds())),
+                both.map(|one| format_seconds(super::timeout_of_system(one).seconds())),
             ));
         }
         rows

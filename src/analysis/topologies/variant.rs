@@ -89,7 +89,7 @@ impl Variant {
     }
 
     pub(super) fn own_timeout(&self) -> f64 {
-        self.scenario().fixed_timeout().unwrap_or_default().seconds()
+        self.scenario().timeout().shortest().unwrap_or_default().seconds()
     }
 
     /// The valid timeout that is likely to give this multiple of the scenario's detection time.

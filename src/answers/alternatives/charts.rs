@@ -95,7 +95,7 @@ impl Alternatives<'_> {
                 row: row?,
                 column: column?,
                 value: round_for_chart(plotted_value(estimate)),
-                text: if one.problem.is_some() { text + "*" } else { text },
+                text: if one.finding.is_some() { text + "*" } else { text },
                 is_bound: is_bound(estimate),
                 tooltip: self.tooltip(one, &[DETECTION, shown]),
             })
@@ -103,7 +103,7 @@ impl Alternatives<'_> {
         let cells = Vec::from_iter(self.all.iter().filter_map(cell));
         let [y, x] = [down, across]
             .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
-        let legend = self.problems().next().map_or("", |_| "; * has a note in the table");
+        let legend = if self.findings().is_empty() { "" } else { "; * has a note in the table" };
         Some(Chart {
             title: format!("The grid of {} and {}{legend}", y.label, x.label),
             summary: self.summary(shown),
@@ -267,7 +267,7 @@ impl<'a> Layout<'a> {
             y: round_for_chart(plotted_value(y)),
             y_range: finite_interval(y.interval).filter(|_| !is_bound(y)),
             is_bound: is_bound(y),
-            has_problem: one.problem.is_some(),
+            has_problem: one.finding.is_some(),
             tooltip: self.of.tooltip(one, columns),
             ..Mark::default()
         }
@@ -286,7 +286,7 @@ impl<'a> Layout<'a> {
     }
 
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
-        let mark = one.problem.map_or(String::new(), |problem| format!(" ({})", problem.mark));
+        let mark = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
         let name = name_of(self.colour.iter().chain(&self.knobs).copied(), one);
         Some(ErrorBar {
             panel: self.panel(one),

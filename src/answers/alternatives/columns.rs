@@ -77,10 +77,12 @@ pub(in crate::answers) const MEDIAN: Column =
 pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
 pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
 pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
+pub(super) const UNNOTICED: Column = Column::plain(Metric::Unnoticed, "back\nunnoticed");
 pub(super) const ALREADY_DOWN: Column = Column::plain(Metric::AlreadyDead, "already\ndown");
 
 pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
+pub(super) const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
 pub(super) const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
 pub(super) const PER_NODE_DAY: Column =
     Column::plain(Metric::FalsePositivesPerNodeDay, "per\nnode-day");

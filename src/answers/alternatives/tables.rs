@@ -6,10 +6,10 @@ use hbsim_sim::results::Metric;
 use super::columns::{
     ALREADY_DOWN, AT_START, CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, ELECTIONS,
     FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVES, FLAPS, P99, PER_NODE_DAY, UNDETECTED,
-    WRONG_OPINIONS, causes_of,
+    UNNOTICED, VERDICTS, WRONG_OPINIONS, causes_of,
 };
 use super::{Alternative, Alternatives};
-use crate::answers::problem::impossible_text;
+use crate::answers::findings::{Finding, impossible_text};
 use crate::answers::setup::list_text;
 use crate::answers::uncertainty::{NOTABLE_SHARE, format_estimate, limit_of_zeros};
 
@@ -44,6 +44,7 @@ impl Alternatives<'_> {
         let mut detection = vec![DETECTION, P99];
         // The mean leaves these crashes out.
         let mut left_out = Vec::from_iter(self.has_any(UNDETECTED.metric).then_some(UNDETECTED));
+        left_out.extend(self.has_any(UNNOTICED.metric).then_some(UNNOTICED));
         left_out.extend(self.is_notable(ALREADY_DOWN, CRASHES).then_some(ALREADY_DOWN));
         if !left_out.is_empty() {
             detection.push(CRASHES);
@@ -93,7 +94,12 @@ impl Alternatives<'_> {
             b.value(ELECTIONS.metric).is_some_and(|few| a.value(ELECTIONS.metric) > Some(2.0 * few))
         });
 
+        // Where nodes come back soon, a longer timeout turns detections into false positives before
+        // it avoids them. Only their sum shows which setting is quiet.
+        let nodes_come_back = self.is_notable(UNNOTICED, CRASHES);
+
         let further = [
+            (VERDICTS, nodes_come_back),
             (AT_START, start_matters),
             (PER_NODE_DAY, differ_in_size),
             (FALSE_DOWNTIME, differ_only_in_downtime),
@@ -155,6 +161,10 @@ impl Alternatives<'_> {
                     .to_owned(),
             );
         }
+        if columns.iter().any(|column| column.metric == Metric::Verdicts) {
+            sentences
+                .push("Verdicts are detected crashes and false positives together.".to_owned());
+        }
         if columns.iter().any(|column| rows().any(|one| one.cell(*column).ends_with(')'))) {
             sentences.push("Brackets give the 95 % interval.".to_owned());
         }
@@ -214,7 +224,7 @@ impl Alternatives<'_> {
             if let Some(reason) = &one.impossible {
                 return impossible_text(reason);
             }
-            let mark = one.problem.map(|problem| problem.mark);
+            let mark = one.finding.map(Finding::mark);
             Vec::from_iter(mark.into_iter().chain(one.note.as_deref())).join("; ")
         };
         table.add_notes(self.all.iter().map(note));

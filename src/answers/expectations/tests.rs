@@ -15,6 +15,12 @@ use super::*;
 
 const HOUR: u64 = 3600;
 
+impl ExpectationResult {
+    fn is_met(&self) -> bool {
+        self.grade == Grade::Met
+    }
+}
+
 /// A run of one hour with ten observed nodes and no events.
 fn quiet_run() -> RunRecord {
     let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
@@ -60,6 +66,7 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
             at,
             restarted,
             already_declared,
+            was_unobserved: false,
             first_detected: first,
             majority_detected: majority,
             all_detected: all,
@@ -86,7 +93,8 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
     let summary = Summary {
         rare_faults: Vec::new(),
         setting: Default::default(),
-        problem: None,
+        findings: Vec::new(),
+        burst: None,
         note: None,
         constant_counts: Vec::new(),
         replications: records.len() as u32,
@@ -108,8 +116,13 @@ fn expectations_use_the_less_favourable_interval_end() {
     let mut waiting = runs_with_wrong_opinions.clone();
     for (run, waited) in waiting.iter_mut().zip([100, 140, 120]) {
         let longest = Span::SECOND;
-        run.traffic.wait_times =
-            Some(WaitTimes { handled: 1000, waited, total_nanos: nanos(waited), longest });
+        run.traffic.wait_times = Some(WaitTimes {
+            handled: 1000,
+            longest_busy: Span::ZERO,
+            waited,
+            total_nanos: nanos(waited),
+            longest,
+        });
         (run.traffic.busiest_node_messages, run.traffic.handled_messages) = (waited, 1000);
     }
     let mut wrong = Vec::new();
@@ -196,7 +209,7 @@ fn expectations_use_the_less_favourable_interval_end() {
         let (no, yes) = (check(metric, unmet, records), check(metric, met, records));
         let says =
             |expectation_result: &ExpectationResult| expectation_result.text().contains(words);
-        if no.met || !yes.met || !says(&no) || !says(&yes) {
+        if no.is_met() || !yes.is_met() || !says(&no) || !says(&yes) {
             wrong.push(format!("{words}\n  {}\n  {}", no.text(), yes.text()));
         }
     }
@@ -209,7 +222,7 @@ fn totals_are_compared_without_an_interval() {
     for (bound, met) in [("below = 4", true), ("below = 3", false), ("above = 2, below = 4", true)]
     {
         let expectation_result = check("crashes", bound, &run);
-        assert_eq!(expectation_result.met, met, "{}", expectation_result.text());
+        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
         assert!(expectation_result.text().ends_with("; 3"), "{}", expectation_result.text());
     }
 }
@@ -218,13 +231,13 @@ fn totals_are_compared_without_an_interval() {
 fn a_goal_has_its_result_and_a_note_if_only_its_interval_misses() {
     let runs = [run_with_detections([1, 2, 3])];
     for (metric, bound, text) in [
-        ("crashes", "below = 1", "goal not met: crashes below 1; 3"),
-        ("crashes", "above = 7", "goal not met: crashes above 7; 3"),
+        ("crashes", "below = 1", "goal missed: crashes below 1; 3"),
+        ("crashes", "above = 7", "goal missed: crashes above 7; 3"),
         ("crashes", "below = 4", "goal met: crashes below 4; 3"),
         (
             "flaps",
             "below = 1",
-            "goal not met: flaps below 1; 0 (0–2.996); its 95 % interval reaches beyond the limit",
+            "goal not shown: flaps below 1; 0 (0–2.996); its 95 % interval contains the limit",
         ),
     ] {
         assert_eq!(check(metric, bound, &runs).text(), text);
@@ -248,9 +261,9 @@ fn more_runs_are_only_advised_where_they_can_meet_the_goal() {
     ] {
         let result = check(metric, bound, &few);
         let text = result.text();
-        assert!(!result.met, "{text}");
+        assert!(!result.is_met(), "{text}");
         assert_eq!(text.contains("more replications"), do_more_runs_help, "{text}");
-        assert_eq!(check(metric, bound, &many).met, do_more_runs_help, "{text}");
+        assert_eq!(check(metric, bound, &many).is_met(), do_more_runs_help, "{text}");
     }
 }
 
@@ -264,7 +277,7 @@ fn expectations_with_two_bounds_use_both_interval_ends() {
         ("above = \"19s\", below = \"23s\"", false),
     ] {
         let expectation_result = check("detection_s_mean", bound, &runs_with_crashes);
-        assert_eq!(expectation_result.met, met, "{}", expectation_result.text());
+        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
         assert!(
             expectation_result.result.starts_with("19.84 s (17."),
             "{}",
@@ -315,7 +328,7 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
         ),
     ] {
         let expectation_result = check(metric, bound, &quiet_run);
-        assert_eq!(expectation_result.met, met, "{}", expectation_result.text());
+        assert_eq!(expectation_result.is_met(), met, "{}", expectation_result.text());
         assert!(expectation_result.text().contains(words), "{}", expectation_result.text());
     }
 }
@@ -326,8 +339,13 @@ fn missing_interval_ends_fail_with_advice() {
         [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
     let one_of_three = [run_with_detections(10..30), quiet_run(), quiet_run()];
     let waiting = |run: RunRecord| {
-        let waiting =
-            WaitTimes { handled: 9, waited: 1, total_nanos: nanos(1), longest: Span::SECOND };
+        let waiting = WaitTimes {
+            handled: 9,
+            longest_busy: Span::ZERO,
+            waited: 1,
+            total_nanos: nanos(1),
+            longest: Span::SECOND,
+        };
         RunRecord {
             traffic: MessageCounts { wait_times: Some(waiting), ..run.traffic.clone() },
             ..run
@@ -373,13 +391,44 @@ fn missing_interval_ends_fail_with_advice() {
     ] {
         let expectation_result = check(metric, bound, records);
         assert!(
-            !expectation_result.met && expectation_result.text().contains(words),
+            !expectation_result.is_met() && expectation_result.text().contains(words),
             "{}",
             expectation_result.text()
         );
     }
     assert!(
-        check("wrong_opinions", "below = 12", &single_run).met,
+        check("wrong_opinions", "below = 12", &single_run).is_met(),
         "a count has an interval even in a single run"
     );
+}
+
+#[test]
+fn a_goal_is_met_or_missed_only_if_its_whole_interval_is() {
+    // Five false positives per run, with an interval from 2.8 to 8.2.
+    let runs = [4, 6, 5].map(run_with_wrong_opinions);
+    for (bound, grade) in [
+        ("below = 9", Grade::Met),
+        ("below = 6", Grade::NotShown),
+        ("below = 4", Grade::NotShown),
+        ("below = 2", Grade::Missed),
+        ("above = 2", Grade::Met),
+        ("above = 6", Grade::NotShown),
+        ("above = 9", Grade::Missed),
+    ] {
+        assert_eq!(check("false_positives_per_run", bound, &runs).grade, grade, "{bound}");
+    }
+}
+
+#[test]
+fn a_goal_on_the_detection_time_is_missed_if_an_unnoticed_crash_lasted_longer() {
+    for (seconds, grade) in [(4, Grade::Met), (9, Grade::Missed)] {
+        let mut runs = [3, 3].map(|seconds| run_with_detections([seconds]));
+        let detected = runs[0].outcome.crashes[0];
+        let restarted = Some(Time::ZERO + Span::from_secs(seconds));
+        runs[0].outcome.crashes.push(CrashRecord { declared: None, restarted, ..detected });
+
+        let result = check("detection_s_mean", "below = '5s'", &runs);
+
+        assert_eq!(result.grade, grade, "{}", result.text());
+    }
 }

@@ -28,13 +28,14 @@ impl RunReport<'_> {
             at: round_for_chart(at),
             label: format!("{name} {}", short_duration(at)),
         };
+        let crashes = counted(times.len() as f64, "crash");
+        let range = format!("{} to {}", short_duration(min), short_duration(max));
         (max.is_finite() && differ(min, max)).then(|| Chart {
-            title: format!(
-                "All {} were detected after {} to {}",
-                counted(times.len() as f64, "crash"),
-                short_duration(min),
-                short_duration(max)
-            ),
+            title: if self.total(Metric::Unnoticed) > 0.0 {
+                format!("The {crashes} that were detected took {range}")
+            } else {
+                format!("All {crashes} were detected after {range}")
+            },
             summary: format!("Half of them were detected within {}.", short_duration(median)),
             drawing: Drawing::StackedBars {
                 x: time_axis("detection time"),

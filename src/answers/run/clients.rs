@@ -1,6 +1,6 @@
 //! What clients and restarts add to the answer and to the main figures.
 
-use hbsim_base::units::{counted, format_number, percent, short_duration, short_number};
+use hbsim_base::units::{counted, percent, short_duration, short_number};
 use hbsim_sim::results::Metric;
 
 use super::RunReport;
@@ -29,38 +29,10 @@ impl RunReport<'_> {
         sentences.into_iter().flatten().collect()
     }
 
-    pub(super) fn restart_loop_sentence(&self) -> Option<String> {
-        let (repeated, all) = (self.total(Metric::RepeatedRestarts), self.total(Metric::Restarts));
-        (2.0 * repeated > all).then(|| {
-            format!(
-                "A restart loop: {} of the restarts hit a node that is not back yet.",
-                percent(repeated / all)
-            )
-        })
-    }
-
-    /// Whether most requests fail for a while although their nodes work, when that begins, and
-    /// whether it ends.
-    pub(super) fn collapse_sentences(&self) -> Option<String> {
-        let (collapsed, unrecovered) =
-            (self.value(Metric::CollapsedRuns)?, self.total(Metric::UnrecoveredRuns));
-        let Some(start) = self.value(Metric::CollapseStartMean).map(short_duration) else {
-            return Some("The cluster does not collapse.".to_owned());
-        };
-        let runs = format!("({} of {})", format_number(collapsed), counted(self.runs(), "run"));
-        Some(match unrecovered {
-            0.0 => {
-                let length = short_duration(self.total(Metric::Collapsed) / collapsed);
-                format!("The cluster collapses at {start} and recovers after {length} {runs}.")
-            }
-            _ if unrecovered == collapsed => {
-                format!("The cluster collapses at {start} and does not recover {runs}.")
-            }
-            _ => format!(
-                "The cluster collapses at {start} {runs}. In {}, it does not recover.",
-                counted(unrecovered, "run")
-            ),
-        })
+    /// Where a backlog could make the cluster collapse, it is news that it does not.
+    pub(super) fn no_collapse_sentence(&self) -> Option<String> {
+        let has_held = self.value(Metric::CollapsedRuns) == Some(0.0);
+        has_held.then(|| "The cluster does not collapse.".to_owned())
     }
 
     pub(super) fn collapse_fact(&self) -> Option<String> {
@@ -78,16 +50,8 @@ impl RunReport<'_> {
 
     fn writes_sentence(&self) -> Option<String> {
         let per_run = |metric| request_count(self.total(metric) / self.runs());
-        if self.total(Metric::ConflictingWrites) > 0.0 {
-            let writes = per_run(Metric::ConflictingWrites);
-            Some(match self.scenario.clients?.async_replication {
-                true => format!(
-                    "An old leader accepts {writes} writes per run that are lost, because its \
-                     successor lacks them."
-                ),
-                false => format!("An old leader accepts {writes} conflicting writes per run."),
-            })
-        } else if !self.is_about_clients() {
+        // Conflicts are a finding.
+        if self.total(Metric::ConflictingWrites) > 0.0 || !self.is_about_clients() {
             None
         } else if self.total(Metric::RejectedWrites) > 0.0 {
             let rejected = per_run(Metric::RejectedWrites);

@@ -40,7 +40,6 @@ impl RunReport<'_> {
         let facts = [
             ("collapse", self.collapse_fact()),
             ("detection time", Some(self.detection_fact())),
-            ("undetected", if_any(Metric::Undetected).map(|count| self.undetected_fact(count))),
             (
                 "already down",
                 if_any(Metric::AlreadyDead).map(|count| {
@@ -85,14 +84,20 @@ impl RunReport<'_> {
 
     fn detection_fact(&self) -> String {
         let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
-            return match self.total(Metric::AlreadyDead) {
-                0.0 => "no crash to detect".to_owned(),
-                _ => "none, because no node that crashed was still trusted".to_owned(),
+            let reason = if self.total(Metric::Unnoticed) > 0.0 {
+                "none, because no crash was noticed"
+            } else if self.total(Metric::AlreadyDead) > 0.0 {
+                "none, because no node that crashed was still trusted"
+            } else {
+                "no crash to detect"
             };
+            return reason.to_owned();
         };
-        if self.total(Metric::Detected) == 0.0 && self.are_undetected_too_late() {
-            return "unknown: use a longer duration, or earlier faults".to_owned();
+
+        if self.total(Metric::Pending) == self.total(Metric::Crashes) {
+            return "unknown, because each run ends before a detection".to_owned();
         }
+
         let mut parts = Vec::new();
         if mean.value.is_finite() {
             parts.push(format!("mean {}", format_estimate(mean, short_duration)));
@@ -107,19 +112,6 @@ impl RunReport<'_> {
             );
         }
         parts.join(", ")
-    }
-
-    fn undetected_fact(&self, undetected: f64) -> String {
-        let missed = self.total(Metric::Missed);
-        let reasons = [
-            (missed, "ended with a restart before detection"),
-            (undetected - missed, "lasted until the end of the run"),
-        ];
-        let reasons = reasons.into_iter().filter(|(count, _)| *count > 0.0);
-        reasons
-            .map(|(count, reason)| format!("{} {reason}", counted(count, "crash")))
-            .collect::<Vec<_>>()
-            .join(", ")
     }
 
     fn false_positive_fact(&self) -> String {

@@ -1,18 +1,12 @@
 //! The question that a scenario asks, and its answer in a few sentences.
 
-use std::collections::BTreeMap;
-
-use hbsim_base::units::{
-    Span, Time, counted, format_number, how_often, percent, short_duration, short_number,
-};
-use hbsim_sim::model::{
-    Authority, FaultConfig, FaultEffect, FaultEvent, FaultTarget, NodeId, NodeRole, RandomStreams,
-    SilentRegion, plan_all,
-};
-use hbsim_sim::results::{CrashOutcome, CrashRecord, Metric, RunRecord};
+use hbsim_base::units::{counted, format_number, how_often, percent, short_duration, short_number};
+use hbsim_sim::model::{Authority, FaultConfig, SilentRegion};
+use hbsim_sim::results::Metric;
 use hbsim_sim::theory::Prediction;
 
 use super::{CAUSES, RunReport};
+use crate::answers::findings::failure_noun;
 use crate::answers::uncertainty::NOTABLE_SHARE;
 
 /// What a scenario is about.
@@ -98,25 +92,22 @@ impl RunReport<'_> {
             let position = if question == Question::Membership { 0 } else { sentences.len() };
             sentences.splice(position..position, self.membership_sentences());
         }
-        // A failure that is not detected explains what clients experience.
-        let is_cause = question == Question::Undetected;
-        let position =
-            if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
+        let position = if self.is_about_clients() { 0 } else { sentences.len() };
         sentences.splice(position..position, self.client_sentences());
+        let findings = self.summary.findings.iter().map(|finding| finding.sentence());
         let alarms = [
-            self.collapse_sentences(),
-            self.restart_loop_sentence(),
+            self.no_collapse_sentence(),
             self.killed_sentence(),
             // Crashes that are never detected say the same more directly.
             self.unwatched_sentence().filter(|_| question != Question::Undetected),
             self.no_majority_sentence(),
-            self.stuck_sentence(),
-            self.overload_sentence(),
             self.silence_sentence(),
         ];
-        sentences.splice(..0, alarms.into_iter().flatten());
+        sentences.splice(..0, findings.chain(alarms.into_iter().flatten()));
+        sentences.extend(self.unnoticed_sentence());
         sentences.extend(self.already_dead_sentence());
         sentences.extend(self.too_short_sentence());
+        sentences.extend(self.summary.burst.clone());
         sentences.join(" ")
     }
 
@@ -150,23 +141,6 @@ impl RunReport<'_> {
         }
     }
 
-    fn stuck_sentence(&self) -> Option<String> {
-        let nodes = match self.total(Metric::StuckDown) / self.runs() {
-            0.0 => return None,
-            1.0 => "One living node stays".to_owned(),
-            nodes => format!("{} living nodes per run stay", short_number(nodes)),
-        };
-        Some(format!("{nodes} marked down most of the time."))
-    }
-
-    /// A queue that holds more than an interval of messages delays every detection.
-    fn overload_sentence(&self) -> Option<String> {
-        let wait = self.scenario.members.capacity.and(self.value(Metric::QueueWaitMean))?;
-        (wait > self.scenario.heartbeat_timing().interval.seconds()).then(|| {
-            format!("Messages wait {} on average in an overloaded machine.", short_duration(wait))
-        })
-    }
-
     fn no_majority_sentence(&self) -> Option<String> {
         let members = self.scenario.cluster().members;
         let splits_evenly = |fault: &FaultConfig| match fault {
@@ -183,25 +157,14 @@ impl RunReport<'_> {
         })
     }
 
-    /// What sentences call the failures of this scenario.
-    fn failure_noun(&self) -> &'static str {
-        let mut failures = self.scenario.faults.iter().filter(|fault| fault.stops_nodes());
-        if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
-    }
-
     fn detection_sentence(&self) -> Option<String> {
-        let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
-        let crash = self.failure_noun();
-        if detected + undetected == 0.0 && self.total(Metric::AlreadyDead) > 0.0 {
-            return Some("Each node that fails is already marked down.".to_owned());
-        } else if detected == 0.0 && self.are_undetected_too_late() {
-            return Some(format!("The runs end too soon after a {crash} to detect it."));
-        } else if detected == 0.0 {
-            let (count, why) = (format_number(undetected), self.why_undetected());
-            return (undetected > 0.0)
-                .then(|| format!("No {crash} is detected (0 of {count}){why}."));
+        let crash = failure_noun(self.scenario);
+        if self.total(Metric::Detected) == 0.0 {
+            let already_dead = self.total(Metric::AlreadyDead);
+            let are_all_dead = already_dead > 0.0 && already_dead == self.total(Metric::Crashes);
+            return are_all_dead.then(|| "Each node that fails is already marked down.".to_owned());
         }
-        let crashes = counted(detected + undetected, crash);
+
         let longest = self.value(Metric::DetectedMax)?;
         let (mean, max) =
             (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
@@ -212,26 +175,32 @@ impl RunReport<'_> {
             .number()
             .filter(|_| !self.scenario.topology_properties().elects_leader);
         let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
-        Some(match (detected, undetected, limit) {
-            (1.0, 0.0, _) => format!("The only {crash} is detected after {mean}."),
-            (_, 0.0, _) if mean == max => format!("A {crash} is detected after {mean}."),
-            (_, 0.0, Some(limit)) => {
-                format!(
-                    "A {crash} is detected after {mean} on average, after {} at most.",
-                    short_duration(limit)
-                )
-            }
-            (_, 0.0, None) => {
-                format!("A {crash} is detected after {mean} on average; the slowest took {max}.")
-            }
-            _ => format!(
-                "{} of {crashes} {} never detected{}. The others are detected after {mean} on \
-                 average.",
-                format_number(undetected),
-                if undetected == 1.0 { "is" } else { "are" },
-                self.why_undetected(),
-            ),
+        let are_some_left_out =
+            self.total(Metric::Undetected) + self.total(Metric::Unnoticed) > 0.0;
+        Some(if are_some_left_out {
+            format!("If a {crash} is detected, that takes {mean} on average.")
+        } else if self.total(Metric::Detected) == 1.0 {
+            format!("The only {crash} is detected after {mean}.")
+        } else if mean == max {
+            format!("A {crash} is detected after {mean}.")
+        } else if let Some(limit) = limit {
+            let limit = short_duration(limit);
+            format!("A {crash} is detected after {mean} on average, after {limit} at most.")
+        } else {
+            format!("A {crash} is detected after {mean} on average; the slowest took {max}.")
         })
+    }
+
+    /// Names the crashes that have no detection time because they were over too soon.
+    fn unnoticed_sentence(&self) -> Option<String> {
+        let longest = short_duration(self.value(Metric::UnnoticedMax)?);
+        let unnoticed = self.total(Metric::Unnoticed);
+        Some(format!(
+            "The detection time leaves out {} of {}, because the node is back before the cluster \
+             notices, after at most {longest}.",
+            format_number(unnoticed),
+            counted(self.total(Metric::Crashes), failure_noun(self.scenario))
+        ))
     }
 
     /// Says so if the detection time leaves out many crashes, but not all.
@@ -241,69 +210,9 @@ impl RunReport<'_> {
             format!(
                 "The detection time leaves out {} of {}, because the node is already marked down.",
                 format_number(left_out),
-                counted(all, self.failure_noun())
+                counted(all, failure_noun(self.scenario))
             )
         })
-    }
-
-    /// The end of a sentence, if all undetected crashes have the same reason.
-    fn why_undetected(&self) -> &'static str {
-        let cluster = self.scenario.cluster();
-        let monitors = cluster.all_monitors().chain(cluster.nodes_with_role(NodeRole::Global));
-        let monitors = Vec::from_iter(monitors);
-        if !monitors.is_empty() && self.records.iter().all(|run| self.are_dead(&monitors, run)) {
-            match monitors.len() {
-                1 => ", because the monitor is dead",
-                _ => ", because all monitors are dead",
-            }
-        } else if self.total(Metric::Missed) == self.total(Metric::Undetected) {
-            ", because the node restarts first"
-        } else if self.are_undetected_too_late() {
-            ", because the run ends first"
-        } else {
-            ""
-        }
-    }
-
-    /// Whether these monitors are down whenever the timeout of an undetected crash expires.
-    fn are_dead(&self, monitors: &[NodeId], run: &RunRecord) -> bool {
-        let mut downtimes = BTreeMap::new();
-        for (at, event) in self.planned_events(run) {
-            match event {
-                FaultEvent::Begin {
-                    fault_id,
-                    target: FaultTarget::Node(node),
-                    effect: FaultEffect::Crash { .. },
-                } if monitors.contains(&node) => {
-                    _ = downtimes.insert(fault_id, (node, at..Time::NEVER))
-                }
-                FaultEvent::End { fault_id } => {
-                    downtimes.entry(fault_id).and_modify(|(_, downtime)| downtime.end = at);
-                }
-                FaultEvent::Begin { .. } => (),
-            }
-        }
-
-        let timeout = Span::from_seconds(self.scenario.time_scale().timeout);
-        let is_down = |monitor: NodeId, at: Time| {
-            downtimes.values().any(|(node, downtime)| *node == monitor && downtime.contains(&at))
-        };
-        let mut undetected = run.outcome.crashes.iter().filter(|crash| crash.declared.is_none());
-        undetected.all(|crash| monitors.iter().all(|monitor| is_down(*monitor, crash.at + timeout)))
-    }
-
-    /// Whether there are undetected failures, but only so near the end of a run that their timeout
-    /// had not expired.
-    pub(super) fn are_undetected_too_late(&self) -> bool {
-        let scale = self.scenario.time_scale();
-        let is_late = |crash: &&CrashRecord| {
-            let left = self.scenario.duration - (crash.at - Time::ZERO);
-            crash.outcome(crash.declared) == CrashOutcome::Pending
-                && left.seconds() < scale.longest_timeout + scale.gap
-        };
-        let late =
-            self.sum_over_runs(|run| run.outcome.crashes.iter().filter(is_late).count() as f64);
-        (1.0..=late).contains(&self.total(Metric::Undetected))
     }
 
     /// When the first and the last node know of a crash, if these times differ.
@@ -317,8 +226,11 @@ impl RunReport<'_> {
             true => ("Most nodes detect", self.value(Metric::DetectionMean)?),
             false => ("The first node detects", first),
         };
-        let start =
-            format!("{who} a {} after {} on average", self.failure_noun(), short_duration(known));
+        let start = format!(
+            "{who} a {} after {} on average",
+            failure_noun(self.scenario),
+            short_duration(known)
+        );
         Some(match all.is_finite() {
             true => {
                 format!("{start}, the last one {} later.", short_duration((all - known).max(0.0)))
@@ -425,9 +337,8 @@ impl RunReport<'_> {
         }
         // When a partition ends, two nodes can mark each other down for a moment even with a
         // quorum.
-        let brief = self
-            .value(Metric::WrongOpinionMean)
-            .map_or(0.0, |mean| 0.1 * mean * self.planned_faults());
+        let brief =
+            self.value(Metric::WrongOpinionMean).map_or(0.0, |mean| 0.1 * mean * self.partitions());
         let is_split = self.total(Metric::SplitBrain) > brief;
         match is_split {
             true => format!(
@@ -509,10 +420,10 @@ impl RunReport<'_> {
         let (crashes, share) =
             (self.total(Metric::Crashes), total / self.sum_over_runs(|run| run.counted_s));
         if self.has_only_partitions()
-            && self.planned_faults() > 0.0
+            && self.partitions() > 0.0
             && !self.scenario.network.can_lose_messages()
         {
-            format!("{} per partition", short_duration(total / self.planned_faults()))
+            format!("{} per partition", short_duration(total / self.partitions()))
         } else if self.only_crashes_matter() {
             format!("{} per crash", short_duration(total / crashes))
         } else if share < SMALLEST_SHARE {
@@ -528,23 +439,8 @@ impl RunReport<'_> {
         !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|kind| kind == "partition")
     }
 
-    /// The number of faults that begin after the warm-up, in all runs.
-    fn planned_faults(&self) -> f64 {
-        let scenario = self.scenario;
-        let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
-        self.sum_over_runs(|run: &RunRecord| {
-            self.planned_events(run)
-                .iter()
-                .filter(|(at, event)| {
-                    counted.contains(at) && matches!(event, FaultEvent::Begin { .. })
-                })
-                .count() as f64
-        })
-    }
-
-    fn planned_events(&self, run: &RunRecord) -> Vec<(Time, FaultEvent)> {
-        let scenario = self.scenario;
-        let streams = RandomStreams::new(scenario.seed, run.number.into());
-        plan_all(&scenario.faults, &scenario.cluster(), Time::ZERO + scenario.duration, streams)
+    /// The number of partitions that began after the warm-up, in all runs.
+    fn partitions(&self) -> f64 {
+        self.sum_over_runs(|run| run.outcome.partitions as f64)
     }
 }

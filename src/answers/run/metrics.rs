@@ -10,11 +10,12 @@ use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or
 /// repeat the row that they belong to.
-const ROWS: [(&str, Metric); 58] = [
+const ROWS: [(&str, Metric); 59] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
     ("  already marked down", Metric::AlreadyDead),
-    ("  ended before detection", Metric::Missed),
+    ("  back before it was noticed", Metric::Unnoticed),
+    ("  without a living observer", Metric::Unobserved),
     ("  not detected by the end", Metric::Pending),
     ("detection time, mean", Metric::DetectionMean),
     ("  of detected crashes", Metric::DetectedMean),

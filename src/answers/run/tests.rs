@@ -22,7 +22,7 @@ fn the_question_decides_the_answer() {
         (
             SMALL,
             &[monitor_crash],
-            "3 of 6 crashes are never detected, because the monitor is dead. ",
+            "3 of 6 crashes are not detected, because no observer is alive. ",
         ),
         (SMALL, &overload, "10 living nodes per run stay marked down"),
         (
@@ -84,7 +84,7 @@ fn sentences_say_only_what_the_numbers_show() {
         (shipped("isolated-leader"), &["duration=1m"], "false positives", "in the whole cluster"),
         (SMALL, &[long_tail], "the slowest took", "at most"),
         (SMALL, &["network.loss=0.2"], "per node, because of packet loss.", "No false"),
-        (SMALL, &["faults.0.for=2s"], "max never", "were detected after"),
+        (SMALL, &["faults.0.for=2s"], "leaves out 2 of 9 crashes", "were detected after"),
         (
             SMALL,
             &["topology.monitors=2", "topology.redundancy=standby"],

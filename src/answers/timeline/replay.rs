@@ -363,6 +363,7 @@ fn results_text(Summary { estimates, .. }: &Summary) -> String {
         detection.map(|time| format!("detection after {time}{average}")),
         by_all.map(|time| format!("by all observers after {time}")),
         count(Metric::Undetected, "crash").map(|crashes| format!("{crashes} not detected")),
+        count(Metric::Unnoticed, "crash").map(|crashes| format!("{crashes} too short to notice")),
         count(Metric::FalsePositives, "false positive").or(Some("no false positives".to_owned())),
         time(Metric::SplitBrain).map(|time| format!("split brain for {time}")),
         time(Metric::TwoLeaders).map(|time| format!("two leaders for {time}")),

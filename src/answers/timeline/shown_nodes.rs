@@ -1,14 +1,11 @@
 //! Chooses the nodes that a timeline shows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::sync::Arc;
 
 use hbsim_base::units::Time;
 use hbsim_sim::events::{Event, EventFilter};
-use hbsim_sim::model::{
-    DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NodeId, RandomStreams, plan_all,
-};
+use hbsim_sim::model::NodeId;
 use hbsim_sim::results::Outcome;
 use hbsim_sim::scenario::Scenario;
 
@@ -20,25 +17,22 @@ const MAX_OBSERVERS: usize = 3;
 const MAX_EVENTS: usize = 200_000;
 
 /// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were
-/// wrongly considered dead.
-pub(super) fn choose(
-    scenario: &Scenario,
-    run: u32,
-    outcome: &Outcome,
-    at_most: usize,
-) -> Vec<NodeId> {
+/// wrongly considered dead. Of a sample, only its members are known to be marked down or not.
+pub(super) fn choose(scenario: &Scenario, outcome: &Outcome, at_most: usize) -> Vec<NodeId> {
     let cluster = scenario.cluster();
-    let all = || (0..cluster.nodes()).map(NodeId);
+    let observers = (cluster.members..cluster.nodes()).map(NodeId).take(MAX_OBSERVERS);
+    let others = match outcome.sample {
+        Some(_) => outcome.first_followed.clone(),
+        None => distinct((0..cluster.nodes()).map(NodeId)),
+    };
     let lists = [
         distinct(outcome.crashes.iter().map(|crash| crash.node)),
-        faulty_nodes(&fault_targets(scenario, run)),
+        outcome.first_disturbed.clone(),
         most_often_wrongly_suspected(outcome),
     ];
     let in_turn = (0..MAX_LANES)
         .flat_map(|position| lists.iter().filter_map(move |nodes| nodes.get(position).copied()));
-    let mut nodes = distinct(
-        all().skip(cluster.members as usize).take(MAX_OBSERVERS).chain(in_turn).chain(all()),
-    );
+    let mut nodes = distinct(observers.chain(in_turn).chain(others));
     nodes.truncate(at_most);
     nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
     nodes
@@ -97,40 +91,3 @@ fn most_often_wrongly_suspected(outcome: &Outcome) -> Vec<NodeId> {
     counts.sort_by_key(|(node, count)| (std::cmp::Reverse(*count), *node));
     counts.into_iter().map(|(node, _)| node).take(MAX_LANES).collect()
 }
-
-/// The range that contains only this node.
-fn node_range(node: NodeId) -> Range<u32> {
-    node.0..node.0 + 1
-}
-
-/// The nodes affected by each fault, ordered by time.
-fn fault_targets(scenario: &Scenario, run: u32) -> Vec<Vec<Range<u32>>> {
-    let streams = RandomStreams::new(scenario.seed, u64::from(run));
-    let end = Time::ZERO + scenario.duration;
-    let changes = plan_all(&scenario.faults, &scenario.cluster(), end, streams);
-    let targets = changes.iter().filter_map(|(_, change)| match change {
-        FaultEvent::Begin { target: FaultTarget::Node(node), .. } => Some(vec![node_range(*node)]),
-        FaultEvent::Begin { effect: FaultEffect::Partition(partition), .. } => {
-            partition.sides.first().cloned()
-        }
-        FaultEvent::Begin { effect: FaultEffect::Degradation(degradation), .. } => {
-            match &degradation.links {
-                DegradedLinks::ToAndFrom(ranges) | DegradedLinks::Between(ranges, _) => {
-                    Some(ranges.clone())
-                }
-            }
-        }
-        FaultEvent::Begin { .. } | FaultEvent::End { .. } => None,
-    });
-    targets.collect()
-}
-
-/// The nodes with faults. Only a few nodes are taken from a fault that affects many.
-fn faulty_nodes(targets: &[Vec<Range<u32>>]) -> Vec<NodeId> {
-    let few =
-        |ranges: &Vec<Range<u32>>| ranges.clone().into_iter().flatten().take(MAX_NODES_PER_FAULT);
-    distinct(targets.iter().flat_map(few).map(NodeId))
-}
-
-/// The maximum number of nodes taken from one fault.
-const MAX_NODES_PER_FAULT: usize = 4;

@@ -6,14 +6,15 @@ use std::collections::BTreeMap;
 use hbsim_base::units::{Span, Time, TimeRange};
 use hbsim_sim::events::{Event, MessageStep, RecordedEvents, Silence};
 use hbsim_sim::model::{Authority, CheckSchedule, FaultEffect, NodeId, NodeRole, Opinion};
-use hbsim_sim::results::CrashRecord;
-use hbsim_sim::scenario::Scenario;
+use hbsim_sim::results::{CrashOutcome, CrashRecord};
+use hbsim_sim::scenario::{Scenario, Timeout};
 
 use super::repetitions::collapse;
 use super::{
     Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration,
     format_time,
 };
+use crate::answers::findings::NO_LIVING_OBSERVER;
 
 /// The observer that first detected the crash. If none did, the node that received most messages
 /// from it before.
@@ -157,9 +158,10 @@ impl CrashExplanation<'_, '_> {
     fn conclusion(&self) -> Vec<String> {
         let CrashRecord { at, declared, .. } = *self.crash;
         let subject = self.context.subject();
-        let detected =
-            self.crash.first_detected.filter(|_| declared.is_some_and(|declared| declared > at));
-        let Some(first) = detected else { return vec![self.undetected_text()] };
+        let Some(declared) = declared.filter(|declared| *declared > at) else {
+            return vec![self.undetected_text()];
+        };
+        let first = self.crash.first_detected.unwrap_or(declared);
         let mut conclusion = Vec::new();
         if first <= at {
             conclusion.push(format!(
@@ -179,57 +181,56 @@ impl CrashExplanation<'_, '_> {
         conclusion
     }
 
+    /// The reason is the one that the scorer has recorded, so it is the same as in `run`.
     fn undetected_text(&self) -> String {
-        let (crash, scenario) = (self.crash, self.context.scenario);
+        let crash = self.crash;
         let subject = self.context.subject();
-        if crash.already_declared {
-            return format!(
-                "The cluster had not trusted {subject} again since an earlier verdict, so there was \
-                 nothing to detect. Such a crash has no detection time."
-            );
-        }
-        if let Some(first) = crash.first_detected {
-            return format!(
-                "An observer considered {subject} dead after {}, but the cluster never declared it \
-                 dead.",
-                format_duration(first - crash.at)
-            );
-        }
-        if let Some(observer) = self.context.observer
-            && let Some(down) = self.context.last_fault(Some(observer), Time::NEVER, is_crash)
-            && down.until > crash.at
-        {
-            let remedy = match scenario.cluster().role(observer) {
-                NodeRole::Coordinator => {
-                    "A standby would help. If a whole region crashes, only \
-                     topology.silent_region = \"dead\" does."
-                }
-                _ => "Another observer, such as a standby monitor, would help.",
-            };
-            return format!(
-                "Its observer {} crashed at {}. {remedy}",
-                self.context.name(observer),
-                format_time(down.from)
-            );
-        }
-        if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
-            return format!(
-                "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: \
-                 cluster.heartbeats_by = \"application\"."
-            );
-        }
-        let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());
-        let timeout =
-            timeout.map_or(String::new(), |silence| format!(" The timeout is {}.", silence.max));
-        match crash.restarted {
-            Some(restarted) => format!(
-                "{subject} was down for {}, which is too short to be detected.{timeout}",
-                format_duration(restarted - crash.at)
-            ),
-            None => {
-                format!("The run ended before the crash was detected.{timeout} Use a longer run.")
+        let reason = match crash.outcome() {
+            CrashOutcome::Detected | CrashOutcome::AlreadyDead => {
+                return format!(
+                    "The cluster had not trusted {subject} again since an earlier verdict, so there \
+                     was nothing to detect. Such a crash has no detection time."
+                );
             }
+            CrashOutcome::Unobserved => {
+                let cause = self.crashed_observer_text().unwrap_or_default();
+                return format!("It is not detected, because {NO_LIVING_OBSERVER}.{cause}");
+            }
+            CrashOutcome::Unnoticed => format!("{subject} was back before the cluster noticed."),
+            CrashOutcome::Pending => "The run ended before the cluster noticed.".to_owned(),
+        };
+
+        let scenario = self.context.scenario;
+        if let Some(first) = crash.first_detected {
+            let delay = format_duration(first - crash.at);
+            format!("{reason} An observer had considered {subject} dead after {delay}.")
+        } else if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
+            format!(
+                "{reason} The heartbeats of {subject} continue while it hangs. Only a deep check \
+                 finds it: cluster.heartbeats_by = \"application\"."
+            )
+        } else if let Timeout::Fixed(timeout) = scenario.timeout() {
+            format!("{reason} The timeout is {timeout}.")
+        } else {
+            reason
         }
+    }
+
+    /// When the observer crashed, and what would help.
+    fn crashed_observer_text(&self) -> Option<String> {
+        let observer = self.context.observer?;
+        let down = self.context.last_fault(Some(observer), Time::NEVER, is_crash)?;
+        let remedy = match self.context.scenario.cluster().role(observer) {
+            NodeRole::Coordinator => {
+                "A standby would help. If a whole region crashes, only topology.silent_region = \
+                 \"dead\" does."
+            }
+            _ => "Another observer, such as a standby monitor, would help.",
+        };
+        let name = self.context.name(observer);
+        (down.until > self.crash.at).then(|| {
+            format!(" Its observer {name} crashed at {}. {remedy}", format_time(down.from))
+        })
     }
 
     /// All steps. `first` is when the first observer declared the node dead.

@@ -18,7 +18,8 @@ const CORE_COLUMNS: &str = "scenario,topology,nodes,interval_s,timeout_s,seed,re
     detection_s_p50,detection_s_p99,detected_s_mean,false_positives,false_positives_per_run,\
     false_positives_per_run_low,false_positives_per_run_high,false_positives_per_node_day,\
     false_positives_per_node_day_low,false_positives_per_node_day_high,messages_sent,\
-    messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,problem";
+    messages_per_s,bytes_per_s,busiest_node_messages_per_s,busiest_node_bytes_per_s,finding,\
+    already_dead,unnoticed,false_positives_at_start,false_downtime_s";
 
 #[test]
 fn all_commands_have_the_core_columns_after_the_swept_keys_and_others_only_at_the_end() {
@@ -137,7 +138,7 @@ fn undetected_crashes_and_stuck_nodes_show_in_the_main_columns() {
     let undetected = table("run 4-monitor-dies --set expect=[]");
     assert_eq!(undetected.column("detection_s_mean"), ["inf"]);
     assert!(undetected.sum("undetected") > 0.0 && undetected.sum("detected_s_mean") < 15.1);
-    assert_eq!(table("run first --set network.loss=1.0").column("problem"), ["stuck down"]);
+    assert_eq!(table("run first --set network.loss=1.0").column("finding"), ["stuck down"]);
 }
 
 #[test]
@@ -199,7 +200,7 @@ fn a_row_names_the_problem_that_was_observed() {
     ] {
         let command = format!("run {arguments} --replications 2 --format csv");
         let rows = CsvTable::parse(&hbsim_ok(&Vec::from_iter(command.split(' '))).stdout);
-        assert_eq!(rows.column("problem"), [problem], "{arguments}");
+        assert_eq!(rows.column("finding"), [problem], "{arguments}");
     }
 }
 

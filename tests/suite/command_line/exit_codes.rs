@@ -21,8 +21,8 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
             "✓ detection_s_mean above 5 s and below 20 s",
         ),
         // The estimate meets these two, but its interval does not.
-        ("detection_s_mean", "below = \"12700ms\"", "4", 1, "interval reaches beyond the limit"),
-        ("detection_s_mean", "above = \"12400ms\"", "4", 1, "interval reaches beyond the limit"),
+        ("detection_s_mean", "below = \"12700ms\"", "4", 1, "interval contains the limit"),
+        ("detection_s_mean", "above = \"12400ms\"", "4", 1, "interval contains the limit"),
         // One run gives no interval for a mean. A count needs none.
         ("detection_s_mean", "below = \"1h\"", "1", 1, "one run gives no interval"),
         ("crashes", "above = 4, below = 6", "1", 0, "below 6 5"),

@@ -22,7 +22,7 @@ fn rows(line: &str, columns: &[&str]) -> Vec<String> {
 fn an_impossible_combination_is_a_row_with_its_reason() {
     let line = format!("{SMALL} --sweep monitors=1,3 --sweep quorum=1,3");
     assert_eq!(
-        rows(&line, &["monitors", "quorum", "replications", "problem"]),
+        rows(&line, &["monitors", "quorum", "replications", "finding"]),
         ["1,1,2,", "1,3,0,impossible", "3,1,2,", "3,3,2,"]
     );
     assert!(rows(&line, &["note"])[1].contains("cannot reach a quorum of 3"));
@@ -32,14 +32,14 @@ fn an_impossible_combination_is_a_row_with_its_reason() {
     }
 
     let line = format!("{SMALL} --set quorum=3 --sweep topology=centralized,gossip");
-    assert_eq!(rows(&line, &["topology", "problem"]), ["centralized,impossible", "gossip,"]);
+    assert_eq!(rows(&line, &["topology", "finding"]), ["centralized,impossible", "gossip,"]);
     // An election has the swept timeout, too, or cannot be simulated.
     let line = format!("{SMALL} --sweep topology=leader --sweep timeout=500ms,2s");
     assert_eq!(rows(&line, &["timeout_s", "replications"]), ["0.5,0", "2,2"]);
 
     // The swept size is a core column, which no scenario fills here.
     assert_eq!(
-        rows("sweep first --replications 1 --sweep nodes=10,30", &["nodes", "problem"]),
+        rows("sweep first --replications 1 --sweep nodes=10,30", &["nodes", "finding"]),
         ["10,impossible", "30,"]
     );
 }

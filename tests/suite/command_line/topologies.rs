@@ -131,7 +131,7 @@ fn a_topology_gets_the_timeout_that_matches_even_if_a_run_warns_of_it() {
     let arguments = ["--set", "timeout=2s", "--topologies", "gossip", "--format", "csv"];
     let rows = CsvTable::parse(&compare(&arguments).stdout);
     let (own, gossip) = (rows.first(), rows.rows().nth(1).expect("a row"));
-    assert_eq!((gossip.text("unmatched"), gossip.text("problem")), ("", ""));
+    assert_eq!((gossip.text("unmatched"), gossip.text("finding")), ("", ""));
     // The table shows the price instead.
     let [few, many] = [own, gossip].map(|row| row.number("false_positives").expect("a count"));
     assert!(many > 10.0 * few, "{few} and {many}");

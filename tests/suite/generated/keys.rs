@@ -11,8 +11,9 @@ use crate::program::hbsim_ok;
 /// Enough for the rarest combinations.
 const SEEDS: u64 = 2_000;
 
-/// Keys that change no run.
-const WITHOUT_EFFECT: [&str; 15] = [
+/// Keys and words that change no run.
+const WITHOUT_EFFECT: [&str; 16] = [
+    "FaultConfig.kind=none",
     "Scenario.name",
     "Scenario.about",
     "Scenario.notice",
@@ -85,7 +86,10 @@ impl<'a> Keys<'a> {
     fn add_value(&mut self, name: &str, allowed: &'a Value, value: Option<&toml::Value>) {
         let words = allowed["enum"].as_array().into_iter().flatten().filter_map(Value::as_str);
         for word in words.filter(|word| value.is_none_or(|value| value.as_str() == Some(word))) {
-            self.found.insert(format!("{name}={word}"));
+            let choice = format!("{name}={word}");
+            if !WITHOUT_EFFECT.contains(&&*choice) {
+                self.found.insert(choice);
+            }
         }
         for alternative in
             ["anyOf", "allOf"].iter().filter_map(|word| allowed[word].as_array()).flatten()

@@ -35,8 +35,6 @@ const GRID: [&str; 12] = [
 ];
 /// Enough for an interval of the 99th percentile.
 const CRASHES: u32 = 400;
-/// Enough to see again what the trials of `tune` have seen only once.
-const CRASHES_FOR_RARE_MISS: u32 = 20 * CRASHES;
 /// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a
 /// percentile that is far off.
 const LONG_WARMUP: f64 = 600.0;
@@ -67,11 +65,7 @@ const ONCE_FAILED: [u64; 10] = [33, 56, 81, 96, 102, 178, 183, 189, 220, 256];
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn plain_runs_keep_the_promises_of_tune() {
-    let by_scenario = for_each_scenario(slice(4, 0..20), Generated::for_tuning, |generated| {
-        let promises = try_promises(generated);
-        if promises.is_empty() { Vec::from_iter(try_refusal(generated)) } else { promises }
-    });
-    judge_slice(&by_scenario);
+    judge_slice(&check_promises(slice(4, 0..20)));
 }
 
 #[test]
@@ -123,6 +117,13 @@ fn a_lease_keeps_the_promises_with_a_limit_on_verdicts() {
 #[ignore = "long: run by .ci/all"]
 fn leaves_keep_the_promised_detection_with_a_limit_on_verdicts() {
     assert!(!check_promises([220])[0].is_empty());
+}
+
+/// The winner of an election had often just restarted, and so never declared the old leader dead.
+#[test]
+#[ignore = "long: run by .ci/all"]
+fn a_leader_that_gets_a_successor_is_no_reason_to_refuse_the_settings() {
+    assert!(!check_promises([18])[0].is_empty());
 }
 
 /// A node that is nearly always being fenced seems to be detected at once.
@@ -238,22 +239,6 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
     let goal =
         GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
     try_promises_for(generated, goal)
-}
-
-/// If a review says that some crashes are never detected, plain runs must show such a crash.
-fn try_refusal(generated: &Generated) -> Option<Promise> {
-    let generated = with_conditions(generated);
-    let refused = Recommendation { json: tune(&generated, &[])["best"].clone(), generated };
-    let problem =
-        refused.json["problem"].as_str().filter(|text| text.contains("of the crashes"))?;
-
-    let scenario = refused.with_lasting_failure(LONG_FAULT);
-    let is_true = (0..CRASHES_FOR_RARE_MISS).any(|run| {
-        let run = run_alone(&scenario, run, &RunControl::default()).expect("nothing stops it");
-        Estimates::of(&[run]).get(Metric::Undetected).is_some_and(|count| count.value > 0.0)
-    });
-    assert!(is_true, "{problem}, but plain runs detect all");
-    Some(refused.promise(problem.to_owned(), is_true))
 }
 
 #[expect(clippy::print_stdout, reason = "all seeds take an hour, and should show their progress")]

@@ -56,7 +56,7 @@ fn moves_of_timeouts(text: &str) -> Option<Vec<f64>> {
     // If nodes restart in a loop or stay marked down, the median hardly follows the timeout. Very
     // different timeouts then match it, and the row is marked.
     let works =
-        |rows: &CsvTable| !["restart loop", "stuck down"].contains(&rows.first().text("problem"));
+        |rows: &CsvTable| !["restart loop", "stuck down"].contains(&rows.first().text("finding"));
     let (one, other) = (compared(1).filter(works)?, compared(2)?);
     let moves = |column| {
         one.rows().zip(other.rows()).map(move |(one, other)| {

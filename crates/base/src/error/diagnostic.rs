@@ -73,8 +73,6 @@ pub enum MisfitCause {
     Unused,
     /// Its value contradicts another one, such as a quorum of 3 with one monitor.
     Conflict,
-    /// This value in it names something that the topology lacks, such as `"m0"` in gossip.
-    Absent(String),
 }
 
 /// All errors found so far, in the order in which they were found.

@@ -1,47 +1,54 @@
-//! Rates and counts of rare events, with exact Poisson intervals.
+//! Rates, counts and sums of rare events, which can come in bursts.
 //!
 //! Wrong decisions of a failure detector are rare: most runs have none, so the variance between
 //! runs says little. The Poisson interval needs only the total number of events, and is valid even
-//! for zero. If events come in bursts, and there are enough of them to see it, the interval is
-//! widened.
+//! for zero. But it assumes that events come singly, while one pause of a monitor can evict all
+//! nodes. So the variance comes from the runs if that is larger, and the upper limit allows for one
+//! more burst of the largest size (M. P. Fay and E. J. Feuer, "Confidence intervals for directly
+//! standardized rates", Statistics in Medicine 16, 1997). For single events, that is the exact
+//! Poisson interval.
 
-use super::special::poisson_limits;
-use super::{ENOUGH_EVENTS, ENOUGH_RUNS, Estimate, Interval, TAIL};
+use super::special::inverse_regularised_gamma;
+use super::{Estimate, Interval, TAIL, mean};
 
-/// How often something happens per unit of exposure (usually time).
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct RateEstimate {
-    /// The number of events in all runs.
-    pub(crate) count: u64,
-    /// The total exposure of all runs.
-    pub(crate) exposure: f64,
-    /// Events per unit of exposure.
-    pub value: f64,
-    /// The 95 % interval of `value`. Without events it runs from 0 to the one-sided 95 % limit.
-    pub interval: Interval,
-    /// How much more the runs differ than independent events would. 1 if they do not, or if there
-    /// are too few events to tell.
-    pub(crate) dispersion: f64,
+/// Fewer runs can agree by chance, so their variance does not show how large the bursts are.
+const RUNS_TO_SEE_BURSTS: f64 = 5.0;
+
+/// Among fewer events, two in the same run are mostly chance, unless bursts are known to be possible.
+const EVENTS_TO_SEE_BURSTS: f64 = 10.0;
+
+/// Incidents that can cause many events at once, whether or not the runs contained any.
+#[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct Bursts {
+    /// The most events that one incident can cause.
+    largest: f64,
+    /// All incidents together cause at most so many events in an average run.
+    most_per_run: f64,
 }
 
-/// The rate of events; each run is given as `(count, exposure)`.
+impl Bursts {
+    /// Events come singly, as far as is known.
+    pub const NONE: Bursts = Bursts { largest: 0.0, most_per_run: 0.0 };
+
+    /// Adds a kind of incident that occurs `per_run` times on average, and can cause `size` events.
+    pub fn add(&mut self, size: f64, per_run: f64) {
+        if size > 1.0 && per_run > 0.0 {
+            self.largest = self.largest.max(size);
+            self.most_per_run += size * per_run;
+        }
+    }
+}
+
+/// The rate of events per unit of exposure, usually time. Each run is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero or infinite. Exposures must not be negative.
 #[must_use]
-pub fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
-    let count = total_count(events);
-    let exposure = events.iter().fold(0.0, |sum, &(_, time)| sum + time);
-    if !(exposure > 0.0 && exposure.is_finite()) {
-        return None;
-    }
-    let dispersion = dispersion(events, count, exposure);
-    let expected = total_interval(count, dispersion, TAIL);
-    Some(RateEstimate {
-        count,
-        exposure,
-        value: count as f64 / exposure,
-        interval: Interval { low: expected.low / exposure, high: expected.high / exposure },
-        dispersion,
+pub fn rate(events: &[(u64, f64)], bursts: Bursts) -> Option<Estimate> {
+    let runs = Runs::of_counts(events, bursts)?;
+    let Interval { low, high } = runs.interval(bursts, TAIL);
+    Some(Estimate {
+        value: runs.total / runs.exposure,
+        interval: Some(Interval { low: low / runs.exposure, high: high / runs.exposure }),
     })
 }
 
@@ -50,14 +57,33 @@ pub fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
 ///
 /// The interval is `None` only without runs.
 #[must_use]
-pub fn count(counts: &[u64]) -> Estimate {
+pub fn count(counts: &[u64], bursts: Bursts) -> Estimate {
     let events: Vec<(u64, f64)> = counts.iter().map(|&count| (count, 1.0)).collect();
-    let count = total_count(&events);
-    let dispersion = dispersion(&events, count, events.len() as f64);
-    Estimate {
-        value: count as f64,
-        interval: (!events.is_empty()).then(|| total_interval(count, dispersion, TAIL)),
+    match Runs::of_counts(&events, bursts) {
+        Some(runs) => Estimate { value: runs.total, interval: Some(runs.interval(bursts, TAIL)) },
+        None => Estimate { value: 0.0, interval: None },
     }
+}
+
+/// The total of an amount that is never negative, such as downtime. `None` without runs.
+///
+/// Student's interval is too narrow at its upper end if a few incidents make up most of the total,
+/// so that end is also calculated as for a count. A total of zero has no interval, because nothing
+/// is known about the size of single events.
+#[must_use]
+pub fn sum(amounts: &[f64], bursts: Bursts) -> Option<Estimate> {
+    let Estimate { value, interval } = mean(amounts)?.scaled(amounts.len() as f64);
+    let Some(Interval { low, mut high }) = interval.filter(|_| value > 0.0) else {
+        return Some(Estimate { value, interval: None });
+    };
+
+    /// Runs that agree to about four digits have no incidents to speak of.
+    const SMALLEST_RELATIVE_VARIANCE: f64 = 1e-8;
+    let runs = Runs::of(&Vec::from_iter(amounts.iter().map(|&amount| (amount, 1.0))))?;
+    if runs.dispersion > SMALLEST_RELATIVE_VARIANCE * runs.total {
+        high = high.max(runs.interval(bursts, TAIL).high);
+    }
+    Some(Estimate { value, interval: Some(Interval { low: low.max(0.0), high }) })
 }
 
 /// The interval of the expected total number of events that leaves out `tail` on each side. Each
@@ -66,48 +92,95 @@ pub fn count(counts: &[u64]) -> Estimate {
 /// `None` if the total exposure is zero.
 #[must_use]
 pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Interval> {
-    let count = total_count(events);
-    let exposure = events.iter().fold(0.0, |sum, &(_, time)| sum + time);
-    let has_exposure = exposure > 0.0 && exposure.is_finite();
-    has_exposure.then(|| total_interval(count, dispersion(events, count, exposure), tail))
+    Some(Runs::of_counts(events, Bursts::NONE)?.interval(Bursts::NONE, tail))
 }
 
-pub(super) fn total_count(events: &[(u64, f64)]) -> u64 {
-    events.iter().fold(0, |sum, &(count, _)| sum.saturating_add(count))
+/// What the intervals need to know about the runs.
+struct Runs {
+    number: f64,
+    total: f64,
+    exposure: f64,
+    most_in_one_run: f64,
+    /// The variance of the total, divided by the total. It is 1 for independent events, and about
+    /// the size of a burst otherwise.
+    dispersion: f64,
 }
 
-/// The index of dispersion: Pearson's χ² of the counts per degree of freedom, at least 1 (P.
-/// McCullagh and J. A. Nelder, "Generalized Linear Models", on over-dispersion).
-///
-/// 1 if there are too few runs or events.
-pub(super) fn dispersion(events: &[(u64, f64)], count: u64, exposure: f64) -> f64 {
-    let exposed = events.iter().filter(|(_, time)| *time > 0.0);
-    let replications = exposed.clone().count();
-    if replications < ENOUGH_RUNS || count < ENOUGH_EVENTS {
-        return 1.0;
+impl Runs {
+    /// Counts vary at least as much as independent events do.
+    fn of_counts(events: &[(u64, f64)], bursts: Bursts) -> Option<Runs> {
+        let amounts = events.iter().map(|&(count, exposure)| (count as f64, exposure));
+        let runs = Runs::of(&Vec::from_iter(amounts))?;
+        let come_singly = bursts == Bursts::NONE && runs.total < EVENTS_TO_SEE_BURSTS;
+        let dispersion = if come_singly { 1.0 } else { runs.dispersion.max(1.0) };
+        Some(Runs { dispersion, ..runs })
     }
-    let per_unit = count as f64 / exposure;
-    let chi_square = exposed.fold(0.0, |sum, &(count, time)| {
-        let expected = per_unit * time;
-        let difference = count as f64 - expected;
-        sum + difference / expected * difference
-    });
-    let index = chi_square / (replications - 1) as f64;
-    if index.is_finite() { index.max(1.0) } else { 1.0 }
+
+    /// Each run is given as `(amount, exposure)`. `None` if the exposure is zero or infinite.
+    fn of(runs: &[(f64, f64)]) -> Option<Runs> {
+        let total = runs.iter().fold(0.0, |sum, &(amount, _)| sum + amount);
+        let exposure = runs.iter().fold(0.0, |sum, &(_, time)| sum + time);
+        if !(exposure > 0.0 && exposure.is_finite()) {
+            return None;
+        }
+
+        // The dispersion is Pearson's χ² per degree of freedom (P. McCullagh and J. A. Nelder,
+        // "Generalized Linear Models", on over-dispersion).
+        let mut number = 0.0;
+        let mut chi_square = 0.0;
+        for &(amount, time) in runs.iter().filter(|(_, time)| *time > 0.0) {
+            let expected = total / exposure * time;
+            number += 1.0;
+            chi_square += (amount - expected) / expected * (amount - expected);
+        }
+        let dispersion = chi_square / (number - 1.0);
+
+        Some(Runs {
+            number,
+            total,
+            exposure,
+            most_in_one_run: runs.iter().fold(0.0, |most, &(amount, _)| amount.max(most)),
+            dispersion: if dispersion.is_finite() { dispersion } else { 0.0 },
+        })
+    }
+
+    /// The interval of the total that is expected from as many runs.
+    fn interval(&self, bursts: Bursts, tail: f64) -> Interval {
+        // Without events, the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three":
+        // Hanley and Lippman-Hand, JAMA 249, 1983).
+        let own_tail = if self.total == 0.0 { 2.0 * tail } else { tail };
+        let as_seen = gamma_interval(self.total, self.dispersion, self.dispersion, own_tail);
+        if bursts == Bursts::NONE {
+            return as_seen;
+        }
+
+        let most_from_bursts = bursts.most_per_run * self.number;
+        let may_contain_burst = most_from_bursts / bursts.largest >= tail;
+        let mut dispersion = self.dispersion;
+        if self.number < RUNS_TO_SEE_BURSTS && may_contain_burst {
+            dispersion = dispersion.max(bursts.largest.min(self.most_in_one_run));
+        }
+
+        // A rare burst adds no more than its own rate allows.
+        let Interval { low, high } = gamma_interval(self.total, dispersion, bursts.largest, tail);
+        Interval { low, high: high.min(as_seen.high + most_from_bursts) }
+    }
 }
 
-/// The interval of the expected total after `count` events with this dispersion.
-/// `count / dispersion` events count as independent (quasi-Poisson scaling, as McCullagh and
-/// Nelder).
-///
-/// Without events the upper limit is one-sided: `-ln 0.05` for 95 % (the "rule of three": Hanley
-/// and Lippman-Hand, JAMA 249, 1983).
-fn total_interval(count: u64, dispersion: f64, tail: f64) -> Interval {
-    if count == 0 {
-        return Interval { low: 0.0, high: -libm::log(2.0 * tail) };
+/// The limits of a total whose next incident could have the size `next`.
+fn gamma_interval(total: f64, dispersion: f64, next: f64, tail: f64) -> Interval {
+    if total == 0.0 {
+        return Interval { low: 0.0, high: -libm::log(tail) * next };
     }
-    let limits = poisson_limits(count as f64 / dispersion, tail);
-    Interval { low: limits.low * dispersion, high: limits.high * dispersion }
+    let quantile = |mean: f64, variance: f64, share: f64| {
+        let scale = variance / mean;
+        scale * inverse_regularised_gamma(mean / scale, share)
+    };
+    let variance = dispersion * total;
+    Interval {
+        low: quantile(total, variance, tail),
+        high: quantile(total + next, variance + next * next, 1.0 - tail),
+    }
 }
 
 #[cfg(test)]
@@ -120,11 +193,22 @@ mod tests {
         (actual - expected).abs() <= 1e-9 * expected.abs()
     }
 
+    fn limits(estimate: Estimate) -> [f64; 2] {
+        let Interval { low, high } = estimate.interval.expect("there are runs");
+        [low, high]
+    }
+
+    fn bursts(size: f64, per_run: f64) -> Bursts {
+        let mut bursts = Bursts::NONE;
+        bursts.add(size, per_run);
+        bursts
+    }
+
     #[test]
     fn without_exposure_there_is_no_rate() {
         let table: [Events; 4] = [&[], &[(0, 0.0)], &[(3, 0.0)], &[(1, f64::INFINITY)]];
         for events in table {
-            assert_eq!(rate(events), None, "{events:?}");
+            assert_eq!(rate(events, Bursts::NONE), None, "{events:?}");
         }
     }
 
@@ -137,45 +221,64 @@ mod tests {
             (&[(9, 1.0), (1, 0.0)], 10.0, 4.795_388_70, 18.390_356_04),
         ];
         for (events, value, low, high) in table {
-            let rate = rate(events).expect("exposure");
+            let rate = rate(events, Bursts::NONE).expect("exposure");
             assert!(near(rate.value, value), "{rate:?}");
-            assert!(near(rate.interval.low, low), "{rate:?}");
-            assert!(near(rate.interval.high, high), "{rate:?}");
-            assert_eq!(rate.dispersion, 1.0);
+            assert!(near(limits(rate)[0], low) && near(limits(rate)[1], high), "{rate:?}");
         }
     }
 
     #[test]
-    fn bursts_widen_the_interval() {
-        // One run in ten has all 20 events: χ² = 180 with 9 degrees of freedom, so they count as
-        // one event.
-        let mut events = [(0, 5.0); 10];
-        events[3].0 = 20;
-        let rate = rate(&events).expect("exposure");
-        assert!(near(rate.dispersion, 20.0), "{rate:?}");
-        assert!(near(rate.interval.low, 0.025_317_807_984_289_9 * 20.0 / 50.0));
-        assert!(near(rate.interval.high, 5.571_643_390_938_89 * 20.0 / 50.0));
+    fn a_burst_that_was_seen_counts_as_one_event() {
+        for runs in [2, 3, 10] {
+            let mut counts = vec![0; runs];
+            counts[1] = 20;
+            let [low, high] = limits(count(&counts, Bursts::NONE));
+            assert!(near(low, 0.025_317_807_984_289_9 * 20.0), "{runs} runs: {low}");
+            assert!(near(high, 5.571_643_390_938_89 * 20.0), "{runs} runs: {high}");
+        }
     }
 
     #[test]
-    fn few_events_show_no_bursts() {
-        let few_runs = [(20, 1.0), (0, 1.0), (0, 1.0)];
-        let mut few_events = [(0, 1.0); 20];
-        few_events[0].0 = 9;
-        let even = [(2, 1.0); 10];
-        for events in [&few_runs[..], &few_events, &even] {
-            assert_eq!(rate(events).expect("exposure").dispersion, 1.0);
+    fn a_few_events_in_one_run_are_no_sign_of_bursts() {
+        assert_eq!(count(&[3, 0, 0, 0], Bursts::NONE), count(&[1, 1, 1, 0], Bursts::NONE));
+    }
+
+    #[test]
+    fn a_burst_that_was_not_seen_adds_no_more_than_its_rate_allows() {
+        const RULE_OF_THREE: f64 = 2.995_732_273_553_991;
+        for (per_run, expected) in [
+            (0.0, RULE_OF_THREE),
+            (0.000_1, RULE_OF_THREE + 1.0),
+            (0.1, RULE_OF_THREE + 1000.0),
+            (50.0, 3.688_879_454_113_935 * 1000.0),
+        ] {
+            let [_, high] = limits(count(&[0; 10], bursts(1000.0, per_run)));
+            assert!(near(high, expected), "{per_run} per run: {high}");
         }
+    }
+
+    #[test]
+    fn two_runs_that_agree_may_each_have_had_one_burst() {
+        let [low, _] = limits(count(&[20, 20], bursts(20.0, 1.0)));
+        assert!(near(low, 0.242_209_278_5 * 20.0), "{low}");
     }
 
     #[test]
     fn counts_have_the_interval_of_the_total() {
-        let ten = count(&[4, 6]);
-        let interval = ten.interval.expect("two replications");
+        let ten = count(&[4, 6], Bursts::NONE);
         assert_eq!(ten.value, 10.0);
-        assert!(near(interval.low, 4.795_388_70) && near(interval.high, 18.390_356_04));
-        assert_eq!(count(&[]), Estimate { value: 0.0, interval: None });
-        let largest = count(&[u64::MAX, u64::MAX]).interval.expect("two replications");
-        assert!(largest.low < largest.high && largest.high.is_finite());
+        assert!(near(limits(ten)[0], 4.795_388_70) && near(limits(ten)[1], 18.390_356_04));
+        assert_eq!(count(&[], Bursts::NONE), Estimate { value: 0.0, interval: None });
+        let [low, high] = limits(count(&[u64::MAX, u64::MAX], Bursts::NONE));
+        assert!(low < high && high.is_finite());
+    }
+
+    #[test]
+    fn a_sum_from_one_incident_has_the_upper_limit_of_one_event() {
+        let sum_of = |amounts: &[f64]| sum(amounts, Bursts::NONE).expect("there are runs");
+        let [low, high] = limits(sum_of(&[0.0, 7.0, 0.0, 0.0, 0.0, 0.0]));
+        assert!(low == 0.0 && near(high, 5.571_643_390_938_89 * 7.0), "{low} to {high}");
+        assert_eq!(limits(sum_of(&[7.0; 4])), [28.0, 28.0]);
+        assert_eq!(sum_of(&[0.0; 4]).interval, None);
     }
 }

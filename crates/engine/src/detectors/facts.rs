@@ -9,6 +9,11 @@ pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
 
 /// What is known about a detector without a run. Every method has a default.
 pub trait DetectorFacts: DynDetector {
+    /// Its key `timeout`, if it has one.
+    fn timeout(&self) -> Option<Span> {
+        None
+    }
+
     /// The key that a search varies as the timeout.
     fn timeout_key(&self) -> TimeoutKey {
         TimeoutKey::Duration("verdict.confirm_after")

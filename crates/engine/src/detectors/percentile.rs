@@ -154,6 +154,10 @@ impl Detector for Percentile {
 }
 
 impl DetectorFacts for Percentile {
+    fn timeout(&self) -> Option<Span> {
+        Some(self.timeout)
+    }
+
     fn learns(&self) -> bool {
         true
     }

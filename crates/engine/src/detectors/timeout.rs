@@ -49,6 +49,10 @@ impl DetectorFacts for Timeout {
         Some(SilenceBeforeSuspicion::of(self.timeout))
     }
 
+    fn timeout(&self) -> Option<Span> {
+        Some(self.timeout)
+    }
+
     fn timeout_key(&self) -> TimeoutKey {
         TimeoutKey::Duration("detector.timeout")
     }

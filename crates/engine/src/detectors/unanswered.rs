@@ -107,6 +107,10 @@ impl DetectorFacts for Unanswered {
         })
     }
 
+    fn timeout(&self) -> Option<Span> {
+        Some(self.timeout)
+    }
+
     fn timeout_key(&self) -> TimeoutKey {
         TimeoutKey::Duration("detector.timeout")
     }

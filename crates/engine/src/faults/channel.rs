@@ -35,7 +35,7 @@ impl FromValue<FaultReadContext<'_>> for Channel {
         let reason = format!("there is no channel {}", printable(&written));
         if channels.is_empty() {
             let help = "add [[network.channels]] with this name, or delete channel";
-            return position.report_misfit(value, MisfitCause::Absent(written), reason, help);
+            return position.report_misfit(value, MisfitCause::Conflict, reason, help);
         }
         let help = format!("write channel = \"{}\"", channels.join("\" or \""));
         position.report_with_help(value, reason, help)

@@ -23,7 +23,7 @@ hbsim_base::table! {
         /// all of its links are.
         channel: Option<Channel> = optional().such_as("backup").or("all channels"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.
-        loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
+        pub(super) loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
         /// The factor by which the latency grows.
         latency_factor: f64 = default(1.0).above(0).at_most(1e6).such_as("10"),
         #[serde(flatten)]

@@ -18,7 +18,7 @@ hbsim_base::table! {
     /// such faults.
     pub struct Replay(context: FaultReadContext<'_>) {
         /// The affected nodes.
-        nodes: Target = required("each"),
+        pub(super) nodes: Target = required("each"),
         /// The length of the log. After this time it starts again.
         pub(crate) period: Span = required("12h").at_least(1),
         /// The time in the log at which the run starts.

@@ -5,8 +5,8 @@ mod advice;
 use std::ops::Range;
 
 use hbsim_base::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match};
-use hbsim_base::error::MisfitCause::{Absent, Conflict};
-use hbsim_base::error::{MisfitCause, printable};
+use hbsim_base::error::MisfitCause::Conflict;
+use hbsim_base::error::printable;
 use serde::{Serialize, Serializer};
 
 use super::{FaultReadContext, HasFaultContext};
@@ -252,6 +252,34 @@ impl Target {
     }
 }
 
+/// What a selector that was written for another topology means in this cluster. `None` if the
+/// cluster has no such nodes.
+///
+/// Monitors and global monitors stand for each other, because both decide for the cluster.
+pub fn selector_in(cluster: Cluster, has_leader: bool, selector: &str) -> Option<String> {
+    let selector = selector.trim();
+    let is_numbered = |prefix| {
+        let rest = selector.strip_prefix(prefix).unwrap_or_default();
+        rest.starts_with(|next: char| next.is_ascii_digit())
+    };
+    let role = match selector {
+        "leader" if !has_leader => return None,
+        _ if selector == "monitors" || is_numbered('m') => NodeRole::Monitor,
+        _ if selector == "globals" || is_numbered('g') => NodeRole::Global,
+        _ if selector == "coordinators" || selector.starts_with("c-") => NodeRole::Coordinator,
+        _ => NodeRole::Member,
+    };
+
+    match (role, selector) {
+        _ if !cluster.range(role).is_empty() => Some(selector.to_owned()),
+        (_, "monitors") if cluster.globals > 0 => Some("globals".to_owned()),
+        (_, "globals") if cluster.monitors > 0 => Some("monitors".to_owned()),
+        (NodeRole::Monitor, _) if cluster.globals > 0 => Some(selector.replace('m', "g")),
+        (NodeRole::Global, _) if cluster.monitors > 0 => Some(selector.replace('g', "m")),
+        _ => None,
+    }
+}
+
 /// The `count` members with the lowest random numbers. Each member has its own random stream, so a
 /// larger cluster changes the choice as little as possible.
 fn draw_members(count: u32, occurrence: u64, context: &FaultContext) -> Vec<NodeId> {
@@ -337,7 +365,7 @@ fn parse_selector(
         "leader" => {
             let help =
                 format!("{}, or use a topology with a leader: kind = \"leader\"", advice.example());
-            position.report_misfit(value, absent(value), "this topology has no leader", help)
+            position.report_misfit(value, Conflict, "this topology has no leader", help)
         }
         name => {
             if let Some(share) = name.strip_prefix("random:") {
@@ -440,12 +468,7 @@ fn observer_range(
         return Some(range);
     }
     let reason = format!("this topology has no {name}");
-    position.report_misfit(value, absent(value), reason, available_observers(advice))
-}
-
-/// The cause of an error in a selector whose role the topology lacks.
-fn absent(selector: &Value) -> MisfitCause {
-    Absent(selector.kind.to_string())
+    position.report_misfit(value, Conflict, reason, available_observers(advice))
 }
 
 /// Help for an unknown monitor: the roles that exist.
@@ -489,7 +512,7 @@ fn node(
             position.report_misfit(value, Conflict, reason(), last)
         }
         Some(_) if role.is_some() => {
-            position.report_misfit(value, absent(value), reason(), available_observers(advice))
+            position.report_misfit(value, Conflict, reason(), available_observers(advice))
         }
         _ => {
             let help = match advice.closest(name) {

@@ -13,7 +13,8 @@ use super::selector::Selection;
 use super::{FaultReadContext, Target};
 use crate::latencies::LatencyDistribution;
 use crate::protocol::{
-    FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, Random, RandomPurpose,
+    Cluster, FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency, NodeRole, Random,
+    RandomPurpose,
 };
 
 hbsim_base::table! {
@@ -376,6 +377,12 @@ pub(super) fn fault_events(
 impl FaultContext {
     pub(super) fn entity(&self, target: FaultTarget) -> u64 {
         match target {
+            // A global monitor gets the faults that a monitor has in another topology.
+            FaultTarget::Node(node) if self.cluster.role(node) == NodeRole::Global => {
+                let other = Cluster::monitored(self.cluster.members, self.cluster.globals);
+                let monitor = other.monitor(self.cluster.number(node));
+                self.fault_index << 32 | other.random_stream_id(monitor)
+            }
             FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
             FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => {
                 self.shared_entity()

@@ -48,7 +48,7 @@ impl LatencyDistribution {
     }
 
     /// The mean in seconds, if latencies above `limit` count as `limit`.
-    pub(super) fn capped_mean(&self, limit: f64) -> f64 {
+    pub(crate) fn capped_mean(&self, limit: f64) -> f64 {
         let (floor, limit) = (self.floor.seconds(), limit.min(self.limit()));
         if limit <= floor { limit } else { floor + self.distribution.capped_mean(limit - floor) }
     }

@@ -22,7 +22,8 @@ pub(super) fn with_unfollowed_members(
         MetricFormula::Rate(events) => runs.iter().map(|run| events(run).0).collect(),
         _ => return estimate,
     };
-    let Bounds { low, value, high } = Some(statistics::count(&counts)).into();
+    let Bounds { low, value, high } =
+        Some(statistics::count(&counts, metric.bursts_in(&runs[0]))).into();
     let deviation = if metric.name().starts_with(Metric::FalsePositives.name()) {
         // Those with one cause vary at most about as much as all.
         samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()

@@ -1,20 +1,20 @@
 //! How a metric is computed from the records of runs, and its interval.
 
 use hbsim_base::statistics;
-use hbsim_base::statistics::{Estimate, Interval, PooledSamples};
+use hbsim_base::statistics::{Bursts, Estimate, Interval, PooledSamples};
 use hbsim_base::units::{Span, Time};
 
 use super::{DETECTION, RunRecord};
-use crate::outcome::run_outcome::CrashRecord;
+use crate::outcome::run_outcome::{CrashOutcome, CrashRecord};
 
 /// How a metric is computed.
 #[derive(Clone, Copy)]
 pub enum MetricFormula {
     /// A sum of counts that the scenario or the protocol determines. It needs no interval.
     Total(fn(&RunRecord) -> u64),
-    /// A sum of rare events, with an exact Poisson interval.
+    /// A sum of rare events, with an interval that allows for bursts.
     RareCount(fn(&RunRecord) -> u64),
-    /// Rare events per exposure, with an exact Poisson interval.
+    /// Rare events per exposure, with the same interval.
     Rate(fn(&RunRecord) -> (u64, f64)),
     /// Exposure per rare event: the inverse of a rate.
     Recurrence(fn(&RunRecord) -> (u64, f64)),
@@ -26,7 +26,7 @@ pub enum MetricFormula {
     Accuracy(fn(&RunRecord) -> (f64, f64)),
     /// A mean over runs, with a Student interval.
     Mean(fn(&RunRecord) -> Option<f64>),
-    /// A sum over runs, with a Student interval unless it is zero.
+    /// A sum over runs. If it is zero, it has no interval.
     Sum(fn(&RunRecord) -> f64),
     /// The highest value of all runs. Its upper limit is infinite.
     Maximum(fn(&RunRecord) -> f64),
@@ -98,29 +98,47 @@ impl CrashDuration {
     }
 
     /// The durations in seconds of each run, with infinity for crashes that were not detected.
-    ///
-    /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration
-    /// of all runs.
     pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
-        let longest = runs
-            .iter()
-            .flat_map(RunRecord::crashes_to_detect)
-            .filter_map(|crash| self.of(crash))
-            .max();
-        let sample = |crash: &CrashRecord, end: Time| {
-            if let Some(duration) = self.of(crash) {
-                return Some(duration.seconds());
-            }
-            let start = self.start(crash)?;
-            let is_cut_off =
-                crash.restarted.is_none() && longest.is_some_and(|longest| end <= start + longest);
-            (!is_cut_off).then_some(f64::INFINITY)
+        let longest = self.longest(runs);
+        let sample = |crash: &CrashRecord, end: Time| match self.of(crash) {
+            Some(duration) => Some(duration.seconds()),
+            None => self.is_infinite(crash, end, longest).then_some(f64::INFINITY),
         };
         runs.iter()
             .map(|run| {
                 run.crashes_to_detect().filter_map(|crash| sample(crash, run.outcome.end)).collect()
             })
             .collect()
+    }
+
+    /// The crashes for which the duration is infinite: how each ended, and how long it lasted.
+    pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
+        let longest = self.longest(runs);
+        let mut failures = Vec::new();
+        for run in runs {
+            for crash in run.crashes_to_detect() {
+                if self.of(crash).is_none() && self.is_infinite(crash, run.outcome.end, longest) {
+                    failures.push((crash.outcome(), crash.length(run.outcome.end)));
+                }
+            }
+        }
+        failures
+    }
+
+    /// Whether a crash without a duration counts as infinite. It is left out if the node came back
+    /// unnoticed, or if its observers had too little time before the end of the run: less than the
+    /// longest duration of all runs.
+    fn is_infinite(self, crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
+        let Some(start) = self.start(crash) else { return false };
+        match crash.restarted {
+            Some(_) => crash.outcome() != CrashOutcome::Unnoticed,
+            None if crash.outcome() == CrashOutcome::Unobserved => true,
+            None => longest.is_none_or(|longest| end > start + longest),
+        }
+    }
+
+    fn longest(self, runs: &[RunRecord]) -> Option<Span> {
+        runs.iter().flat_map(RunRecord::crashes_to_detect).filter_map(|crash| self.of(crash)).max()
     }
 
     fn start(self, crash: &CrashRecord) -> Option<Time> {
@@ -183,21 +201,25 @@ impl MetricFormula {
     }
 
     /// The value over these runs; `None` if there is none.
-    pub(crate) fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
+    pub(crate) fn estimate(
+        self,
+        runs: &[RunRecord],
+        samples: &CrashDurations,
+        bursts: Bursts,
+    ) -> Option<Estimate> {
         match self {
             MetricFormula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
             MetricFormula::RareCount(count) => {
                 let counts: Vec<u64> = runs.iter().map(count).collect();
-                Some(statistics::count(&counts))
+                Some(statistics::count(&counts, bursts))
             }
             MetricFormula::Rate(events) => {
-                let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
-                Some(Estimate { value: rate.value, interval: Some(rate.interval) })
+                statistics::rate(&runs.iter().map(events).collect::<Vec<_>>(), bursts)
             }
             MetricFormula::Recurrence(events) => {
-                let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
-                let interval =
-                    Interval { low: 1.0 / rate.interval.high, high: 1.0 / rate.interval.low };
+                let rate = MetricFormula::Rate(events).estimate(runs, samples, bursts)?;
+                let Interval { low, high } = rate.interval?;
+                let interval = Interval { low: 1.0 / high, high: 1.0 / low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
             MetricFormula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
@@ -208,9 +230,7 @@ impl MetricFormula {
                     .map(not_negative)
             }
             MetricFormula::Sum(value) => {
-                let mean = statistics::mean(&runs.iter().map(value).collect::<Vec<_>>())?;
-                let sum = not_negative(mean.scaled(runs.len() as f64));
-                Some(without_interval_at_zero(sum))
+                statistics::sum(&runs.iter().map(value).collect::<Vec<_>>(), bursts)
             }
             MetricFormula::Maximum(value) => {
                 let longest = runs.iter().map(value).reduce(f64::max)?;

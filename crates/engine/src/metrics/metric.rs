@@ -2,15 +2,16 @@
 
 use hbsim_base::config::{FromValue, Value, ValuePosition, ValueType, closest_match};
 use hbsim_base::error::{Error, printable};
+use hbsim_base::statistics::Bursts;
 
 use super::DetectedBy::{All, Authority, First, Majority};
 use super::MetricFormula::{
     Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
 };
 use super::Statistic::Quantile;
-use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
+use super::{CrashDuration, DetectedBy, MetricFormula, PossibleBursts, RunRecord, Statistic};
 use crate::clients::FailureCause;
-use crate::outcome::run_outcome::Cause;
+use crate::outcome::run_outcome::{Cause, CrashOutcome};
 
 /// Declares [`Metric`]. Each line has an identifier, the name of its column, and its
 /// [`Definition`].
@@ -48,9 +49,14 @@ metrics! {
     Crashes "crashes" => always(Total(|run| run.outcome.crashes.len() as u64)),
     Detected "detected" => always(Total(|run| run.detected())),
     Undetected "undetected" => always(Undetected),
-    Missed "missed" => always(Total(|run| run.missed())),
+    Unnoticed "unnoticed" => always(Total(|run| run.count_crashes(CrashOutcome::Unnoticed))),
+    Unobserved "unobserved" => always(Total(|run| run.count_crashes(CrashOutcome::Unobserved))),
     Pending "pending" => always(Total(|run| run.pending())),
-    AlreadyDead "already_dead" => always(Total(|run| run.already_declared())),
+    AlreadyDead "already_dead" => always(Total(|run| run.count_crashes(CrashOutcome::AlreadyDead))),
+    UnnoticedMax "unnoticed_s_max" =>
+        always(Maximum(|run| run.longest_crash(CrashOutcome::Unnoticed).seconds()))
+            .only_if(|run| run.count_crashes(CrashOutcome::Unnoticed) > 0),
+    Verdicts "verdicts" => always(Total(|run| run.detected() + run.outcome.false_positives)),
     DetectionMean "detection_s_mean" => detection(Authority, Statistic::Mean),
     DetectionP50 "detection_s_p50" => detection(Authority, Quantile(0.5)),
     DetectionP90 "detection_s_p90" => detection(Authority, Quantile(0.9)),
@@ -81,13 +87,16 @@ metrics! {
     DisseminationP50 "dissemination_s_p50" => dissemination(Quantile(0.5)),
     DisseminationP99 "dissemination_s_p99" => dissemination(Quantile(0.99)),
     DisseminationMax "dissemination_s_max" => dissemination(Quantile(1.0)),
-    FalsePositives "false_positives" => always(RareCount(|run| run.outcome.false_positives)),
+    FalsePositives "false_positives" =>
+        always(RareCount(|run| run.outcome.false_positives)).with(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
         if_recurring(Rate(|run| {
             (run.recurring_false_positives(), run.watched_node_s() / SECONDS_PER_DAY)
-        })),
+        }))
+        .with(|bursts| bursts.false_positives),
     FalsePositivesPerRun "false_positives_per_run" =>
-        always(Rate(|run| (run.outcome.false_positives, 1.0))),
+        always(Rate(|run| (run.outcome.false_positives, 1.0)))
+            .with(|bursts| bursts.false_positives),
     FalsePositivesAtStart "false_positives_at_start" =>
         always(RareCount(|run| run.outcome.false_positives_at_start)),
     FalsePositivesRelay "false_positives_relay" =>
@@ -107,11 +116,14 @@ metrics! {
     FalsePositivesLatency "false_positives_latency" =>
         false_positives::<{ Cause::Latency as usize }>(),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
-    WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
+    WrongOpinions "wrong_opinions" =>
+        always(RareCount(|run| run.outcome.wrong_opinions_total()))
+            .with(|bursts| bursts.wrong_opinions),
     WrongOpinionsPerPairDay "wrong_opinions_per_pair_day" =>
         if_recurring(Rate(|run| {
             (run.recurring_wrong_opinions(), run.pair_s() / SECONDS_PER_DAY)
-        })),
+        }))
+        .with(|bursts| bursts.wrong_opinions),
     WrongOpinionsRelay "wrong_opinions_relay" =>
         wrong_opinions::<{ Cause::ReportedByOther as usize }>(),
     WrongOpinionsPartition "wrong_opinions_partition" =>
@@ -133,9 +145,11 @@ metrics! {
     WrongOpinionMean "wrong_opinion_s_mean" =>
         always(Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64))),
     WrongOpinionRecurrenceMean "wrong_opinion_recurrence_s_mean" =>
-        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s()))),
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.pair_s())))
+            .with(|bursts| bursts.wrong_opinions),
     GoodPeriodMean "good_period_s_mean" =>
-        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s()))),
+        if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
+            .with(|bursts| bursts.wrong_opinions),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
     FalseSuspicions "false_suspicions" =>
         always(RareCount(|run| run.outcome.false_suspicions_total())),
@@ -157,7 +171,8 @@ metrics! {
     UndetectedDowntime "undetected_downtime_s" =>
         always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
     FalseDowntime "false_downtime_s" =>
-        always(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S)),
+        always(Sum(|run| run.outcome.false_downtime_nanos as f64 / NANOS_PER_S))
+            .with(|bursts| bursts.false_downtime_s),
     Flaps "flaps" => always(RareCount(|run| run.outcome.flaps)),
     // Without a leader, no member is monitored. `leaderless_s` already counts this time.
     Unmonitored "unmonitored_s" => always(Sum(|run| run.unmonitored_s()))
@@ -328,6 +343,11 @@ impl Metric {
         records.iter().any(self.definition().applies)
     }
 
+    /// How much of it one random fault can cause at once, in the scenario of this run.
+    pub(super) fn bursts_in(self, run: &RunRecord) -> Bursts {
+        (self.definition().bursts)(&run.possible.bursts)
+    }
+
     /// Whether it is a duration. The name of a column contains its unit.
     pub fn is_duration(self) -> bool {
         let name = self.name();
@@ -346,6 +366,7 @@ fn without_unit(name: &str) -> String {
 struct Definition {
     formula: MetricFormula,
     applies: fn(&RunRecord) -> bool,
+    bursts: fn(&PossibleBursts) -> Bursts,
 }
 
 impl Definition {
@@ -353,11 +374,16 @@ impl Definition {
     fn only_if(self, applies: fn(&RunRecord) -> bool) -> Definition {
         Definition { applies, ..self }
     }
+
+    /// Lets its interval allow for bursts that the runs may have missed.
+    fn with(self, bursts: fn(&PossibleBursts) -> Bursts) -> Definition {
+        Definition { bursts, ..self }
+    }
 }
 
 /// A metric for all scenarios.
 fn always(formula: MetricFormula) -> Definition {
-    Definition { formula, applies: |_| true }
+    Definition { formula, applies: |_| true, bursts: |_| Bursts::NONE }
 }
 
 /// A metric for clusters where messages wait in a queue.
@@ -419,7 +445,11 @@ fn dissemination(statistic: Statistic) -> Definition {
 /// The number of false positives with this cause.
 fn false_positives<const CAUSE: usize>() -> Definition {
     let formula = RareCount(|run| run.outcome.false_positives_by_cause[CAUSE]);
-    always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
+    let definition = always(formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]));
+    match Cause::ALL[CAUSE] {
+        Cause::StartUp => definition,
+        _ => definition.with(|bursts| bursts.false_positives),
+    }
 }
 
 /// The number of wrong opinions with this cause.

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use hbsim_base::statistics::Bursts;
 use hbsim_base::units::Span;
 
 use crate::clients::{ClientOutcome, Collapse};
@@ -35,7 +36,7 @@ pub struct RunRecord {
 }
 
 /// Which events are possible with this topology and these faults.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct PossibleEvents {
     /// Nodes can be considered dead because another node reported it.
     pub relayed_opinions: bool,
@@ -54,6 +55,19 @@ pub struct PossibleEvents {
     pub one_off_fault: bool,
     /// The faults that clients experience in the runs are typical of a month.
     pub stands_for_long_term: bool,
+    /// Random faults can evict many nodes at once.
+    pub bursts: PossibleBursts,
+}
+
+/// What one occurrence of a random fault can cause.
+#[derive(Clone, Copy, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct PossibleBursts {
+    /// The nodes that it can evict.
+    pub false_positives: Bursts,
+    /// The opinions of their observers.
+    pub wrong_opinions: Bursts,
+    /// The time in which these nodes are marked down, in node-seconds.
+    pub false_downtime_s: Bursts,
 }
 
 /// Uses the details of each run, which are not kept in memory.
@@ -93,24 +107,23 @@ impl RunRecord {
         self.count_crashes(CrashOutcome::Detected)
     }
 
-    /// Crashed nodes that restarted before they were declared dead.
-    pub(crate) fn missed(&self) -> u64 {
-        self.count_crashes(CrashOutcome::Missed)
-    }
-
     /// Crashes that were not declared when the run ended.
     pub fn pending(&self) -> u64 {
         self.count_crashes(CrashOutcome::Pending)
     }
 
-    /// Crashes of nodes that were already marked down.
-    pub(crate) fn already_declared(&self) -> u64 {
-        self.count_crashes(CrashOutcome::AlreadyDead)
+    pub(crate) fn count_crashes(&self, outcome: CrashOutcome) -> u64 {
+        self.crashes_with(outcome).count() as u64
     }
 
-    fn count_crashes(&self, outcome: CrashOutcome) -> u64 {
-        self.outcome.crashes.iter().filter(|crash| crash.outcome(crash.declared) == outcome).count()
-            as u64
+    /// The length of the longest crash that ended like this; zero if there is none.
+    pub(crate) fn longest_crash(&self, outcome: CrashOutcome) -> Span {
+        let lengths = self.crashes_with(outcome).map(|crash| crash.length(self.outcome.end));
+        lengths.max().unwrap_or_default()
+    }
+
+    fn crashes_with(&self, outcome: CrashOutcome) -> impl Iterator<Item = &CrashRecord> {
+        self.outcome.crashes.iter().filter(move |crash| crash.outcome() == outcome)
     }
 
     /// The false positives of which a longer run has more. Only they have a rate.

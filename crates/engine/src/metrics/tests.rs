@@ -85,6 +85,7 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         several_regions: true,
         one_off_fault: false,
         stands_for_long_term: false,
+        bursts: PossibleBursts::default(),
     };
     (run.outcome.unmonitored_nanos, run.outcome.split_brain_nanos) = (Some(0), Some(0));
     run.traffic.wait_times = Some(WaitTimes { handled: 7, ..WaitTimes::default() });
@@ -142,6 +143,7 @@ fn counts_by_cause_add_up_to_the_total() {
         several_regions: true,
         one_off_fault: false,
         stands_for_long_term: false,
+        bursts: PossibleBursts::default(),
     };
     run.traffic.wait_times = Some(WaitTimes::default());
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
@@ -203,6 +205,7 @@ fn dissemination_lasts_from_the_first_to_the_last_detection() {
             at: at(10),
             restarted,
             already_declared: false,
+            was_unobserved: false,
             first_detected: first,
             majority_detected: majority,
             all_detected: all,
@@ -228,6 +231,7 @@ fn queue_waits_are_averaged_over_messages_and_the_maximum_is_over_all_runs() {
         let mut run = quiet_run();
         let nanos = u128::from(waited) * SECOND;
         run.traffic.wait_times = Some(WaitTimes {
+            longest_busy: Span::ZERO,
             handled: begun,
             waited,
             total_nanos: nanos,

@@ -13,6 +13,8 @@ pub(crate) struct ReceiveQueue<M> {
     queue: VecDeque<(Time, M)>,
     /// How long messages have waited so far.
     pub wait_times: WaitTimes,
+    /// When the queue was last empty, but not before the end of the warm-up.
+    busy_since: Time,
 }
 
 /// How long messages waited.
@@ -26,6 +28,8 @@ pub struct WaitTimes {
     pub total_nanos: u128,
     /// The longest waiting time.
     pub longest: Span,
+    /// The longest time in which one node was never idle.
+    pub longest_busy: Span,
 }
 
 /// What happens to a message that arrives at a receive queue.
@@ -45,7 +49,12 @@ pub(crate) const UNLIMITED_CAPACITY: Capacity =
 
 impl<M> ReceiveQueue<M> {
     pub(crate) fn new(capacity: Capacity) -> ReceiveQueue<M> {
-        ReceiveQueue { capacity, queue: VecDeque::new(), wait_times: WaitTimes::default() }
+        ReceiveQueue {
+            capacity,
+            queue: VecDeque::new(),
+            wait_times: WaitTimes::default(),
+            busy_since: Time::ZERO,
+        }
     }
 
     /// Adds a message that arrived at `arrived`. If the node handles it at once, that takes
@@ -65,6 +74,7 @@ impl<M> ReceiveQueue<M> {
         if self.queue.len() > 1 {
             return Admission::Queued;
         }
+        self.busy_since = now.max(count_from);
         self.wait_times.record((arrived, now), count_from);
         Admission::Handling(now + self.capacity.per_message + extra_delay)
     }
@@ -79,6 +89,9 @@ impl<M> ReceiveQueue<M> {
         extra_delay: Span,
     ) -> Option<(M, Option<Time>)> {
         let (_, handled) = self.queue.pop_front()?;
+        let busy = now.max(self.busy_since) - self.busy_since;
+        self.wait_times.longest_busy = self.wait_times.longest_busy.max(busy);
+
         let next = self.queue.front().map(|(arrived, _)| {
             self.wait_times.record((*arrived, now), count_from);
             now + self.capacity.per_message + extra_delay
@@ -112,6 +125,7 @@ impl WaitTimes {
     /// Adds the waiting times of another queue.
     pub(crate) fn add(&mut self, other: WaitTimes) {
         self.handled += other.handled;
+        self.longest_busy = self.longest_busy.max(other.longest_busy);
         self.waited += other.waited;
         self.total_nanos += other.total_nanos;
         self.longest = self.longest.max(other.longest);
@@ -144,8 +158,13 @@ mod tests {
         );
         assert_eq!(receive_queue.finish(at(20), at(0), Span::ZERO), Some(('b', Some(at(30)))));
         assert_eq!(receive_queue.finish(at(30), at(0), Span::ZERO), Some(('d', None)));
-        let wait_times =
-            WaitTimes { handled: 3, waited: 2, total_nanos: 6 + 10, longest: Span::from_nanos(10) };
+        let wait_times = WaitTimes {
+            handled: 3,
+            longest_busy: Span::from_nanos(30),
+            waited: 2,
+            total_nanos: 6 + 10,
+            longest: Span::from_nanos(10),
+        };
         assert_eq!(receive_queue.wait_times, wait_times);
     }
 
@@ -156,8 +175,13 @@ mod tests {
         receive_queue.admit((at(3), at(20)), at(0), Span::ZERO, 'a');
         receive_queue.admit((at(1), at(20)), at(2), Span::ZERO, 'b');
         assert_eq!(receive_queue.finish(at(30), at(2), Span::ZERO), Some(('a', Some(at(40)))));
-        let wait_times =
-            WaitTimes { handled: 1, waited: 1, total_nanos: 17, longest: Span::from_nanos(17) };
+        let wait_times = WaitTimes {
+            handled: 1,
+            longest_busy: Span::from_nanos(10),
+            waited: 1,
+            total_nanos: 17,
+            longest: Span::from_nanos(17),
+        };
         assert_eq!(
             receive_queue.wait_times, wait_times,
             "arrivals before the warm-up ended do not count"

@@ -30,35 +30,46 @@ impl Scorer {
     #[inline]
     pub(super) fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(subject) else { return };
-        let mut voters =
-            self.uptime.subjects_up.saturating_sub((!self.uptime.is_down(subject)).into());
-        if self.authority == Authority::Majority && !self.frozen.is_empty() {
-            let cannot_vote = |observer: &&NodeId| {
-                **observer != subject
-                    && !self.votes.contains(Pair { observer: **observer, subject })
-            };
-            voters -= self.frozen.iter().filter(cannot_vote).count() as u32;
-        }
-        match (self.votes.count(subject) >= self.votes_needed(voters), opinions.marked_down_since) {
+        match (self.has_enough_votes(subject), opinions.marked_down_since) {
             (true, None) => self.mark_down(subject, now),
             (false, Some(_)) => self.mark_up(subject, now),
             _ => (),
         }
     }
 
-    /// How many of these voters must agree to mark a subject down.
     #[inline]
-    fn votes_needed(&self, voters: u32) -> u32 {
-        match self.authority {
-            Authority::Majority => voters / 2 + 1,
-            Authority::FirstObserver | Authority::Protocol => 1,
+    fn has_enough_votes(&self, subject: NodeId) -> bool {
+        let mut votes = self.votes.count(subject);
+        if self.authority != Authority::Majority {
+            return votes > 0;
         }
+
+        // Only the other members vote, and only while their protocol runs.
+        let is_down = self.uptime.is_down(subject);
+        let mut voters = self.uptime.subjects_up.saturating_sub(u32::from(!is_down));
+        for &observer in &self.frozen {
+            if observer != subject {
+                voters -= 1;
+                votes -= u32::from(self.votes.contains(Pair { observer, subject }));
+            }
+        }
+
+        if voters == 0 {
+            // Nobody is left who could change the verdict on a crashed node.
+            return is_down && self.is_marked_down(subject);
+        }
+        votes >= majority_of(voters)
     }
 
-    /// The same for all subjects that are up, unless it differs because some members hang.
+    /// How many votes mark a subject down that is up. `None` if that depends on the subject, because
+    /// some members hang.
     #[inline]
     pub(super) fn votes_needed_by_all(&self) -> Option<u32> {
-        self.frozen.is_empty().then(|| self.votes_needed(self.uptime.subjects_up - 1))
+        let needed = match self.authority {
+            Authority::Majority => majority_of(self.uptime.subjects_up - 1),
+            Authority::FirstObserver | Authority::Protocol => 1,
+        };
+        self.frozen.is_empty().then_some(needed)
     }
 
     /// The whole protocol of a node hangs, or works again.
@@ -72,11 +83,15 @@ impl Scorer {
 
     /// A member has failed or works again, which changes how many are a majority.
     pub(super) fn recount_majorities(&mut self, now: Time) {
-        if self.authority == Authority::Majority {
-            self.subjects
-                .nodes()
-                .into_iter()
-                .for_each(|subject| self.follow_verdicts(subject, now));
+        if self.authority != Authority::Majority {
+            return;
+        }
+        for subject in self.subjects.nodes() {
+            // A detection stays valid if only the voters have changed.
+            if self.is_marked_down(subject) && !self.has_enough_votes(subject) {
+                self.keep_detection(subject, now);
+            }
+            self.follow_verdicts(subject, now);
         }
     }
 
@@ -133,9 +148,7 @@ impl Scorer {
         self.record(subject, Status::MarkedDown, true, now);
         self.add_verdict(subject);
         let is_new_event = !self.is_flicker(subject, now);
-        if is_new_event && self.authority == Authority::Majority {
-            self.votes.note_majority(subject);
-        } else if !is_new_event && let Some(history) = &mut self.history {
+        if !is_new_event && let Some(history) = &mut self.history {
             history.flickers.insert((subject, now));
         }
 
@@ -145,12 +158,13 @@ impl Scorer {
         let opinions = self.subjects.get_or_default(subject);
         opinions.marked_down_since = Some(now);
         if is_new_event {
+            opinions.last_verdict = Some(now);
             opinions.last_false_positive = reason;
         }
         if is_alive {
             opinions.falsely_down_since = Some(now);
         } else if let Some(crash) = self.open_crashes.get_mut(subject) {
-            crash.marked_down(now);
+            crash.marked_up.set_running(false, now);
         }
         if reason.is_some() && self.counts(subject) && now >= self.count_from {
             self.count_false_positive(subject, now);
@@ -161,14 +175,28 @@ impl Scorer {
     ///
     /// The start and the end of a silence reach the observers one after the other. So some already
     /// trust the subject again while others only begin to miss it, and the votes can cross one half
-    /// several times. It is a new event once all votes of the last majority have ended. Because an
-    /// observer that is cut off never withdraws its vote, it is also one after news had time to
-    /// spread.
+    /// several times. It is the same event as long as votes for the last verdict still stand.
+    ///
+    /// An observer that is cut off never withdraws its vote, and would hide all later events. So a
+    /// single vote only counts until both the start and the end of a silence had time to spread.
+    /// Older ones count if they make up most of the majority, as at the end of a long partition.
     fn is_flicker(&self, subject: NodeId, now: Time) -> bool {
-        let marked_up_at = self.subjects.get(subject).and_then(|opinions| opinions.marked_up_at);
-        self.authority == Authority::Majority
-            && marked_up_at >= Some(self.spreading_since(now))
-            && self.votes.last_majority_lingers(subject)
+        let Some(opinions) = self.subjects.get(subject) else { return false };
+        if self.authority != Authority::Majority
+            || opinions.marked_up_at < Some(self.spreading_since(now))
+        {
+            return false;
+        }
+
+        let recent = self.spreading_since(self.spreading_since(now));
+        let mut old_votes = 0;
+        let has_recent_vote = self.votes.has_voter(subject, |observer| {
+            let voted = self.considered_dead_since(Pair { observer, subject });
+            let is_for_last_verdict = voted.is_some() && voted <= opinions.last_verdict;
+            old_votes += u32::from(is_for_last_verdict);
+            is_for_last_verdict && voted >= Some(recent)
+        });
+        has_recent_vote || 2 * old_votes > self.votes.count(subject)
     }
 
     fn count_false_positive(&mut self, subject: NodeId, now: Time) {
@@ -196,12 +224,13 @@ impl Scorer {
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
         let opinions = self.subjects.get_or_default(subject);
-        (opinions.marked_down_since, opinions.marked_up_at) = (None, Some(now));
+        opinions.marked_down_since = None;
+        opinions.marked_up_at = Some(now);
         opinions.last_silence = None;
         self.record(subject, Status::MarkedDown, false, now);
         self.count_if_joined(subject, now);
         if let Some(crash) = self.open_crashes.get_mut(subject) {
-            crash.marked_up(now);
+            crash.marked_up.set_running(true, now);
         }
         self.end_false_downtime(subject, now);
     }
@@ -241,4 +270,9 @@ impl Scorer {
         self.outcome.false_downtime_nanos +=
             weight * u128::from(counted_span(self.count_from, since, now).nanos());
     }
+}
+
+#[inline]
+fn majority_of(voters: u32) -> u32 {
+    voters / 2 + 1
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hbsim_base::units::{Span, Time};
 
 use super::Scorer;
-use super::dissemination::Dissemination;
+use super::dissemination::{Dissemination, ObserverTimes};
 use super::run_outcome::{CrashRecord, WrongOpinionEnd};
 use crate::protocol::{Authority, NodeId, Pair};
 
@@ -21,10 +21,28 @@ pub(super) struct OpenCrash {
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.
     forgotten: BTreeMap<NodeId, Detection>,
-    /// Since when the node has been marked up again after the final verdict.
-    marked_up_since: Option<Time>,
-    /// The total length of earlier such periods.
-    marked_up_for: Span,
+    /// The time in which the node is not marked down.
+    pub(super) marked_up: Stopwatch,
+    /// The time in which no living observer can declare it dead.
+    unobserved: Stopwatch,
+}
+
+/// Adds up the periods in which it runs.
+#[derive(Default)]
+pub(super) struct Stopwatch {
+    running_since: Option<Time>,
+    earlier_periods: Span,
+}
+
+impl Stopwatch {
+    pub(super) fn set_running(&mut self, is_running: bool, now: Time) {
+        self.earlier_periods = self.total(now);
+        self.running_since = is_running.then_some(now);
+    }
+
+    fn total(&self, now: Time) -> Span {
+        self.earlier_periods + self.running_since.map_or(Span::ZERO, |since| now - since)
+    }
 }
 
 /// As what the results count it.
@@ -43,31 +61,6 @@ struct Detection {
     at: Option<Time>,
 }
 
-impl OpenCrash {
-    fn new(record: CrashRecord, kind: FailureKind) -> OpenCrash {
-        OpenCrash {
-            record,
-            kind,
-            final_until: None,
-            forgotten: BTreeMap::new(),
-            marked_up_since: None,
-            marked_up_for: Span::ZERO,
-        }
-    }
-
-    pub(super) fn marked_up(&mut self, now: Time) {
-        if self.record.declared.is_some() {
-            self.marked_up_since.get_or_insert(now);
-        }
-    }
-
-    pub(super) fn marked_down(&mut self, now: Time) {
-        if let Some(since) = self.marked_up_since.take() {
-            self.marked_up_for += now - since;
-        }
-    }
-}
-
 impl Scorer {
     /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer
     /// watches the node.
@@ -84,9 +77,11 @@ impl Scorer {
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
             self.keep_detection_by(pair, now);
             // Its correct opinions stay. A wrong one also stays if no other observer is left to
-            // correct it.
+            // correct it. But a majority only consists of the living.
             if !self.has_failed(subject) && !self.uptime.has_last_observer(subject) {
                 self.drop_opinion(pair, now);
+            } else if self.authority == Authority::Majority {
+                self.end_verdict(pair, now);
             }
         }
 
@@ -94,6 +89,7 @@ impl Scorer {
             self.node_failed(node, now);
             self.recount_majorities(now);
         }
+        self.note_observers_after_change_of(node, now);
     }
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
@@ -119,17 +115,60 @@ impl Scorer {
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::SubjectCrashed);
         }
         self.cut_off_false_downtime(node, now);
-        let crash = CrashRecord {
+
+        let record = CrashRecord {
             node,
             at: now,
             restarted: None,
             already_declared,
+            was_unobserved: false,
             first_detected: None,
             majority_detected: None,
             all_detected: None,
             declared: None,
         };
-        self.open_crashes.insert(node, Box::new(OpenCrash::new(crash, kind)));
+        let mut crash = OpenCrash {
+            record,
+            kind,
+            final_until: None,
+            forgotten: BTreeMap::new(),
+            marked_up: Stopwatch::default(),
+            unobserved: Stopwatch::default(),
+        };
+        crash.marked_up.set_running(!already_declared, now);
+        self.open_crashes.insert(node, Box::new(crash));
+        self.note_observers_of(node, now);
+    }
+
+    /// An observer starts to watch a subject.
+    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
+        self.uptime.watched(subject, now);
+        self.note_observers_of(subject, now);
+    }
+
+    /// An observer stops watching a subject.
+    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
+        self.uptime.unwatched(subject, now);
+        self.note_observers_of(subject, now);
+    }
+
+    /// If a node has failed, records whether it has a living observer from now on.
+    fn note_observers_of(&mut self, node: NodeId, now: Time) {
+        if let Some(crash) = self.open_crashes.get_mut(node) {
+            // No observer could see a hang through which the heartbeats continue, dead or alive.
+            let is_visible = self.hangs_are_visible || self.uptime.is_down(node);
+            crash.unobserved.set_running(is_visible && !self.uptime.has_living_observer(node), now);
+        }
+    }
+
+    /// A node has crashed or restarted.
+    fn note_observers_after_change_of(&mut self, node: NodeId, now: Time) {
+        self.note_observers_of(node, now);
+        if self.uptime.may_be_last_observer(node) {
+            for failed in self.open_crashes() {
+                self.note_observers_of(failed, now);
+            }
+        }
     }
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are
@@ -150,6 +189,7 @@ impl Scorer {
             self.node_recovered(node, observers, now);
             self.recount_majorities(now);
         }
+        self.note_observers_after_change_of(node, now);
     }
 
     /// A node works again, after a crash or a hang, unless it is leaving or starting.
@@ -159,7 +199,7 @@ impl Scorer {
         }
         let Some(mut crash) = self.open_crashes.remove(node) else { return };
         crash.record.restarted = Some(now);
-        self.close_crash(*crash, observers, now);
+        self.close_crash(&crash, observers, now);
         if let Some(opinions) = self.subjects.get_mut(node) {
             opinions.watched_since.clear();
         }
@@ -209,7 +249,7 @@ impl Scorer {
         }
     }
 
-    fn considered_dead_since(&self, pair: Pair) -> Option<Time> {
+    pub(super) fn considered_dead_since(&self, pair: Pair) -> Option<Time> {
         self.opinions.get(pair)?.dead_since()
     }
 
@@ -247,36 +287,56 @@ impl Scorer {
         detections
     }
 
-    pub(super) fn close_crash(&mut self, mut open: OpenCrash, observers: &[NodeId], now: Time) {
+    /// How the news of a crash spread among its observers.
+    fn dissemination(&self, crash: &OpenCrash, observers: &[NodeId]) -> Dissemination {
+        let mut times = ObserverTimes::default();
+        for (observer, detection) in self.detections(crash, observers) {
+            times.started.push(detection.watched_since);
+            let Some(detected) = detection.at else { continue };
+
+            let detected = detected.max(crash.record.at);
+            times.detected.push(detected);
+            if let Some(own_crash) = self.open_crashes.get(observer)
+                && self.uptime.is_down(observer)
+            {
+                times.crashed.push(own_crash.record.at.max(detected));
+            }
+        }
+        Dissemination::of(times)
+    }
+
+    /// The results of a failure that ends now.
+    pub(super) fn close_crash(&mut self, open: &OpenCrash, observers: &[NodeId], now: Time) {
         let mut crash = open.record;
         if crash.at < self.count_from || open.kind == FailureKind::NotCounted {
             return;
         }
-        let not_before_crash = |time: Time| time.max(crash.at);
-        let (mut start_times, mut detection_times) = (Vec::new(), Vec::new());
-        for detection in self.detections(&open, observers).into_values() {
-            let detected = detection.at.map(not_before_crash);
-            start_times.push(detection.watched_since);
-            detection_times.extend(detected);
-        }
-        let Dissemination { first, majority, all } =
-            Dissemination::of(start_times, detection_times);
-        (crash.first_detected, crash.majority_detected, crash.all_detected) =
-            (first, majority, all);
-        crash.declared = match self.authority {
-            Authority::FirstObserver => first,
-            Authority::Majority | Authority::Protocol => {
-                crash.declared.or(self.marked_down_since(crash.node)).map(not_before_crash)
-            }
-        };
+
+        let Dissemination { first, majority, all } = self.dissemination(open, observers);
+        crash.first_detected = first;
+        crash.majority_detected = majority;
+        crash.all_detected = all;
+
+        let declared = crash.declared.or(self.marked_down_since(crash.node));
+        crash.declared = declared.map(|time| time.max(crash.at));
         // If a late heartbeat has withdrawn that verdict, the crash had to be detected after all.
         crash.already_declared &= crash.declared == Some(crash.at);
         if open.kind == FailureKind::Leave {
             return self.count_leave(&crash);
         }
-        open.marked_down(now);
-        let undetected = (crash.declared.unwrap_or(now) - crash.at) + open.marked_up_for;
-        self.outcome.undetected_downtime_nanos += u128::from(undetected.nanos());
+
+        crash.was_unobserved = open.unobserved.total(now).times(2) > now - crash.at;
+        self.outcome.undetected_downtime_nanos += u128::from(open.marked_up.total(now).nanos());
         self.outcome.crashes.push(crash);
+    }
+
+    /// The run ends. The failures stay open, because an observer's own crash matters to the others.
+    pub(super) fn close_all_crashes(&mut self, observers_by_node: &[Vec<NodeId>], end: Time) {
+        for (node, observers) in self.open_crashes().into_iter().zip(observers_by_node) {
+            if let Some(crash) = self.open_crashes.remove(node) {
+                self.close_crash(&crash, observers, end);
+                self.open_crashes.insert(node, crash);
+            }
+        }
     }
 }

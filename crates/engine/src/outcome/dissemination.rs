@@ -13,20 +13,38 @@ pub(super) struct Dissemination {
     pub(super) all: Option<Time>,
 }
 
+/// What the observers of a crash did, and when.
+#[derive(Default)]
+pub(super) struct ObserverTimes {
+    /// When each started to watch the node.
+    pub(super) started: Vec<Time>,
+    /// When those that detected the crash did so.
+    pub(super) detected: Vec<Time>,
+    /// When some of these crashed themselves.
+    pub(super) crashed: Vec<Time>,
+}
+
 impl Dissemination {
-    /// `start_times` says when each observer started, `declared` when those that detected the crash
-    /// did so. An observer that starts later does not delay `majority` and `all`.
-    pub(super) fn of(mut start_times: Vec<Time>, mut declared: Vec<Time>) -> Dissemination {
-        start_times.sort_unstable();
-        declared.sort_unstable();
+    /// An observer that starts later does not delay `majority` and `all`, and one that has crashed
+    /// does not hasten them.
+    pub(super) fn of(times: ObserverTimes) -> Dissemination {
+        let ObserverTimes { mut started, mut detected, mut crashed } = times;
+        started.sort_unstable();
+        detected.sort_unstable();
+        crashed.sort_unstable();
+
         let when = |enough: fn(usize, usize) -> bool| {
-            let alive =
-                |time: &Time| start_times.partition_point(|last_started| last_started <= time);
-            let found = declared.iter().zip(1..).find(|(time, count)| enough(*count, alive(time)));
-            found.map(|(time, _)| *time)
+            for (time, count) in detected.iter().zip(1..) {
+                let gone = crashed.partition_point(|crash| crash < time);
+                let observers = started.partition_point(|start| start <= time);
+                if enough(count - gone, observers.saturating_sub(gone)) {
+                    return Some(*time);
+                }
+            }
+            None
         };
         Dissemination {
-            first: declared.first().copied(),
+            first: detected.first().copied(),
             majority: when(|count, alive| 2 * count > alive),
             all: when(|count, alive| count == alive),
         }
@@ -52,10 +70,11 @@ mod tests {
             (&[0, 0, 15], &[14, 17, 33], [Some(14), Some(17), Some(33)]),
             (&[0, 0, 15], &[14, 17], [Some(14), Some(17), None]),
         ] {
-            let dissemination = Dissemination::of(
-                start_times.iter().map(at).collect(),
-                declared.iter().map(at).collect(),
-            );
+            let dissemination = Dissemination::of(ObserverTimes {
+                started: start_times.iter().map(at).collect(),
+                detected: declared.iter().map(at).collect(),
+                crashed: Vec::new(),
+            });
             let [first, majority, all] = expected.map(|time| time.as_ref().map(at));
             assert_eq!(
                 dissemination,

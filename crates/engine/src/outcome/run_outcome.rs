@@ -174,6 +174,8 @@ pub struct CrashRecord {
     /// Whether the cluster had already marked it down, and has not marked it up again. Then there
     /// was nothing to detect.
     pub already_declared: bool,
+    /// Whether no observer of the node was up for most of the crash.
+    pub was_unobserved: bool,
     /// When the first observer detected it.
     pub first_detected: Option<Time>,
     /// When the majority of the observers that were up had detected it.
@@ -191,22 +193,46 @@ pub enum CrashOutcome {
     Detected,
     /// The node was already marked down.
     AlreadyDead,
-    /// The node restarted before.
-    Missed,
-    /// The run ended before.
+    /// The node was back before the cluster noticed the crash. That is no failure of the detector.
+    Unnoticed,
+    /// It was not detected, and no living observer could see it, even if the node came back.
+    Unobserved,
+    /// It was still undetected when the run ended.
     Pending,
 }
 
-impl CrashRecord {
-    /// The result for those who detected the crash at `declared`: the first observer, the majority,
-    /// all or the cluster.
-    pub fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
-        match (declared, self.restarted) {
-            _ if self.already_declared => CrashOutcome::AlreadyDead,
-            (Some(_), _) => CrashOutcome::Detected,
-            (None, Some(_)) => CrashOutcome::Missed,
-            (None, None) => CrashOutcome::Pending,
+impl CrashOutcome {
+    /// The name in tables.
+    pub const fn name(self) -> &'static str {
+        match self {
+            CrashOutcome::Detected => "detected",
+            CrashOutcome::AlreadyDead => "already-dead",
+            CrashOutcome::Unnoticed => "unnoticed",
+            CrashOutcome::Unobserved => "unobserved",
+            CrashOutcome::Pending => "pending",
         }
+    }
+}
+
+impl CrashRecord {
+    /// How the crash ended.
+    pub fn outcome(&self) -> CrashOutcome {
+        if self.already_declared {
+            CrashOutcome::AlreadyDead
+        } else if self.declared.is_some() {
+            CrashOutcome::Detected
+        } else if self.was_unobserved {
+            CrashOutcome::Unobserved
+        } else if self.restarted.is_some() {
+            CrashOutcome::Unnoticed
+        } else {
+            CrashOutcome::Pending
+        }
+    }
+
+    /// How long it lasted in a run that ends at `end`.
+    pub fn length(&self, end: Time) -> Span {
+        self.restarted.unwrap_or(end) - self.at
     }
 
     /// The detection time for those who detected the crash at `declared`.
@@ -298,6 +324,12 @@ pub struct Outcome {
     pub silent_regions: Option<Durations>,
     /// Set if the counts and times of living nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
+    /// The first few members of that sample.
+    pub first_followed: Vec<NodeId>,
+    /// The first few nodes that a fault has hit. Of a sample, only its members are named.
+    pub first_disturbed: Vec<NodeId>,
+    /// How many partitions began after the warm-up.
+    pub partitions: u64,
     /// A hash of all results, including wrong opinions that are not recorded in detail.
     pub digest: Digest,
 }

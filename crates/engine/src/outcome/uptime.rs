@@ -3,7 +3,7 @@
 use hbsim_base::units::{Span, Time};
 
 use super::run_outcome::Outcome;
-use crate::protocol::{Cluster, NodeId, Properties, Watches};
+use crate::protocol::{Cluster, NodeId, NodeRole, Properties, Watches};
 
 /// The part of the time from `start` to `end` that is after the warm-up.
 #[inline]
@@ -14,6 +14,7 @@ pub(super) fn counted_span(count_from: Time, start: Time, end: Time) -> Span {
 
 /// The present numbers of nodes and pairs, and their sums over time.
 pub(crate) struct Uptime {
+    cluster: Cluster,
     /// Only nodes below this number are subjects.
     subjects: u32,
     down: Vec<bool>,
@@ -48,6 +49,7 @@ impl Uptime {
             Watches::Nobody | Watches::AllMembers => 0,
         };
         Uptime {
+            cluster,
             subjects,
             down: vec![false; cluster.nodes() as usize],
             subjects_up: subjects,
@@ -107,7 +109,7 @@ impl Uptime {
     }
 
     /// An observer starts to watch a subject.
-    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
+    pub(super) fn watched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers + 1;
@@ -117,7 +119,7 @@ impl Uptime {
     }
 
     /// An observer stops watching a subject.
-    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
+    pub(super) fn unwatched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers - 1;
@@ -129,6 +131,32 @@ impl Uptime {
     /// Whether `node` should have an observer, but has none.
     pub(super) fn is_unwatched(&self, node: NodeId) -> bool {
         self.observer_counts.get(node.index()) == Some(&0)
+    }
+
+    /// Whether a process is up that could declare `node` dead.
+    pub(super) fn has_living_observer(&self, node: NodeId) -> bool {
+        let have_all_crashed = |role| {
+            let mut nodes = self.cluster.nodes_with_role(role);
+            !self.cluster.range(role).is_empty() && nodes.all(|node| self.is_down(node))
+        };
+        if self.cluster.is_member(node)
+            && (have_all_crashed(NodeRole::Monitor) || have_all_crashed(NodeRole::Global))
+        {
+            return false;
+        }
+
+        // Followers watch their leader without a detector, and some protocols need none at all.
+        if self.elects_leader || self.observer_counts.is_empty() {
+            return self.subjects_up > u32::from(!self.is_down(node));
+        }
+        !self.is_unwatched(node)
+    }
+
+    /// Whether the crash or the restart of `node` can have changed that for nodes that it does not
+    /// watch.
+    pub(super) fn may_be_last_observer(&self, node: NodeId) -> bool {
+        // A node that hangs is up, so its last observer is the second member.
+        !self.cluster.is_member(node) || self.subjects_up <= 2
     }
 
     /// How many observers watch `node`, if these pairs count.

@@ -3,7 +3,6 @@
 //! Unless the protocol has the [`Authority`](crate::protocol::Authority), each opinion that
 //! a subject is dead is such a vote.
 
-use std::ops::Range;
 use std::rc::Rc;
 
 use crate::protocol::entry_set::{ENTRIES_PER_WORD, SetBits, bit_of};
@@ -12,23 +11,9 @@ use crate::protocol::{FollowedMembers, NodeId, NodeMap, Pair};
 /// The votes against all subjects.
 pub(super) enum Votes {
     /// The voters against each subject that has had any.
-    Sparse(NodeMap<Box<NodeMap<Vote>>>),
+    Sparse(NodeMap<Box<NodeMap<()>>>),
     /// Where tables cause millions of votes, these must fit into the processor's cache.
     Dense(VoteMatrix),
-}
-
-/// Whether a vote has stood since the subject was marked down for the present event.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Vote {
-    Recent,
-    OfLastMajority,
-}
-
-/// The same for 64 observers.
-#[derive(Clone, Copy, Default)]
-struct VoteBits {
-    all: u64,
-    of_last_majority: u64,
 }
 
 /// A row of bits for each followed member, with one bit for each observer.
@@ -36,7 +21,7 @@ pub(super) struct VoteMatrix {
     followed: Rc<FollowedMembers>,
     /// The number of bits in each row that are set.
     counts: Vec<u32>,
-    words: Vec<VoteBits>,
+    words: Vec<u64>,
     words_per_row: usize,
 }
 
@@ -48,7 +33,7 @@ impl Votes {
     pub(super) fn dense(followed: Rc<FollowedMembers>, members: u32) -> Votes {
         let (rows, words_per_row) =
             (followed.count(members), (members as usize).div_ceil(ENTRIES_PER_WORD));
-        let (counts, words) = (vec![0; rows], vec![VoteBits::default(); rows * words_per_row]);
+        let (counts, words) = (vec![0; rows], vec![0; rows * words_per_row]);
         Votes::Dense(VoteMatrix { followed, counts, words, words_per_row })
     }
 
@@ -58,9 +43,9 @@ impl Votes {
             Votes::Sparse(voters) => {
                 voters.get(pair.subject).is_some_and(|voters| voters.contains(pair.observer))
             }
-            Votes::Dense(matrix) => matrix.place_of(pair).is_some_and(|(_, word)| {
-                matrix.words[word].all & bit_of(pair.observer.index()) != 0
-            }),
+            Votes::Dense(matrix) => matrix
+                .place_of(pair)
+                .is_some_and(|(_, word)| matrix.words[word] & bit_of(pair.observer.index()) != 0),
         }
     }
 
@@ -69,14 +54,12 @@ impl Votes {
     pub(super) fn insert(&mut self, pair: Pair) -> bool {
         match self {
             Votes::Sparse(voters) => {
-                let voters = voters.get_or_default(pair.subject);
-                !voters.contains(pair.observer)
-                    && voters.insert(pair.observer, Vote::Recent).is_none()
+                voters.get_or_default(pair.subject).insert(pair.observer, ()).is_none()
             }
             Votes::Dense(matrix) => {
                 let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let is_new = matrix.words[word].all & bit_of(pair.observer.index()) == 0;
-                matrix.words[word].all |= bit_of(pair.observer.index());
+                let is_new = matrix.words[word] & bit_of(pair.observer.index()) == 0;
+                matrix.words[word] |= bit_of(pair.observer.index());
                 matrix.counts[row] += u32::from(is_new);
                 is_new
             }
@@ -92,9 +75,8 @@ impl Votes {
                 .is_some_and(|voters| voters.remove(pair.observer).is_some()),
             Votes::Dense(matrix) => {
                 let Some((row, word)) = matrix.place_of(pair) else { return false };
-                let had_voted = matrix.words[word].all & bit_of(pair.observer.index()) != 0;
-                matrix.words[word].all &= !bit_of(pair.observer.index());
-                matrix.words[word].of_last_majority &= !bit_of(pair.observer.index());
+                let had_voted = matrix.words[word] & bit_of(pair.observer.index()) != 0;
+                matrix.words[word] &= !bit_of(pair.observer.index());
                 matrix.counts[row] -= u32::from(had_voted);
                 had_voted
             }
@@ -116,45 +98,27 @@ impl Votes {
     pub(super) fn voters(&self, subject: NodeId) -> Vec<NodeId> {
         match self {
             Votes::Sparse(voters) => voters.get(subject).map_or(Vec::new(), |all| all.nodes()),
-            Votes::Dense(matrix) => {
-                let row = matrix.words[matrix.row_of(subject)].iter();
-                let words = Vec::from_iter(row.map(|bits| bits.all));
-                SetBits::of(&words).map(|number| NodeId(number as u32)).collect()
-            }
+            Votes::Dense(matrix) => matrix.voters(subject).collect(),
         }
     }
 
-    /// The present votes against a subject have formed a majority.
-    pub(super) fn note_majority(&mut self, subject: NodeId) {
+    /// Whether any observer that votes against a subject passes a test.
+    pub(super) fn has_voter(&self, subject: NodeId, test: impl FnMut(NodeId) -> bool) -> bool {
         match self {
-            Votes::Sparse(voters) => {
-                voters.get_or_default(subject).for_each_value(|vote| *vote = Vote::OfLastMajority)
-            }
-            Votes::Dense(matrix) => {
-                let row = matrix.row_of(subject);
-                matrix.words[row].iter_mut().for_each(|bits| bits.of_last_majority = bits.all);
-            }
-        }
-    }
-
-    /// Whether one of those votes has stood ever since.
-    pub(super) fn last_majority_lingers(&self, subject: NodeId) -> bool {
-        match self {
-            Votes::Sparse(voters) => voters
-                .get(subject)
-                .is_some_and(|all| all.iter().any(|(_, vote)| *vote == Vote::OfLastMajority)),
-            Votes::Dense(matrix) => {
-                matrix.words[matrix.row_of(subject)].iter().any(|bits| bits.of_last_majority != 0)
-            }
+            Votes::Sparse(_) => self.voters(subject).into_iter().any(test),
+            Votes::Dense(matrix) => matrix.voters(subject).any(test),
         }
     }
 }
 
 impl VoteMatrix {
-    /// The positions of the words of a subject. It has none unless it is followed.
-    fn row_of(&self, subject: NodeId) -> Range<usize> {
-        let Some(row) = self.followed.entry_of(subject) else { return 0..0 };
-        row * self.words_per_row..(row + 1) * self.words_per_row
+    /// A subject has no voters unless it is followed.
+    fn voters(&self, subject: NodeId) -> impl Iterator<Item = NodeId> {
+        let words = match self.followed.entry_of(subject) {
+            Some(row) => &self.words[row * self.words_per_row..][..self.words_per_row],
+            None => &[],
+        };
+        SetBits::of(words).map(|number| NodeId(number as u32))
     }
 
     /// The row and the word with the bit of a pair, if its subject is followed.

@@ -130,6 +130,12 @@ impl Cluster {
         }
     }
 
+    /// How many of these nodes have this role. The ranges must not overlap.
+    pub fn count_in(self, nodes: &[Range<u32>], role: NodeRole) -> u32 {
+        let Range { start, end } = self.range(role);
+        nodes.iter().map(|range| range.end.min(end).saturating_sub(range.start.max(start))).sum()
+    }
+
     /// All nodes with this role.
     #[inline]
     pub fn nodes_with_role(self, role: NodeRole) -> impl Iterator<Item = NodeId> + Clone {

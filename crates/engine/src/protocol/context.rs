@@ -2,6 +2,7 @@
 
 use hbsim_base::units::{Span, Time};
 
+use super::Succession;
 use super::cluster::{Cluster, NodeId};
 use super::followed::FollowedMembers;
 use super::rng::{Random, RandomPurpose, RandomStreams};
@@ -133,6 +134,8 @@ pub(crate) trait Deciding {
     fn declare_alive(&mut self, subject: NodeId);
     /// This node has a new role in the election of a leader, or begins a further term as leader.
     fn set_election_role(&mut self, role: ElectionRole);
+    /// Who has replaced whom as the leader.
+    fn succession(&mut self) -> &mut Succession;
     /// The newest of the nodes that lead. No real node knows that, so it may only affect verdicts.
     fn acting_leader(&self) -> Option<NodeId> {
         None

@@ -113,6 +113,18 @@ pub enum FaultEffect {
 }
 
 impl FaultEffect {
+    /// The nodes on the first side of a partition, or those whose links are degraded.
+    pub(crate) fn named_nodes(&self) -> impl Iterator<Item = NodeId> {
+        let ranges: &[Range<u32>] = match self {
+            FaultEffect::Partition(partition) => partition.sides.first().map_or(&[], Vec::as_slice),
+            FaultEffect::Degradation(degradation) => match &degradation.links {
+                DegradedLinks::ToAndFrom(ranges) | DegradedLinks::Between(ranges, _) => ranges,
+            },
+            _ => &[],
+        };
+        ranges.iter().cloned().flatten().map(NodeId)
+    }
+
     /// An ordinary pause.
     pub const fn pause(scope: PauseScope) -> FaultEffect {
         FaultEffect::Pause(PauseEffect { scope, on_resume: None })

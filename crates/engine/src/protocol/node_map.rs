@@ -126,14 +126,6 @@ impl<V> NodeMap<V> {
         }
     }
 
-    /// Changes all values in the same way. Their order cannot matter to that.
-    pub(crate) fn for_each_value(&mut self, change: fn(&mut V)) {
-        match self {
-            NodeMap::Sparse { map, .. } => map.values_mut().for_each(change),
-            NodeMap::Table { slots, .. } => slots.iter_mut().flatten().for_each(change),
-        }
-    }
-
     /// The values in the order of their nodes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &V)> {
         let (mut sparse, slots) = match self {

@@ -82,6 +82,11 @@ impl<'a, T: FullTopology, D: Detector> EventLoop<'a, T, D> {
 
         state.log(Event::FaultStarted(active_fault(fault_id, node, &effect_at_node)));
         state.add_to_history(fault_id, node, &effect_at_node, true);
+        if let FaultId::Planned(_) = fault_id {
+            for scorer in scorers(&mut state.detectors) {
+                scorer.fault_started(effect, node, state.now);
+            }
+        }
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 self.node_crashed(node, node_index, *refuses_connections)

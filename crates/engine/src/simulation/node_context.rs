@@ -13,7 +13,7 @@ use crate::node_order::{IndexPair, NodeIndex};
 use crate::protocol::{
     Cluster, Context, Deciding, Detector, ElectionRole, EntrySet, FollowedMembers, FullTopology,
     MissedReply, MissedTimers, NodeId, Opinion, Pair, PayloadId, Random, RandomPurpose,
-    RandomStreams, Surroundings, SuspicionReason, Watching,
+    RandomStreams, Succession, Surroundings, SuspicionReason, Watching,
 };
 
 /// What a node can see and do while it handles an event.
@@ -329,6 +329,10 @@ impl<T: FullTopology, D: Detector> Deciding for NodeContext<'_, '_, T, D> {
         for scorer in scorers(&mut self.state.detectors) {
             scorer.declare_alive(pair, self.state.now);
         }
+    }
+
+    fn succession(&mut self) -> &mut Succession {
+        &mut self.state.succession
     }
 
     fn acting_leader(&self) -> Option<NodeId> {

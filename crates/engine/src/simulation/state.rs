@@ -26,7 +26,7 @@ use crate::outcome::peak_load::PeakLoad;
 use crate::outcome::{Leaders, Scorer};
 use crate::protocol::payloads::Payloads;
 use crate::protocol::{
-    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties,
+    Detector, FaultEffect, FaultId, FullTopology, NodeId, PauseScope, Properties, Succession,
 };
 use crate::run_facts::RunFacts;
 
@@ -47,6 +47,7 @@ pub(super) struct SimulationState<'a, T: FullTopology, D: Detector> {
     pub(super) facts: RunFacts,
     /// The present leaders, if nodes elect one.
     pub(super) leaders: Option<Leaders>,
+    pub(super) succession: Succession,
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     pub(super) counters: Counters,
@@ -221,6 +222,7 @@ impl<'a, T: FullTopology, D: Detector> SimulationState<'a, T, D> {
             faults: ActiveFaults::none(),
             facts,
             leaders: properties.elects_leader.then(|| Leaders::new(setup.count_from)),
+            succession: Succession::default(),
             counters: Counters {
                 traffic: MessageCounts::new(topology.message_kinds(), seconds),
                 peak_load: PeakLoad::new(

@@ -89,6 +89,7 @@ impl Topology for Leader {
     type PayloadItem = NodeId;
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        resign(context);
         let mut state = MemberState::from_disk(context.disk());
         self.reset_election_timer(&mut state, context);
         if self.heartbeats == HeartbeatSenders::All {
@@ -122,6 +123,9 @@ impl Topology for Leader {
         sent: Time,
         message: Message,
     ) {
+        let me = context.me();
+        context.succession().packet_arrived(from, me, sent);
+
         if !self.defers_to_leader(state, message) {
             self.on_any_message(state, context, from, sent);
         }
@@ -207,6 +211,13 @@ impl Topology for Leader {
         properties.speed.phase_interval = properties.speed.phase_interval.filter(|_| all_send);
         properties
     }
+}
+
+/// A member does not lead, or no longer.
+fn resign(context: &mut impl Context<Leader>) {
+    let me = context.me();
+    let now = context.now();
+    context.succession().resign(me, now);
 }
 
 /// All members except for `me`.

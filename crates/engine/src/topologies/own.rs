@@ -6,11 +6,10 @@
 
 mod node;
 mod process;
-mod succession;
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use hbsim_base::config::{AddedKind, TableReader, default};
 use hbsim_base::error::panic_message;
@@ -25,7 +24,6 @@ use crate::protocol::{
 };
 pub use node::{Detection, Host, Node, fail};
 use process::{AnyProcess, AnyProtocol, Event, Protocol};
-use succession::Succession;
 
 /// As many as `centralized` can have.
 const MAX_MONITORS: u32 = 1000;
@@ -51,8 +49,6 @@ pub struct Own {
     interval: Span,
     #[serde(skip)]
     elects_leader: bool,
-    #[serde(skip)]
-    succession: Arc<Mutex<Succession>>,
 }
 
 /// What a node sends.
@@ -137,18 +133,13 @@ impl Own {
             detection,
             interval,
             elects_leader,
-            succession: Arc::default(),
         })
     }
 
     /// A copy for one run. Its settings are built anew, so that nothing in them reaches another run.
     pub(crate) fn for_one_run(&self) -> Own {
         let protocol = self.added_kind.build(self.settings.clone()).expect("they were accepted");
-        Own { protocol, succession: Arc::default(), ..self.clone() }
-    }
-
-    fn succession(&self) -> MutexGuard<'_, Succession> {
-        self.succession.lock().expect("a panic ends the only run that has it")
+        Own { protocol, ..self.clone() }
     }
 
     fn handle(&self, process: &mut dyn AnyProcess, context: &mut dyn Context<Own>, event: Event) {

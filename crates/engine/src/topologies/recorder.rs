@@ -6,8 +6,8 @@ use hbsim_base::units::{Span, Time};
 
 use crate::protocol::{
     Cluster, Context, Deciding, ElectionRole, EntrySet, MissedReply, MissedTimers, NodeId,
-    PayloadId, Random, RandomPurpose, RandomStreams, Surroundings, SuspicionReason, Traffic,
-    Watching,
+    PayloadId, Random, RandomPurpose, RandomStreams, Succession, Surroundings, SuspicionReason,
+    Traffic, Watching,
 };
 
 /// A context that records each action as a line of text.
@@ -18,6 +18,7 @@ pub(super) struct Recorder<I = ()> {
     output: Vec<String>,
     payloads: Vec<Vec<I>>,
     disk: Vec<u8>,
+    succession: Succession,
 }
 
 impl<I: Copy + Debug> Recorder<I> {
@@ -29,6 +30,7 @@ impl<I: Copy + Debug> Recorder<I> {
             output: Vec::new(),
             payloads: Vec::new(),
             disk: Vec::new(),
+            succession: Succession::default(),
         }
     }
 
@@ -173,6 +175,10 @@ impl<I: Copy + Debug> Deciding for Recorder<I> {
 
     fn trust(&mut self, subject: NodeId) {
         self.record(format!("trust {}", self.cluster.name(subject)));
+    }
+
+    fn succession(&mut self) -> &mut Succession {
+        &mut self.succession
     }
 
     fn declare_dead(&mut self, subject: NodeId) {

@@ -22,12 +22,14 @@ pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
         .flat_map(|opinion| [opinion.pair.observer, opinion.pair.subject]);
     record.nodes == f64::from(nodes)
         && record.counted_s == (scenario.duration - scenario.warmup).seconds()
+        && record.possible.bursts == scenario.possible_bursts()
         && outcome.end == Time::ZERO + scenario.duration
         && outcome
             .crashes
             .iter()
             .map(|crash| crash.node)
             .chain(pairs)
+            .chain(outcome.first_disturbed.iter().chain(&outcome.first_followed).copied())
             .all(|NodeId(node)| node < nodes)
         && outcome.crashes.iter().all(|crash| is_crash_in_order(crash, outcome.end))
         && outcome.wrong_opinions.iter().all(|opinion| is_plausible_opinion(opinion, outcome.end))
@@ -68,7 +70,12 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
             outcome.wrong_opinions_without_cause,
             outcome.false_suspicions_without_cause,
         ])
-        && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
+        && are_counts(&[
+            outcome.false_positives,
+            outcome.stuck_down,
+            outcome.flaps,
+            outcome.partitions,
+        ])
         && are_counts(&[leadership.elections, leadership.unnecessary_elections])
         && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
         && outcome.leaves_and_joins.is_none_or(

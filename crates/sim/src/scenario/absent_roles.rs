@@ -1,59 +1,113 @@
-//! A crash of the monitor means nothing in gossip. So with another topology, faults lose the nodes
-//! that it does not have, and a fault that has none left is left out.
-
-use std::collections::BTreeSet;
+//! The faults of a scenario that has got another topology.
+//!
+//! A crash of the monitor hits the global monitor of a hierarchy, but means nothing in gossip. So
+//! faults lose the nodes that the topology lacks. A fault that has none left becomes
+//! `kind = "none"`, so that the later faults keep their random numbers.
 
 use hbsim_base::config::{Document, InputFiles, Value, ValueKind, parse_path};
-use hbsim_base::error::{Misfit, MisfitCause};
+use hbsim_engine::faults::selector_in;
+use hbsim_engine::protocol::Cluster;
 
 use super::Scenario;
 
-/// Changes the faults of a document, and notes that there. Returns the paths of the removed faults.
-pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles) -> Vec<String> {
-    let Err(error) = Scenario::read(document, files.clone()) else { return Vec::new() };
+/// The keys of a fault that name nodes.
+const SELECTOR_KEYS: [&str; 5] = ["nodes", "isolate", "groups", "links.from", "links.to"];
 
-    let mut emptied = BTreeSet::new();
-    for Misfit { path, cause } in error.misfits() {
-        let (MisfitCause::Absent(name), Some(number)) = (cause, fault_number(path)) else {
-            continue;
-        };
-        let kind =
-            document.text_at(&format!("faults.{number}.kind")).unwrap_or_default().to_owned();
-        let plain_name = name.trim_matches('"');
-        if remove_name(document, path, name).is_some() {
-            document.left_out.push(format!("{plain_name} in {kind}"));
-        } else if emptied.insert(number) {
-            document.left_out.push(format!("{kind} of {plain_name}"));
+/// What faults can name.
+struct Names {
+    cluster: Cluster,
+    has_leader: bool,
+    has_channels: bool,
+}
+
+/// Changes the faults of a document, and notes that there. Returns the paths of the faults that are
+/// left out.
+pub(super) fn leave_out_absent_roles(document: &mut Document, files: &InputFiles) -> Vec<String> {
+    let mut without_faults = document.clone();
+    let Some(ValueKind::List(faults)) = without_faults.remove("faults").map(|one| one.value.kind)
+    else {
+        return Vec::new();
+    };
+    // An error is reported when the whole scenario is read.
+    let Ok(scenario) = Scenario::read(&without_faults, files.clone()) else { return Vec::new() };
+    let names = Names {
+        cluster: scenario.cluster(),
+        has_leader: scenario.topology_properties().elects_leader,
+        has_channels: !scenario.network.channel_names().is_empty(),
+    };
+
+    let mut left_out = Vec::new();
+    for (number, fault) in faults.iter().enumerate() {
+        let path = format!("faults.{number}");
+        let kind = document.text_at(&format!("{path}.kind")).unwrap_or_default().to_owned();
+        let mut absent = Vec::new();
+        if names.fit_fault(document, &path, &mut absent) {
+            document.left_out.extend(absent.iter().map(|name| format!("{name} in {kind}")));
+        } else {
+            document.left_out.push(format!("{kind} of {}", absent.join(", ")));
+            let nothing = Value::from_argument("{ kind = \"none\" }", &fault.origin);
+            replace(document, &path, nothing.expect("it is TOML"));
+            left_out.push(path);
         }
     }
+    left_out
+}
 
-    // From the last to the first, because the numbers of later faults change.
-    let paths = Vec::from_iter(emptied.iter().rev().map(|number| format!("faults.{number}")));
-    for path in &paths {
-        document.remove(path);
+impl Names {
+    /// Returns whether enough is left for a fault. What it names in vain is added to `absent`.
+    fn fit_fault(&self, document: &mut Document, fault: &str, absent: &mut Vec<String>) -> bool {
+        if let Some(channel) = document.text_at(&format!("{fault}.channel"))
+            && !self.has_channels
+        {
+            absent.push(channel.to_owned());
+            return false;
+        }
+
+        for key in SELECTOR_KEYS {
+            let path = format!("{fault}.{key}");
+            let Some(written) = document.at(&path) else { continue };
+            let Some(fitted) = self.fit_selectors(written, absent) else { return false };
+
+            let is_single = matches!(&fitted.kind, ValueKind::List(items) if items.len() == 1);
+            if key == "groups" && is_single && !absent.is_empty() {
+                return false;
+            }
+            if fitted.kind.to_string() != written.kind.to_string() {
+                if absent.is_empty() {
+                    document.notes.push(format!("with this topology, {path} is {}", fitted.kind));
+                }
+                replace(document, &path, fitted);
+            }
+        }
+        true
     }
-    paths
-}
 
-fn fault_number(path: &str) -> Option<usize> {
-    path.strip_prefix("faults.")?.split('.').next()?.parse().ok()
-}
-
-/// Removes a name from the lists at `path`. `None` if too little would be left for a fault.
-fn remove_name(document: &mut Document, path: &str, name: &str) -> Option<()> {
-    let rest = without(document.at(path)?, name)?;
-    let is_single = matches!(&rest.kind, ValueKind::List(items) if items.len() == 1);
-    if is_single && path.ends_with(".groups") {
-        return None;
+    /// A selector, or lists of them, without the absent ones. `None` if nothing is left.
+    fn fit_selectors(&self, value: &Value, absent: &mut Vec<String>) -> Option<Value> {
+        let kind = match &value.kind {
+            ValueKind::Text(selector) => {
+                let Some(fitted) = selector_in(self.cluster, self.has_leader, selector) else {
+                    absent.push(selector.clone());
+                    return None;
+                };
+                ValueKind::Text(fitted)
+            }
+            ValueKind::List(items) if !items.is_empty() => {
+                let rest = items.iter().filter_map(|item| self.fit_selectors(item, absent));
+                let rest = Vec::from_iter(rest);
+                if rest.is_empty() {
+                    return None;
+                }
+                ValueKind::List(rest)
+            }
+            invalid => invalid.clone(),
+        };
+        Some(Value { kind, origin: value.origin.clone() })
     }
-    let origin = rest.origin.clone();
-    document.insert(&parse_path(path).ok()?, rest, &origin).ok()
 }
 
-fn without(value: &Value, name: &str) -> Option<Value> {
-    let ValueKind::List(items) = &value.kind else {
-        return (value.kind.to_string() != name).then(|| value.clone());
-    };
-    let rest = Vec::from_iter(items.iter().filter_map(|item| without(item, name)));
-    (!rest.is_empty()).then(|| Value { kind: ValueKind::List(rest), origin: value.origin.clone() })
+fn replace(document: &mut Document, path: &str, value: Value) {
+    let steps = parse_path(path).expect("it is a path");
+    let origin = value.origin.clone();
+    document.insert(&steps, value, &origin).expect("the document has this path");
 }

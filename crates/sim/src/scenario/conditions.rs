@@ -168,7 +168,10 @@ impl Scenario {
             position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
         match of_conditions {
             Some((position, conditions)) => conditions.faults[position].name.clone(),
-            None => format!("the {} in faults.{position}", self.faults[position].kind()),
+            None => {
+                let (number, fault) = self.numbered_faults()[position];
+                format!("the {} in faults.{number}", fault.kind())
+            }
         }
     }
 

@@ -31,6 +31,7 @@ pub(super) struct Protocol {
 pub(super) struct World {
     pub network: Option<NetworkConfig>,
     pub faults: Vec<FaultConfig>,
+    pub empty_faults: Vec<usize>,
     pub conditions: Option<Conditions>,
     pub clients: Option<Clients>,
     pub actions: Option<Actions>,
@@ -148,12 +149,20 @@ impl World {
         // The faults come last, because a partition can name a channel of the network.
         let channels = network.as_ref().map(NetworkConfig::channel_names);
         let context = FaultReadContext { channels: channels.as_deref(), ..context };
-        let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
+        let written = table.tables("faults", |table| FaultConfig::read(table, &context));
+        let mut faults = Vec::new();
+        let mut empty_faults = Vec::new();
+        for (number, fault) in written.into_iter().enumerate() {
+            match fault {
+                FaultConfig::NoFault(_) => empty_faults.push(number),
+                fault => faults.push(fault),
+            }
+        }
         if let Some(conditions) = &conditions {
             faults.extend(conditions.faults.iter().map(|named| named.fault.clone()));
         }
 
-        World { network, faults, conditions, clients, actions }
+        World { network, faults, empty_faults, conditions, clients, actions }
     }
 }
 

@@ -1,10 +1,9 @@
 //! Heartbeats and timeouts without faults, for closed-form predictions.
 
-use hbsim_base::units::{MinMax, Span};
+use hbsim_base::units::Span;
 use hbsim_engine::detectors::{HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
 use hbsim_engine::faults::FaultConfig;
 use hbsim_engine::protocol::Latency;
-use hbsim_engine::topologies::DetectionModel;
 
 use super::Scenario;
 
@@ -84,18 +83,6 @@ impl Scenario {
             self.detector.kind.implementation().time_to_suspicion(&self.steady_heartbeats())?;
         let tolerated = |span| self.detector.at_deadline.longest_tolerated(span);
         Some(SilenceBeforeSuspicion { since, min: tolerated(min), max: tolerated(max) })
-    }
-
-    /// The minimum and the maximum timeout: of the detector, or of a topology that detects failures
-    /// itself (an election timeout, or the suspicion timeout after a failed probe).
-    pub(crate) fn timeout_range(&self) -> Option<MinMax<Span>> {
-        match self.topology_model().detection {
-            DetectionModel::ElectionTimeout { min, max, .. } => Some(MinMax { min, max }),
-            DetectionModel::Probes { suspicion_timeout, .. } => Some(suspicion_timeout),
-            _ => {
-                self.detector_silence().map(|silence| MinMax { min: silence.min, max: silence.max })
-            }
-        }
     }
 }
 

@@ -26,6 +26,29 @@ const CYCLES_WITH_DRIFT: f64 = 10.0;
 /// Experiments do not wait for a restart that takes longer. A node that is fenced may never return.
 const LONGEST_RESTART: f64 = 600.0;
 
+/// How long a node may be silent before an observer gives up on it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Timeout {
+    /// The key `detector.timeout`, or what other keys such as `misses` amount to.
+    Fixed(Span),
+    /// An election timeout is drawn from a range, and a suspicion of SWIM shrinks within one.
+    Between(MinMax<Span>),
+    /// The detector learns it from the heartbeats.
+    Learned,
+}
+
+impl Timeout {
+    /// The one number that tables show for it.
+    pub fn shortest(self) -> Option<Span> {
+        match self {
+            Timeout::Fixed(timeout) | Timeout::Between(MinMax { min: timeout, .. }) => {
+                Some(timeout)
+            }
+            Timeout::Learned => None,
+        }
+    }
+}
+
 /// How fast a cluster is.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeScale {
@@ -57,7 +80,7 @@ impl Scenario {
         let (topology, policy) = (self.topology_model(), self.verdict.policy);
         let interval = topology.heartbeat_schedule.interval.seconds();
         let (gap, gap_after_failure) = self.gaps();
-        let MinMax { min, max } = self.stated_timeouts();
+        let MinMax { min, max } = self.first_timeouts();
         let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let mut heartbeats = timeout / interval;
         let detector = self.detector.kind.implementation();
@@ -109,39 +132,42 @@ impl Scenario {
         }
     }
 
-    /// The shortest election timeout, the key `detector.timeout`, or what other keys amount to.
-    /// `None` if the detector learns it.
-    pub fn fixed_timeout(&self) -> Option<Span> {
-        if let DetectionModel::ElectionTimeout { min, .. } = self.topology_model().detection {
-            return Some(min);
+    /// The timeout that the settings state.
+    pub fn timeout(&self) -> Timeout {
+        if let Some(timeout) = self.timeout_of_topology() {
+            return timeout;
         }
-
-        let detector = self.protocol_timeout.as_ref().unwrap_or(&self.detector.kind);
-        let keys = toml::Value::try_from(detector).ok()?;
-        match keys.get("timeout").and_then(toml::Value::as_str) {
-            Some(timeout) if self.protocol_timeout.is_some() || !self.detector.is_disabled() => {
-                timeout.parse().ok()
-            }
-            _ if detector.implementation().learns() => None,
-            _ => Some(Span::from_seconds(self.time_scale().timeout)),
+        let detector = self.detector.kind.implementation();
+        match detector.timeout() {
+            Some(timeout) => Timeout::Fixed(timeout),
+            None if detector.learns() => Timeout::Learned,
+            None => Timeout::Fixed(Span::from_seconds(self.time_scale().timeout)),
         }
     }
 
-    fn stated_timeouts(&self) -> MinMax {
-        let interval = self.heartbeat_timing().interval;
-        if let Some(timeout) = self.topology.own_timeout() {
-            return MinMax { min: timeout.seconds(), max: timeout.seconds() };
+    /// `None` if the topology leaves that to the detector.
+    fn timeout_of_topology(&self) -> Option<Timeout> {
+        match self.topology_model().detection {
+            DetectionModel::Probes { suspicion_timeout, .. } => {
+                Some(Timeout::Between(suspicion_timeout))
+            }
+            DetectionModel::ElectionTimeout { min, max, .. } => {
+                Some(Timeout::Between(MinMax { min, max }))
+            }
+            _ => self.topology.own_timeout().map(Timeout::Fixed),
         }
+    }
 
+    /// The seconds of silence after which an observer first gives up, at the least and at the most.
+    fn first_timeouts(&self) -> MinMax {
+        let interval = self.heartbeat_timing().interval;
         let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);
-        let MinMax { min, max } = match (self.topology_model().detection, of_detector) {
-            (DetectionModel::Probes { suspicion_timeout, .. }, _) => suspicion_timeout,
-            (DetectionModel::ElectionTimeout { min, max, .. }, _) => MinMax { min, max },
+        let usual = interval.times(USUAL_HEARTBEATS);
+        let MinMax { min, max } = match (self.timeout_of_topology(), of_detector) {
+            (Some(Timeout::Between(range)), _) => range,
+            (Some(Timeout::Fixed(timeout)), _) => MinMax { min: timeout, max: timeout },
             (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
-            (_, None) => MinMax {
-                min: interval.times(USUAL_HEARTBEATS),
-                max: interval.times(USUAL_HEARTBEATS),
-            },
+            (_, None) => MinMax { min: usual, max: usual },
         };
         MinMax { min: min.seconds(), max: max.seconds() }
     }

@@ -1,10 +1,10 @@
 //! Which keys make a cluster wait longer. That depends on its topology and its detector.
 
 use hbsim_base::units::Span;
-use hbsim_engine::detectors::{DetectorKind, TimeoutKey, in_one_unit, rounded_up};
+use hbsim_engine::detectors::{TimeoutKey, in_one_unit};
 use hbsim_engine::topologies::DetectionModel;
 
-use super::{ParameterRole, Scenario};
+use super::Scenario;
 
 /// Whole misses and a margin make up a timeout.
 const MISSES_AND_MARGIN: &str = "detector.margin";
@@ -14,19 +14,6 @@ const ELECTION_TIMEOUT: &str = "topology.election_timeout";
 const NARROWEST_ELECTION_RANGE: f64 = 1.15;
 
 impl Scenario {
-    /// What users of a system call its timeout: the parameter, if that is most of the silence until
-    /// a verdict.
-    pub fn stated_timeout(&self) -> Span {
-        if let DetectorKind::Unanswered(detector) = &self.detector.kind {
-            return detector.timeout;
-        }
-        let silence = rounded_up(Span::from_seconds(self.time_scale().timeout));
-        let parameter = self.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
-        let stated =
-            parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
-        stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
-    }
-
     /// The key of the timeout. Unless it is a duration, its values are multiples of a step.
     pub fn timeout_key(&self) -> (&'static str, Option<f64>) {
         match (self.topology_model().detection, self.detector.kind.implementation().timeout_key()) {

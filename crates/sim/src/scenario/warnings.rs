@@ -173,7 +173,7 @@ impl Scenario {
     /// In memberlist, the shortest suspicion lasts for one interval.
     fn suspicion_warning(&self) -> Option<String> {
         let interval = self.heartbeat_timing().interval;
-        let timeout = self.fixed_timeout().filter(|_| self.protocol_timeout.is_some())?;
+        let timeout = self.timeout().shortest().filter(|_| self.protocol_timeout.is_some())?;
         (timeout < interval).then(|| {
             format!(
                 "a timeout of {timeout} is shorter than the interval \

@@ -8,7 +8,7 @@ use super::claim::{Observable, PredictedValue};
 use super::detection::detection_claims;
 use super::messages::messages_per_second;
 use super::observer::Observer;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, Timeout};
 
 /// The detection time and the traffic of a scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,6 +52,12 @@ pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
             min: Span::from_seconds(timeout.min),
             max: Span::from_seconds(timeout.max),
         }),
-        _ => scenario.timeout_range(),
+        _ => match scenario.timeout() {
+            Timeout::Between(range) => Some(range),
+            Timeout::Fixed(_) | Timeout::Learned => {
+                let silence = scenario.detector_silence()?;
+                Some(MinMax { min: silence.min, max: silence.max })
+            }
+        },
     }
 }

@@ -23,7 +23,12 @@ fn scenario(head: &[&str], faults: &[&str]) -> Scenario {
 
 fn plan(scenario: &Scenario, run: u64) -> Vec<(Time, FaultEvent)> {
     let streams = RandomStreams::new(scenario.seed, run);
-    plan_all(&scenario.faults, &scenario.cluster(), Time::ZERO + scenario.duration, streams)
+    plan_all(
+        &scenario.numbered_faults(),
+        &scenario.cluster(),
+        Time::ZERO + scenario.duration,
+        streams,
+    )
 }
 
 /// The plan of one fault in a cluster of ten nodes in two regions, with two monitors.

@@ -26,7 +26,7 @@ export function ChartView({ chart, canSave }: { chart: Chart; canSave?: boolean 
   );
 }
 
-const GOAL_MARKS: Record<string, string | undefined> = { "✓": "met", "✗": "missed" };
+const GOAL_MARKS: Record<string, string | undefined> = { "✓": "met", "✗": "missed", "?": "missed" };
 
 function TableView({ table: { columns, rows } }: { table: Table }) {
   const classes = columns.map((column) => (column.is_numeric ? "" : "text"));

@@ -56,12 +56,7 @@ impl Selection {
             all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
             all => {
                 let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
-                shown_nodes::choose(
-                    scenario,
-                    record.number,
-                    &record.outcome,
-                    count.max(MIN_DETAILED) as usize,
-                )
+                shown_nodes::choose(scenario, &record.outcome, count.max(MIN_DETAILED) as usize)
             }
         };
         let step = cluster.members.div_ceil(MAX_LISTED);

@@ -3,7 +3,7 @@
 use hbsim_base::units::{MinMax, Span, Time};
 
 use super::state::MemberState;
-use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, others};
+use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, others, resign};
 use crate::protocol::{Context, ElectionRole, NodeId, RandomPurpose, SuspicionReason};
 
 impl Leader {
@@ -273,6 +273,7 @@ impl Leader {
             context.set_election_role(ElectionRole::Follower);
         }
         if role == ElectionRole::Leader {
+            resign(context);
             self.stop_leading(state, context);
             self.reset_election_timer(state, context);
         }

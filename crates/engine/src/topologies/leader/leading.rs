@@ -48,6 +48,18 @@ impl Leader {
         state.role = ElectionRole::Leader;
         state.leader = None;
         state.verdicts_stand = true;
+
+        // The leader that it replaces is dead for the cluster, even if this node has never missed
+        // it. It may have restarted since, or have won before its own timeout had expired.
+        let me = context.me();
+        context.succession().take_over(me);
+        for replaced in context.succession().dead.clone() {
+            if !state.dead.contains(replaced) {
+                state.dead.add(replaced);
+                context.consider_dead(replaced, SuspicionReason::Silence(state.leader_sent_at));
+            }
+        }
+
         for other in others(context.cluster(), context.me()) {
             if state.dead.contains(other) {
                 context.declare_dead(other);

@@ -261,7 +261,9 @@ impl<N: Node> Host<'_, N> {
         if role == ElectionRole::Leader {
             return self.take_over();
         }
-        self.own.succession().resign(self.context.me(), self.context.now());
+        let me = self.context.me();
+        let now = self.context.now();
+        self.context.succession().resign(me, now);
         self.context.set_election_role(role);
     }
 
@@ -277,13 +279,13 @@ impl<N: Node> Host<'_, N> {
 
     /// Begins a term as leader: declares the last leader dead, and continues its verdicts.
     fn take_over(&mut self) {
-        let mut succession = self.own.succession();
-        let missed = succession.take_over(self.context.me());
+        let me = self.context.me();
+        let missed = self.context.succession().take_over(me);
         if let (Some(node), Detection::ByProtocol { .. }) = (missed, self.own.detection) {
             self.context.consider_dead(node, SuspicionReason::Silence(self.state.last_heard(node)));
         }
 
-        for &node in &succession.dead {
+        for node in self.context.succession().dead.clone() {
             if self.state.verdicts.insert(node) {
                 self.context.declare_dead(node);
             }
@@ -294,11 +296,12 @@ impl<N: Node> Host<'_, N> {
     /// Catches up with what packets to other nodes have shown: that this leader counts again, or
     /// that a former one is back.
     pub(super) fn follow_succession(&mut self) {
-        if self.own.succession().returning == Some(self.context.me()) {
+        let me = self.context.me();
+        if self.context.succession().returning == Some(me) {
             self.take_over();
         }
 
-        let succession = self.own.succession();
+        let succession = self.context.succession();
         let is_back: Vec<NodeId> =
             self.state.verdicts.difference(&succession.dead).copied().collect();
         for node in is_back {

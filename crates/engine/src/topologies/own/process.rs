@@ -44,7 +44,10 @@ impl<N: Node> AnyProtocol for Protocol<N> {
     }
 
     fn start(&self, own: &Own, context: &mut dyn Context<Own>) -> Box<dyn AnyProcess> {
-        own.succession().resign(context.me(), context.now());
+        let me = context.me();
+        let now = context.now();
+        context.succession().resign(me, now);
+
         let mut state = HostState::new(context);
         let mut host = Host { context, own, state: &mut state, packet_sent: None };
         Box::new(Process { node: N::start(&self.0, &mut host), state })
@@ -70,8 +73,11 @@ impl<N: Node> AnyProcess for Process<N> {
                     host.state.last_heard.insert(from, sent);
                 }
                 if own.elects_leader {
-                    let (me, acting) = (host.context.me(), host.context.acting_leader());
-                    own.succession().packet_arrived([from, me], acting, host.context.now());
+                    let me = host.context.me();
+                    let acting = host.context.acting_leader();
+                    let succession = host.context.succession();
+                    succession.packet_arrived(from, me, sent);
+                    succession.look_for_return(from, me, acting);
                 }
                 // The node can store further payloads while it reads this one.
                 let packet = host.context.payload(payload_id).to_vec();

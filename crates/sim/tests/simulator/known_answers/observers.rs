@@ -1,5 +1,7 @@
 //! Members that observe one another: crashed members that nobody is left to observe.
 
+use hbsim_sim::results::{CrashOutcome, RunRecord};
+
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, crash, runs, s, timeout_detector};
@@ -29,14 +31,19 @@ fn crashed_members_without_a_live_observer() {
                 Experiment { seed, interval: 1.0, topology, detector, latency, loss: 0.0 };
             let lines =
                 runs(replications, 0.0, 10.0) + &crash(&format!("random:{crashes}"), &s(5.0));
-            let undetected: Vec<f64> =
-                experiment.run(nodes, &lines).iter().map(|run| run.pending() as f64).collect();
+            let unobserved: Vec<f64> =
+                experiment.run(nodes, &lines).iter().map(unobserved_crashes).collect();
             let crashed =
                 |observer: u32| f64::from(crashes - 1 - observer) / f64::from(nodes - 1 - observer);
             let known = f64::from(crashes) * (0..observers).map(crashed).product::<f64>();
             answers.case(parameters!(nodes, observers, crashes, observer_choice));
-            answers.sample_mean("crashed members without a live observer", known, &undetected);
+            answers.sample_mean("crashed members without a live observer", known, &unobserved);
         }
     }
     answers.close();
+}
+
+fn unobserved_crashes(run: &RunRecord) -> f64 {
+    let crashes = run.outcome.crashes.iter();
+    crashes.filter(|crash| crash.outcome() == CrashOutcome::Unobserved).count() as f64
 }

@@ -8,7 +8,7 @@ use hbsim_base::units::MinMax;
 use super::*;
 use crate::protocol::{
     Deciding, EntrySet, MissedReply, MissedTimers, Random, RandomPurpose, RandomStreams,
-    Surroundings, SuspicionReason, Watching,
+    Succession, Surroundings, SuspicionReason, Watching,
 };
 
 /// A small simulation of a cluster.
@@ -21,6 +21,7 @@ struct TestCluster {
     /// How often each member has restarted. Timers from before a restart are ignored.
     restarts: Vec<u32>,
     disks: Vec<Vec<u8>>,
+    succession: Succession,
     /// When each event happens, by its index.
     queue: BinaryHeap<Reverse<(Time, usize)>>,
     events: Vec<Event>,
@@ -61,6 +62,7 @@ impl TestCluster {
             members: Vec::new(),
             restarts: vec![0; members as usize],
             disks: vec![Vec::new(); members as usize],
+            succession: Succession::default(),
             queue: BinaryHeap::new(),
             events: Vec::new(),
             payloads: Vec::new(),
@@ -241,6 +243,9 @@ impl Deciding for TestContext<'_> {
     fn trust(&mut self, _: NodeId) {}
     fn declare_dead(&mut self, _: NodeId) {}
     fn declare_alive(&mut self, _: NodeId) {}
+    fn succession(&mut self) -> &mut Succession {
+        &mut self.simulation.succession
+    }
     fn set_election_role(&mut self, role: ElectionRole) {
         let change = (self.simulation.now, self.me, role);
         self.simulation.changes.push(change);

@@ -1,0 +1,111 @@
+//! The occurrences of a fault that differ from run to run. One of them can evict many nodes, so the
+//! intervals must allow for it even if no run contained it.
+
+use std::ops::Range;
+
+use hbsim_base::logs::ReplayKind;
+use hbsim_base::units::Span;
+
+use super::{Degrade, FaultConfig, Replay, Target};
+use crate::latencies::LatencyDistribution;
+use crate::protocol::{Cluster, Latency, NodeRole};
+
+/// Random occurrences of a fault that are alike, such as the pauses of all monitors.
+pub struct Incidents {
+    /// The nodes that one of them hits.
+    pub nodes: Vec<Range<u32>>,
+    /// How many occur in a second, in the whole cluster.
+    pub per_s: f64,
+    /// The share of the messages of these nodes that are lost meanwhile.
+    pub loss: f64,
+    length: LatencyDistribution,
+}
+
+impl Incidents {
+    /// The share of them that last longer than so many seconds.
+    pub fn share_longer_than(&self, seconds: f64) -> f64 {
+        self.length.tail(seconds)
+    }
+
+    /// By how many seconds these exceed it on average, within a run of this duration.
+    pub fn mean_excess(&self, seconds: f64, duration: Span) -> f64 {
+        let excess = self.length.capped_mean(duration.seconds()) - self.length.capped_mean(seconds);
+        (excess / self.share_longer_than(seconds)).clamp(0.0, duration.seconds())
+    }
+}
+
+impl FaultConfig {
+    /// Its incidents in runs of this duration. There are none if each run has the same number of them
+    /// with the same length. Neither has a fault that only delays messages, because its length does
+    /// not tell what it does.
+    pub fn random_incidents(&self, cluster: Cluster, duration: Span) -> Vec<Incidents> {
+        let loss = match self {
+            FaultConfig::Replay(log) => return incidents_in_log(log, cluster),
+            FaultConfig::Degrade(degrade) => degrade.loss,
+            FaultConfig::Crash(_) | FaultConfig::Pause(_) | FaultConfig::Partition(_) => 1.0,
+            _ => return Vec::new(),
+        };
+
+        let Some(timing) = self.disturbance_timing().or(self.failure_timing()) else {
+            return Vec::new();
+        };
+        let length = timing.duration().unwrap_or(LatencyDistribution::constant(duration));
+        if !timing.is_random() && length.quantile(0.0) == length.quantile(1.0) {
+            return Vec::new();
+        }
+
+        let period = timing.period().unwrap_or(duration);
+        let nodes = match (self, self.target()) {
+            (_, Some(target)) if !self.hits_all_at_once() => {
+                return by_role(target, cluster, period, loss, &length);
+            }
+            (_, Some(target)) => target.candidates(cluster),
+            (FaultConfig::Degrade(Degrade { links: Some(links), .. }), None) => links.from.ranges(),
+            // Each group of a partition can lose the others.
+            (_, None) => std::iter::once(0..cluster.nodes()).collect(),
+        };
+        vec![Incidents { nodes, per_s: 1.0 / period.seconds(), loss, length }]
+    }
+}
+
+fn incidents_in_log(log: &Replay, cluster: Cluster) -> Vec<Incidents> {
+    // With a fixed offset, all runs replay the same events.
+    if log.offset.is_some() {
+        return Vec::new();
+    }
+
+    let mut incidents = Vec::new();
+    for event in &log.events {
+        let loss = match event.kind {
+            ReplayKind::Outage | ReplayKind::Pause => 1.0,
+            ReplayKind::Loss | ReplayKind::Latency => event.loss.unwrap_or_default(),
+        };
+        let length = LatencyDistribution::constant(event.r#for);
+        incidents.extend(by_role(&log.nodes, cluster, log.period, loss, &length));
+    }
+    incidents
+}
+
+/// The incidents of a fault that hits each of its nodes on its own, once in each period.
+fn by_role(
+    target: &Target,
+    cluster: Cluster,
+    period: Span,
+    loss: f64,
+    length: &LatencyDistribution,
+) -> Vec<Incidents> {
+    let mut incidents = Vec::new();
+    for role in NodeRole::ALL {
+        let count = cluster.count_in(&target.candidates(cluster), role).min(target.size(&cluster));
+        if count > 0 {
+            let example = cluster.range(role).start;
+            incidents.push(Incidents {
+                nodes: std::iter::once(example..example + 1).collect(),
+                per_s: f64::from(count) / period.seconds(),
+                loss,
+                length: length.clone(),
+            });
+        }
+    }
+    incidents
+}

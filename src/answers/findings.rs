@@ -1,0 +1,279 @@
+//! What went wrong in the runs of a setting, beyond what its detection time and its false positives
+//! show. `run` and `tune` say each finding in a sentence, and tables mark a row with the first.
+//!
+//! A finding comes only from what the runs have recorded. The settings only say what counts as long.
+
+use hbsim_base::units::{Span, counted, format_number, percent, short_duration, short_number};
+use hbsim_sim::results::{CrashDuration, CrashOutcome, DetectedBy, Estimates, Metric, RunRecord};
+use hbsim_sim::scenario::Scenario;
+
+use super::clients::request_count;
+
+pub(crate) const TOO_LARGE: &str = "too large";
+/// The mark of a combination whose values contradict each other.
+pub(super) const IMPOSSIBLE: &str = "impossible";
+
+/// A node that is busy without a break for this share of a run cannot work off its backlog. The rest
+/// leaves time for the queue to fill.
+const NEVER_IDLE: f64 = 0.9;
+
+/// A crash is not over in time if it lasts this many times as long as its detection should take.
+const FAR_LONGER: f64 = 2.0;
+
+/// Causes come before their consequences, because a row only names its first finding.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(crate) enum Finding {
+    /// UDP cannot carry the messages, so nothing was simulated.
+    TooLarge,
+    Overload {
+        mean_wait_s: f64,
+    },
+    Collapse {
+        start_s: f64,
+        length_s: f64,
+        collapsed: f64,
+        unrecovered: f64,
+        runs: f64,
+    },
+    /// This share of the restarts hit a node that was not back yet.
+    RestartLoop {
+        share: f64,
+    },
+    /// With asynchronous replication, the conflicting writes are lost.
+    SplitBrain {
+        writes_per_run: f64,
+        are_lost: bool,
+    },
+    StuckDown {
+        nodes_per_run: f64,
+    },
+    /// No living observer could see these crashes.
+    Unobserved(Failures),
+    /// These crashes were still undetected when their run ended.
+    Undetected(Failures),
+    /// A node came back without having been missed, but not in time.
+    LongUnnoticed {
+        seconds: f64,
+    },
+}
+
+/// Crashes with an infinite detection time.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(crate) struct Failures {
+    count: f64,
+    /// How many crashes there were in all.
+    of: f64,
+    pub longest: Span,
+    noun: &'static str,
+}
+
+impl Finding {
+    /// The findings of these runs, in their fixed order.
+    pub(crate) fn all_in(
+        scenario: &Scenario,
+        runs: &[RunRecord],
+        results: &Estimates,
+    ) -> Vec<Finding> {
+        if results.get(Metric::MessagesSent).is_none() {
+            return vec![Finding::TooLarge];
+        }
+        let total = |metric| results.total(metric);
+        let per_run = |metric| total(metric) / runs.len() as f64;
+        let mut findings = Vec::new();
+
+        if let Some(mean_wait_s) = results.value(Metric::QueueWaitMean)
+            && is_overloaded(scenario, runs, results)
+        {
+            findings.push(Finding::Overload { mean_wait_s });
+        }
+        if let Some(start_s) = results.value(Metric::CollapseStartMean) {
+            findings.push(Finding::Collapse {
+                start_s,
+                length_s: total(Metric::Collapsed) / total(Metric::CollapsedRuns),
+                collapsed: total(Metric::CollapsedRuns),
+                unrecovered: total(Metric::UnrecoveredRuns),
+                runs: runs.len() as f64,
+            });
+        }
+        if total(Metric::RepeatedRestarts) > 0.0 {
+            let share = total(Metric::RepeatedRestarts) / total(Metric::Restarts);
+            findings.push(Finding::RestartLoop { share });
+        }
+        if total(Metric::ConflictingWrites) > 0.0 {
+            findings.push(Finding::SplitBrain {
+                writes_per_run: per_run(Metric::ConflictingWrites),
+                are_lost: scenario.clients.is_some_and(|clients| clients.async_replication),
+            });
+        }
+        if total(Metric::StuckDown) > 0.0 {
+            findings.push(Finding::StuckDown { nodes_per_run: per_run(Metric::StuckDown) });
+        }
+
+        let failures = CrashDuration::Detection(DetectedBy::Authority).failures(runs);
+        let ended_as = |outcome| {
+            let matching = failures.iter().filter(move |(ending, _)| *ending == outcome);
+            Some(Failures {
+                longest: matching.clone().map(|(_, length)| *length).max()?,
+                count: matching.count() as f64,
+                of: total(Metric::Crashes),
+                noun: failure_noun(scenario),
+            })
+        };
+        findings.extend(ended_as(CrashOutcome::Unobserved).map(Finding::Unobserved));
+        findings.extend(ended_as(CrashOutcome::Pending).map(Finding::Undetected));
+
+        if let Some(seconds) = results.value(Metric::UnnoticedMax)
+            && seconds > FAR_LONGER * time_to_detect(scenario)
+        {
+            findings.push(Finding::LongUnnoticed { seconds });
+        }
+        findings
+    }
+
+    /// What tables and the column `finding` say.
+    pub(crate) fn mark(self) -> &'static str {
+        match self {
+            Finding::TooLarge => TOO_LARGE,
+            Finding::Overload { .. } => "overload",
+            Finding::Collapse { .. } => "collapse",
+            Finding::RestartLoop { .. } => "restart loop",
+            Finding::SplitBrain { .. } => "split brain",
+            Finding::StuckDown { .. } => "stuck down",
+            Finding::Unobserved(_) => "unobserved",
+            Finding::Undetected(_) => "undetected",
+            Finding::LongUnnoticed { .. } => "unnoticed",
+        }
+    }
+
+    /// What a note below a table says about all rows with its mark.
+    pub(super) fn meaning(self) -> &'static str {
+        match self {
+            Finding::TooLarge => {
+                "UDP cannot carry its messages, so there is no result; network.transport=tcp can"
+            }
+            Finding::Overload { .. } => "a node gets more messages than it can handle",
+            Finding::Collapse { .. } => "most requests fail for a while in some runs",
+            Finding::RestartLoop { .. } => "nodes are restarted again before they are back",
+            Finding::SplitBrain { .. } => "two leaders accept writes at the same time",
+            Finding::StuckDown { .. } => "living nodes stay marked down",
+            Finding::Unobserved(_) => {
+                "some crashes have no living observer; a mean is that of the others"
+            }
+            Finding::Undetected(_) => {
+                "some crashes are never detected; a mean is that of the others"
+            }
+            Finding::LongUnnoticed { .. } => {
+                "some crashes last far longer than the timeout without being noticed"
+            }
+        }
+    }
+
+    /// What the answer about one scenario says.
+    pub(crate) fn sentence(self) -> String {
+        match self {
+            Finding::TooLarge => format!("{}.", self.meaning()),
+            Finding::Overload { mean_wait_s } => format!(
+                "Messages wait {} on average in an overloaded machine.",
+                short_duration(mean_wait_s)
+            ),
+            Finding::Collapse { start_s, length_s, collapsed, unrecovered, runs } => {
+                let start = format!("The cluster collapses at {}", short_duration(start_s));
+                let runs = format!("({} of {})", format_number(collapsed), counted(runs, "run"));
+                if unrecovered == 0.0 {
+                    format!("{start} and recovers after {} {runs}.", short_duration(length_s))
+                } else if unrecovered == collapsed {
+                    format!("{start} and does not recover {runs}.")
+                } else {
+                    let unrecovered = counted(unrecovered, "run");
+                    format!("{start} {runs}. In {unrecovered}, it does not recover.")
+                }
+            }
+            Finding::RestartLoop { share } => format!(
+                "A restart loop: {} of the restarts hit a node that is not back yet.",
+                percent(share)
+            ),
+            Finding::SplitBrain { writes_per_run, are_lost: true } => format!(
+                "An old leader accepts {} writes per run that are lost, because its successor lacks \
+                 them.",
+                request_count(writes_per_run)
+            ),
+            Finding::SplitBrain { writes_per_run, are_lost: false } => format!(
+                "An old leader accepts {} conflicting writes per run.",
+                request_count(writes_per_run)
+            ),
+            Finding::StuckDown { nodes_per_run: 1.0 } => {
+                "One living node stays marked down most of the time.".to_owned()
+            }
+            Finding::StuckDown { nodes_per_run } => format!(
+                "{} living nodes per run stay marked down most of the time.",
+                short_number(nodes_per_run)
+            ),
+            Finding::Unobserved(failures) => {
+                format!("{}, because {NO_LIVING_OBSERVER}.", failures.clause())
+            }
+            Finding::Undetected(failures) => format!(
+                "{} before the run ends, which is up to {} later.",
+                failures.clause(),
+                short_duration(failures.longest.seconds())
+            ),
+            Finding::LongUnnoticed { seconds } => format!(
+                "A node fails for {} without being noticed, which is far longer than the timeout.",
+                short_duration(seconds)
+            ),
+        }
+    }
+}
+
+/// The reason that `run` and `why` both give for an unobserved crash.
+pub(super) const NO_LIVING_OBSERVER: &str = "no observer is alive";
+
+impl Failures {
+    fn clause(self) -> String {
+        let Failures { count, of, noun, .. } = self;
+        if count == of {
+            return format!("No {noun} is detected (0 of {})", format_number(of));
+        }
+        let verb = if count == 1.0 { "is" } else { "are" };
+        format!("{} of {} {verb} not detected", format_number(count), counted(of, noun))
+    }
+}
+
+/// The seconds that the settings allow for a detection. News that members pass on needs time, too.
+fn time_to_detect(scenario: &Scenario) -> f64 {
+    let scale = scenario.time_scale();
+    let properties = scenario.topology_properties();
+    if properties.heartbeats.are_relayed {
+        return scale.longest_timeout + properties.time_to_spread(scenario.cluster()).seconds();
+    }
+    scale.longest_timeout + scale.gap
+}
+
+/// What sentences call the failures of a scenario.
+pub(super) fn failure_noun(scenario: &Scenario) -> &'static str {
+    let mut failures = scenario.faults.iter().filter(|fault| fault.stops_nodes());
+    if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
+}
+
+/// What a table shows instead of the results of a combination whose values contradict each other.
+pub(crate) fn impossible_text(reason: &str) -> String {
+    format!("{IMPOSSIBLE}: {reason}")
+}
+
+/// Most messages have waited in a queue. That is overload if they waited long, and no pause explains
+/// it. Just above its limit, a queue grows too slowly for that, so a node that is never idle counts,
+/// too.
+fn is_overloaded(scenario: &Scenario, runs: &[RunRecord], results: &Estimates) -> bool {
+    let is_above = |metric, limit: f64| results.value(metric).is_some_and(|value| value > limit);
+    if !is_above(Metric::QueuedShare, 0.5) {
+        return false;
+    }
+
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    let has_backlog =
+        is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0);
+    let has_pauses = runs.iter().any(|run| run.possible.pauses);
+
+    let is_never_idle =
+        |run: &RunRecord| run.waiting().longest_busy.seconds() >= NEVER_IDLE * run.counted_s;
+    has_backlog && !has_pauses || runs.iter().any(is_never_idle)
+}
