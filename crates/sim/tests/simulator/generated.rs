@@ -1,5 +1,7 @@
 //! In random scenarios, the engine keeps its invariants, and every shortcut answers to the plain
 //! engine.
 
+mod definitions;
 mod invariants;
+mod judge;
 mod shortcuts;
