@@ -4,4 +4,5 @@
 mod definitions;
 mod invariants;
 mod judge;
+mod same_world;
 mod shortcuts;

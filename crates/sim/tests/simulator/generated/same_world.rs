@@ -1,0 +1,100 @@
+//! A scenario that gets another topology keeps its world.
+
+use hbsim_base::config::{Document, InputFiles};
+use hbsim_base::units::Time;
+use hbsim_engine::faults::plan_all;
+use hbsim_engine::protocol::{FaultEffect, FaultEvent, FaultTarget, NodeRole, RandomStreams};
+use hbsim_sim::scenario::{Scenario, TriedKinds, change_kinds};
+use hbsim_test_support::generated::{Generated, for_each_scenario};
+use hbsim_test_support::project;
+
+/// A fault of an observer comes before these, and the faults of the conditions after them.
+const RANDOM_FAULTS: &str = "faults = [
+    { kind = 'crash', nodes = 'each', mtbf = '1m', for = '5s' },
+    { kind = 'pause', nodes = 'random:1', every = '20s', for = { kind = 'exponential', mean = '2s' } }]";
+
+fn with_fault_of_observer(seed: u64) -> Generated {
+    let mut generated = Generated::anywhere(seed);
+    for nodes in ["m0", "g0", "coordinators"] {
+        let fault =
+            format!("faults = [{{ kind = 'pause', nodes = '{nodes}', mtbf = '40s', for = '1s' }}]");
+        generated = generated.changed(&[], &fault).unwrap_or(generated);
+    }
+    generated.changed(&[], RANDOM_FAULTS).expect("any scenario can have these faults")
+}
+
+/// `None` if the scenario has keys that this topology cannot do without.
+fn with_topology(text: &str, kind: &str) -> Option<Scenario> {
+    let mut document = Document::parse("generated.toml", text).expect("it is TOML");
+    document.set(&format!("topology.kind={kind}")).expect("it is an assignment");
+    let files = InputFiles::from(project());
+    let change = change_kinds(document, &files, &TriedKinds::default()).ok()?;
+    Scenario::read(&change.document, files).ok()
+}
+
+/// When the crashes and pauses of the nodes with this role begin and end, and which node each hits.
+fn faults_of(role: NodeRole, scenario: &Scenario) -> Vec<(Time, Option<Time>, u32)> {
+    let cluster = scenario.cluster();
+    let end = Time::ZERO + scenario.duration;
+    let plan =
+        plan_all(&scenario.numbered_faults(), &cluster, end, RandomStreams::new(scenario.seed, 0));
+    let end_of = |id: u64| {
+        let is_end =
+            |event: &FaultEvent| matches!(event, FaultEvent::End { fault_id } if *fault_id == id);
+        plan.iter().find(|(_, event)| is_end(event)).map(|(time, _)| *time)
+    };
+
+    let mut faults = Vec::new();
+    for (start, event) in &plan {
+        if let FaultEvent::Begin { fault_id, target: FaultTarget::Node(node), effect } = event
+            && matches!(effect, FaultEffect::Crash { .. } | FaultEffect::Pause(_))
+            && cluster.role(*node) == role
+        {
+            faults.push((*start, end_of(*fault_id), cluster.number(*node)));
+        }
+    }
+    faults
+}
+
+#[test]
+fn all_topologies_get_the_same_crashes_and_pauses_of_their_members() {
+    const KINDS: [&str; 6] = ["centralized", "pull", "gossip", "swim", "hierarchical", "leader"];
+    let compared = for_each_scenario(0..60, with_fault_of_observer, |generated| {
+        let expected = faults_of(NodeRole::Member, &generated.scenario);
+        let variants = KINDS.iter().filter_map(|kind| with_topology(&generated.text(), kind));
+        let variants = Vec::from_iter(variants);
+        for variant in &variants {
+            assert_eq!(
+                faults_of(NodeRole::Member, variant),
+                expected,
+                "{}",
+                variant.topology.kind()
+            );
+
+            // The scenario that `--out` stores repeats the run.
+            let stored = variant.to_document().expect("it can be written");
+            let files = InputFiles::from_files(variant.files.clone());
+            let repeated = Scenario::read(&stored, files).expect("it can be read again");
+            assert_eq!(faults_of(NodeRole::Member, &repeated), expected);
+        }
+        variants.len()
+    });
+    assert!(compared.iter().sum::<usize>() > 4 * compared.len());
+}
+
+#[test]
+fn the_faults_of_the_monitor_hit_the_global_monitor_of_a_hierarchy() {
+    let text = "cluster.nodes = 20
+        topology = { kind = 'centralized', interval = '1s' }
+        detector = { kind = 'timeout', timeout = '8s' }
+        faults = [
+          { kind = 'pause', nodes = 'monitors', mtbf = '1m', for = { kind = 'exponential', mean = '2s' } },
+          { kind = 'crash', nodes = ['n0', 'm0'], at = '9m' },
+        ]";
+    let of_monitor = faults_of(NodeRole::Monitor, &Scenario::from_toml(text).expect("it is valid"));
+    let hierarchy = with_topology(text, "hierarchical").expect("it can have this topology");
+
+    assert!(of_monitor.len() > 3);
+    assert_eq!(faults_of(NodeRole::Global, &hierarchy), of_monitor);
+    assert_eq!(hierarchy.left_out_text(), None);
+}
