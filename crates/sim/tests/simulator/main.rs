@@ -3,6 +3,7 @@
 mod fast_path;
 mod fault_plans;
 mod generated;
+mod intervals;
 mod known_answers;
 mod papers;
 mod selectors;
