@@ -15,6 +15,7 @@ mod determinism;
 mod documents;
 mod exercises;
 mod features;
+mod findings;
 mod followed_nodes;
 mod generated;
 mod golden;
