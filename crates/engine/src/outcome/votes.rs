@@ -31,9 +31,10 @@ impl Votes {
     }
 
     pub(super) fn dense(followed: Rc<FollowedMembers>, members: u32) -> Votes {
-        let (rows, words_per_row) =
-            (followed.count(members), (members as usize).div_ceil(ENTRIES_PER_WORD));
-        let (counts, words) = (vec![0; rows], vec![0; rows * words_per_row]);
+        let rows = followed.count(members);
+        let words_per_row = (members as usize).div_ceil(ENTRIES_PER_WORD);
+        let counts = vec![0; rows];
+        let words = vec![0; rows * words_per_row];
         Votes::Dense(VoteMatrix { followed, counts, words, words_per_row })
     }
 
