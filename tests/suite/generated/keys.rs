@@ -13,6 +13,7 @@ const SEEDS: u64 = 2_000;
 
 /// Keys and words that change no run.
 const WITHOUT_EFFECT: [&str; 16] = [
+    // It only keeps the random numbers of later faults, which the simulator's `same_world` tests.
     "FaultConfig.kind=none",
     "Scenario.name",
     "Scenario.about",
