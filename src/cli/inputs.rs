@@ -54,7 +54,7 @@ pub(super) struct Overrides {
 /// Logs. Several files of one kind follow each other.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct LogFiles {
-    /// A measured network: the output of ping or fping, or probe durations from Prometheus; files
+    /// A measured network: the output of ping, or probe durations from Prometheus; files
     /// can be gzipped
     #[arg(long, value_name = "FILE", num_args = 1..)]
     ping: Vec<String>,

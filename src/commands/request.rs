@@ -202,7 +202,7 @@ pub enum Request {
     /// # Ok::<(), Error>(())
     /// ```
     Measure {
-        /// The output of `ping` or `fping`, or probe durations from Prometheus.
+        /// The output of `ping`, or probe durations from Prometheus.
         #[serde(default)]
         ping: Vec<InputFile>,
         /// Garbage collection logs of Java or Go, or pauses and histograms from Prometheus.

@@ -1,4 +1,4 @@
-//! Reads what users have measured: the output of `ping` and `fping`, logs of Java and Go, and
+//! Reads what users have measured: the output of `ping`, logs of Java and Go, and
 //! metrics of Prometheus.
 //!
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped
@@ -6,7 +6,6 @@
 //! interpreted.
 
 mod base;
-mod fping;
 mod go;
 mod histogram;
 mod jvm;

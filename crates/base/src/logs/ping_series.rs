@@ -1,5 +1,4 @@
-//! The pings to one host: which of them were lost, and when each was sent. `ping` and `fping` share
-//! this.
+//! The pings to one host: which of them were lost, and when each was sent.
 
 use std::collections::BTreeSet;
 
@@ -106,7 +105,7 @@ impl Refusal {
 }
 
 impl Entry {
-    pub(super) fn has_reply(&self) -> bool {
+    fn has_reply(&self) -> bool {
         self.round_trip.is_some() || self.is_damaged
     }
 
@@ -246,7 +245,7 @@ impl PingSeries {
     }
 
     /// Adds lost pings until there are `count`, or more than [`Refusal::check_size`] allows.
-    pub(super) fn add_losses_until(&mut self, count: usize, line: usize) {
+    fn add_losses_until(&mut self, count: usize, line: usize) {
         let count = count.min(line + MAX_PINGS_WITHOUT_LINE + 1);
         self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
     }

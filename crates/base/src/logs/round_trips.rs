@@ -1,8 +1,6 @@
 //! What pings say about a network: latency, single losses, outages and slow replies.
 
-use super::{
-    Log, LogEntry, LogEvent, Position, file_error, fping, median, ping, prometheus, sorted,
-};
+use super::{Log, LogEntry, LogEvent, Position, file_error, median, ping, prometheus, sorted};
 use crate::config::FileError;
 use crate::logs::ReplayKind;
 use crate::statistics::TAIL;
@@ -62,12 +60,10 @@ impl LogEntry for Ping {
 }
 
 impl PingLog {
-    /// Reads the output of `ping` or `fping`, or the result of a Prometheus range query.
+    /// Reads the output of `ping`, or the result of a Prometheus range query.
     pub fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
         let mut log = if prometheus::is_result(text) {
             prometheus::pings(file, text)?
-        } else if fping::is_output(text) {
-            fping::read(file, text)?
         } else {
             ping::read(file, text)?
         };

@@ -90,29 +90,6 @@ fn all_versions_of_ping_are_read() {
 }
 
 #[test]
-fn all_versions_of_fping_are_read() {
-    for (text, expected) in [
-        (
-            "[1715930000.001] a : [0], 64 bytes, 1.00 ms (1.00 avg, 0% loss)\n\
-             [1715930000.013] b : [0], 64 bytes, 3.00 ms (3.00 avg, 0% loss)\n\
-             [1715930002.013] b : [1], 64 bytes, 3.00 ms (3.00 avg, 0% loss)\n\
-             [1715930002.500] a : [1], timed out (1.00 avg, 50% loss)\n\
-             [1715930004.002] a : [2], 64 bytes, 2.00 ms (1.50 avg, 33% loss)\n\
-             a : xmt/rcv/%loss = 3/2/33%, min/avg/max = 1.00/1.50/2.00\n",
-            "0:1 2:lost 4:2 6:3 8:3",
-        ),
-        (
-            "a : [0], 84 bytes, 1 ms (1 avg, 0% loss)\nbb : [0], 84 bytes, 2 ms (2 avg, 0% loss)\n\
-             a : [3], 84 bytes, 1 ms (1 avg, 50% loss)\n\na  : 1 - - 1\nbb : 2 - - -\n",
-            "0:1 1:lost 2:lost 3:1 4:2 5:lost 6:lost",
-        ),
-        ("a : 0.5 - 1.5\nb : 2 -\na : 3\n", "0:0.5 1:lost 2:1.5 3:3 4:2 5:lost"),
-    ] {
-        assert_eq!(pings(text), expected, "{text}");
-    }
-}
-
-#[test]
 fn a_log_of_several_processes_is_refused_but_one_with_restarts_is_not() {
     let go: fn(u32) -> String =
         |uptime| format!("gc 1 @{uptime}.000s 1%: 0.02+1.3+0.04 ms clock\n");
@@ -157,8 +134,6 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
             })
             .collect()
     };
-    let silent_host =
-        "a : [0], 84 bytes, 1 ms\na : xmt/rcv/%loss = 1/1/0%\nb : xmt/rcv/%loss = 30/0/100%\n";
     for (case, text, expected) in [
         ("an excerpt that ends in an outage", excerpt(540), 60.0..62.0),
         ("an excerpt that ends before later replies", excerpt(595), 0.0..0.1),
@@ -168,7 +143,6 @@ fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
             1.0..1.2,
         ),
         ("time stamps in whole seconds", stamped(f64::floor), 0.0..0.1),
-        ("a host of an old fping that never replies", silent_host.to_owned(), 30.0..42.0),
     ] {
         let silence = longest_silence(&text);
         assert!(expected.contains(&silence), "{case}: {silence} s");
@@ -243,18 +217,14 @@ fn no_silence_is_overlooked() {
             61.0,
         ),
         (
-            "fping -c 1 in a loop",
-            lines(&|n| {
-                format!("a : [0], {}\n", if is_up(n) { "64 bytes, 1 ms" } else { "timed out" })
-            }),
-            67.0,
+            "outages of two hosts are not one",
+            format!(
+                "PING a: 56 bytes\n{}4 packets transmitted, 1 received\nPING b: 56 bytes\n{}",
+                reply(1, 1),
+                reply(4, 1)
+            ),
+            3.0,
         ),
-        (
-            "only the summary of fping",
-            "a : [0], 64 bytes, 1 ms\na : xmt/rcv/%loss = 61/1/98%".to_owned(),
-            61.0,
-        ),
-        ("outages of two hosts are not one", "a : 1 - - -\nb : - - - 1".to_owned(), 3.0),
         ("a frozen machine", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, n)), 61.0),
         (
             "one that loses a ping",
