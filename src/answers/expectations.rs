@@ -4,7 +4,7 @@
 use hbsim_base::statistics::{Estimate, Interval, observations_to_bound};
 use hbsim_base::units::{counted, format_number, format_seconds, precise_number};
 use hbsim_report::{Block, MET, MISSED, NOT_SHOWN, Remark, Report, ReportTable};
-use hbsim_sim::results::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
+use hbsim_sim::results::{DetectedBy, Metric, MetricFormula, Statistic};
 use hbsim_sim::scenario::{Expectation, Scenario};
 
 use super::Summary;
@@ -120,12 +120,12 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
         let reason = if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
             "a fault that happens once per run has no rate: repeat it with mtbf or every, or set \
              an expectation for false_positives_per_run"
-        } else if matches!(metric.formula(), MetricFormula::CrashDuration(..))
+        } else if matches!(metric.formula(), MetricFormula::DetectionTime(..))
             && summary.estimates.total(Metric::AlreadyDead) > 0.0
             && summary.estimates.total(Metric::Detected) == 0.0
         {
             "there is nothing to measure, because each node was marked down before it crashed"
-        } else if matches!(metric.formula(), MetricFormula::CrashDuration(..))
+        } else if matches!(metric.formula(), MetricFormula::DetectionTime(..))
             && summary.estimates.total(Metric::Unnoticed) > 0.0
         {
             "there is nothing to measure, because each node was back before it was noticed"
@@ -141,7 +141,7 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
 
     let (grade, note) = ExpectationCheck { expectation, estimate, metric, summary }.evaluate();
     let result = match estimate.value {
-        f64::INFINITY if matches!(metric.formula(), MetricFormula::CrashDuration(..)) => {
+        f64::INFINITY if matches!(metric.formula(), MetricFormula::DetectionTime(..)) => {
             "never".to_owned()
         }
         _ if metric.formula().is_estimate() => with_interval(estimate, format),
@@ -154,7 +154,7 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
 /// longer than the limit of a goal should have been detected.
 fn unnoticed_crash(expectation: &Expectation, summary: &Summary) -> Option<String> {
     let is_about_detection = match expectation.metric.formula() {
-        MetricFormula::CrashDuration(duration, _) => duration != CrashDuration::Dissemination,
+        MetricFormula::DetectionTime(..) => true,
         _ => [Metric::DetectedMean, Metric::DetectedMax].contains(&expectation.metric),
     };
     let longest = summary.estimates.value(Metric::UnnoticedMax)?;
@@ -246,7 +246,7 @@ impl ExpectationCheck<'_> {
 
     /// Whether all undetected crashes could still have been detected within the limit.
     fn do_runs_end_too_soon(&self) -> bool {
-        let is_detection = matches!(self.metric.formula(), MetricFormula::CrashDuration(..));
+        let is_detection = matches!(self.metric.formula(), MetricFormula::DetectionTime(..));
         match (&self.summary.findings[..], self.expectation.below) {
             ([Finding::Undetected(crashes)], Some(limit)) => {
                 is_detection && crashes.longest.seconds() < limit.as_number()
@@ -257,10 +257,10 @@ impl ExpectationCheck<'_> {
 
     /// Explains a detection time that misses its upper limit because it is infinite.
     fn undetected_crashes(&self) -> Option<String> {
-        let MetricFormula::CrashDuration(duration, _) = self.metric.formula() else { return None };
+        let MetricFormula::DetectionTime(observers, _) = self.metric.formula() else { return None };
         let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
-        is_missed.then(|| match duration {
-            CrashDuration::Detection(DetectedBy::Authority) => self.undetected_text(),
+        is_missed.then(|| match observers {
+            DetectedBy::Authority => self.undetected_text(),
             _ => "these observers never detected some of the crashes".to_owned(),
         })
     }
@@ -298,7 +298,7 @@ impl ExpectationCheck<'_> {
             MetricFormula::Recurrence(_) => {
                 "it never happened, so there is no upper limit: simulate longer".to_owned()
             }
-            MetricFormula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
+            MetricFormula::DetectionTime(_, Statistic::Quantile(level)) if level < 1.0 => {
                 let needed = observations_to_bound(level) as f64;
                 let reason = if self.count(Metric::Detected) < needed {
                     format!(
@@ -316,7 +316,7 @@ impl ExpectationCheck<'_> {
                 };
                 format!("{reason}: use more replications")
             }
-            MetricFormula::CrashDuration(..) => {
+            MetricFormula::DetectionTime(..) => {
                 "the longest observed time is no upper limit: set an expectation for a quantile, \
                  such as detection_s_p99"
                     .to_owned()

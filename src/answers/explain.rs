@@ -6,7 +6,7 @@ use hbsim_base::statistics::special::student_quantile;
 use hbsim_base::statistics::{Estimate, Interval};
 use hbsim_base::units::{counted, format_number, format_seconds};
 use hbsim_report::{Block, Report, ReportTable, serialize_precisely};
-use hbsim_sim::results::{CrashDuration, Metric, MetricFormula, RunRecord};
+use hbsim_sim::results::{DetectedBy, Metric, MetricFormula, RunRecord};
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::theory::{
     ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
@@ -178,9 +178,8 @@ impl SimulatedValue {
     fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
         let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
         let without_value = |agreement| SimulatedValue { value: None, interval: None, agreement };
-        let detection_times = |class| {
-            records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run))
-        };
+        let detection_times =
+            |class: DetectedBy| records.iter().flat_map(move |run| class.seconds(run));
         let extreme = match claim.observable {
             None => return without_value(cannot("")),
             Some(Observable::Metric(metric)) => {
@@ -219,7 +218,7 @@ impl SimulatedValue {
         if let Some(why) = &claim.not_comparable {
             return simulated(cannot(why));
         }
-        if value.is_infinite() && matches!(metric.formula(), MetricFormula::CrashDuration(..)) {
+        if value.is_infinite() && matches!(metric.formula(), MetricFormula::DetectionTime(..)) {
             return simulated(cannot("some crashes were never detected"));
         }
         let Some(wide) = wide_interval(metric, interval, records) else {

@@ -4,7 +4,7 @@
 //! A finding comes only from what the runs have recorded. The settings only say what counts as long.
 
 use hbsim_base::units::{Span, counted, format_number, percent, short_duration, short_number};
-use hbsim_sim::results::{CrashDuration, CrashOutcome, DetectedBy, Estimates, Metric, RunRecord};
+use hbsim_sim::results::{CrashOutcome, DetectedBy, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
 
 use super::clients::request_count;
@@ -109,7 +109,7 @@ impl Finding {
             findings.push(Finding::StuckDown { nodes_per_run: per_run(Metric::StuckDown) });
         }
 
-        let failures = CrashDuration::Detection(DetectedBy::Authority).failures(runs);
+        let failures = DetectedBy::Authority.failures(runs);
         let ended_as = |outcome| {
             let matching = failures.iter().filter(move |(ending, _)| *ending == outcome);
             Some(Failures {

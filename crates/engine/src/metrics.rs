@@ -14,9 +14,8 @@ mod run_record;
 use hbsim_base::statistics::{Bursts, Estimate};
 
 use followed::with_unfollowed_members;
-pub(crate) use formula::CrashDurations;
-pub use formula::{CrashDuration, DetectedBy, MetricFormula, Statistic};
-use metric::DETECTION;
+use formula::DetectionTimes;
+pub use formula::{DetectedBy, MetricFormula, Statistic};
 pub use metric::Metric;
 pub use run_record::{PossibleBursts, PossibleEvents, RunRecord, RunSink};
 
@@ -27,7 +26,7 @@ pub struct Estimates(Vec<Option<Estimate>>);
 impl Estimates {
     /// Estimates all metrics.
     pub fn of(records: &[RunRecord]) -> Estimates {
-        let samples = CrashDurations::of(records);
+        let samples = DetectionTimes::of(records);
         let estimate = |metric: &Metric| {
             if !metric.applies_to(records) {
                 return None;

@@ -3,8 +3,7 @@
 
 pub use hbsim_engine::clients::FailureCause;
 pub use hbsim_engine::metrics::{
-    CrashDuration, DetectedBy, Estimates, Metric, MetricFormula, PossibleEvents, RunRecord,
-    RunSink, Statistic,
+    DetectedBy, Estimates, Metric, MetricFormula, PossibleEvents, RunRecord, RunSink, Statistic,
 };
 pub use hbsim_engine::network::WaitTimes;
 pub use hbsim_engine::outcome::{

@@ -221,7 +221,6 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
         opinions_without_causes: scenario.topology_properties().has_tables(),
-        dissemination: !scenario.topology_model().has_single_observer,
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
         several_regions: scenario.network.regions.len() > 1,

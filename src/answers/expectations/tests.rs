@@ -294,7 +294,7 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
         ("wrong_opinions", "below = 3", true, "0 (0–2.996)"),
         ("wrong_opinions", "below = 2.9", false, "0 (0–2.996)"),
         ("wrong_opinions_loss", "below = 2.9", false, "0 (0–2.996)"),
-        ("false_suspicions", "below = 1", false, "0 (0–2.996)"),
+        ("flaps", "below = 1", false, "0 (0–2.996)"),
         ("flaps", "below = 1", false, "0 (0–2.996)"),
         ("wrong_opinions_per_pair_day", "below = 2.4", true, "0 (0–2.397)"),
         ("false_positives_per_node_day", "below = 2.3", false, "0 (0–2.397)"),

@@ -4,7 +4,7 @@
 use hbsim_base::statistics::PooledSamples;
 use hbsim_base::units::{TimeRange, counted, format_number, percent, short_duration, short_number};
 use hbsim_report::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
-use hbsim_sim::results::{CrashDuration, DetectedBy, Metric};
+use hbsim_sim::results::{DetectedBy, Metric};
 
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{CAUSES, RunReport};
@@ -13,7 +13,7 @@ use crate::answers::charts::{differ, number_axis, round_for_chart, share_axis, t
 impl RunReport<'_> {
     /// The detection times, sorted. Those of undetected crashes are infinite.
     fn detection_times(&self, observers: DetectedBy) -> Vec<f64> {
-        let mut times = CrashDuration::Detection(observers).samples(self.records).concat();
+        let mut times = observers.samples(self.records).concat();
         times.sort_unstable_by(f64::total_cmp);
         times
     }
@@ -63,8 +63,7 @@ impl RunReport<'_> {
 
             // With one observer, all four curves are the same, and only the first is drawn.
             if !points.is_empty() && curves.iter().all(|other| other.points != points) {
-                let samples =
-                    PooledSamples::new(CrashDuration::Detection(observers).samples(self.records));
+                let samples = PooledSamples::new(observers.samples(self.records));
                 let band = if self.total(Metric::Undetected) == 0.0 {
                     confidence_band(&samples)
                 } else {
@@ -90,10 +89,13 @@ impl RunReport<'_> {
                 time(Metric::DetectedMax)?
             )
         } else if curves.len() > 1
-            && differ(self.value(Metric::DetectionFirstP50)?, self.value(Metric::DetectionAllP50)?)
+            && differ(
+                self.value(Metric::DetectionFirstMean)?,
+                self.value(Metric::DetectionAllMean)?,
+            )
         {
-            let (first, all) = (time(Metric::DetectionFirstP50)?, time(Metric::DetectionAllP50)?);
-            format!("Median time until a crash is known: {first} to one observer, {all} to all")
+            let (first, all) = (time(Metric::DetectionFirstMean)?, time(Metric::DetectionAllMean)?);
+            format!("Mean time until a crash is known: {first} to one observer, {all} to all")
         } else {
             return None;
         };

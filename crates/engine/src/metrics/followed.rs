@@ -28,7 +28,7 @@ pub(super) fn with_unfollowed_members(
         // Those with one cause vary at most about as much as all.
         samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()
     } else {
-        // The same holds for suspicions and flaps, compared with the wrong opinions.
+        // The same holds for flaps, compared with the wrong opinions.
         samples().map(|sample| sample.wrong_opinion_variance).sum::<f64>().sqrt()
     };
     // The sample can miss what three of the largest groups would have had once (the rule of three).

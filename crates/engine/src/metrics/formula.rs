@@ -4,7 +4,7 @@ use hbsim_base::statistics;
 use hbsim_base::statistics::{Bursts, Estimate, Interval, PooledSamples};
 use hbsim_base::units::{Span, Time};
 
-use super::{DETECTION, RunRecord};
+use super::RunRecord;
 use crate::outcome::run_outcome::{CrashOutcome, CrashRecord};
 
 /// How a metric is computed.
@@ -30,19 +30,10 @@ pub enum MetricFormula {
     Sum(fn(&RunRecord) -> f64),
     /// The highest value of all runs. Its upper limit is infinite.
     Maximum(fn(&RunRecord) -> f64),
-    /// A statistic of durations, one per crash. The duration of an undetected crash is infinite.
-    CrashDuration(CrashDuration, Statistic),
+    /// A statistic of detection times, one per crash. The time of an undetected crash is infinite.
+    DetectionTime(DetectedBy, Statistic),
     /// The number of crashes with an infinite detection time.
     Undetected,
-}
-
-/// A duration that belongs to a crash.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CrashDuration {
-    /// From the crash until these observers declare the node dead.
-    Detection(DetectedBy),
-    /// From the first observer that declares it dead until the last.
-    Dissemination,
 }
 
 /// Which observers must declare a node dead for the crash to count as detected.
@@ -81,23 +72,13 @@ impl DetectedBy {
             DetectedBy::All => crash.all_detected,
         }
     }
-}
 
-impl CrashDuration {
-    const ALL: [CrashDuration; DetectedBy::ALL.len() + 1] = [
-        CrashDuration::Detection(DetectedBy::Authority),
-        CrashDuration::Detection(DetectedBy::First),
-        CrashDuration::Detection(DetectedBy::Majority),
-        CrashDuration::Detection(DetectedBy::All),
-        CrashDuration::Dissemination,
-    ];
-
-    /// The duration in seconds for each crash of a run that was detected.
+    /// The detection time in seconds for each crash of a run that was detected.
     pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
         run.crashes_to_detect().filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
     }
 
-    /// The durations in seconds of each run, with infinity for crashes that were not detected.
+    /// The detection times in seconds of each run, with infinity for crashes that were not detected.
     pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
         let longest = self.longest(runs);
         let sample = |crash: &CrashRecord, end: Time| match self.of(crash) {
@@ -111,7 +92,7 @@ impl CrashDuration {
             .collect()
     }
 
-    /// The crashes for which the duration is infinite: how each ended, and how long it lasted.
+    /// The crashes for which that time is infinite: how each ended, and how long it lasted.
     pub fn failures(self, runs: &[RunRecord]) -> Vec<(CrashOutcome, Span)> {
         let longest = self.longest(runs);
         let mut failures = Vec::new();
@@ -129,11 +110,10 @@ impl CrashDuration {
     /// unnoticed, or if its observers had too little time before the end of the run: less than the
     /// longest duration of all runs.
     fn is_infinite(self, crash: &CrashRecord, end: Time, longest: Option<Span>) -> bool {
-        let Some(start) = self.start(crash) else { return false };
         match crash.restarted {
             Some(_) => crash.outcome() != CrashOutcome::Unnoticed,
             None if crash.outcome() == CrashOutcome::Unobserved => true,
-            None => longest.is_none_or(|longest| end > start + longest),
+            None => longest.is_none_or(|longest| end > crash.at + longest),
         }
     }
 
@@ -141,39 +121,21 @@ impl CrashDuration {
         runs.iter().flat_map(RunRecord::crashes_to_detect).filter_map(|crash| self.of(crash)).max()
     }
 
-    fn start(self, crash: &CrashRecord) -> Option<Time> {
-        match self {
-            CrashDuration::Detection(_) => Some(crash.at),
-            CrashDuration::Dissemination => crash.first_detected,
-        }
-    }
-
     fn of(self, crash: &CrashRecord) -> Option<Span> {
-        match self {
-            CrashDuration::Detection(class) => crash.detection(class.detection_time(crash)),
-            CrashDuration::Dissemination => Some(crash.all_detected? - crash.first_detected?),
-        }
-    }
-
-    /// The index in [`CrashDuration::ALL`].
-    fn index(self) -> usize {
-        match self {
-            CrashDuration::Detection(class) => class as usize,
-            CrashDuration::Dissemination => DetectedBy::ALL.len(),
-        }
+        crash.detection(self.detection_time(crash))
     }
 }
 
-/// The durations of all crashes, sorted once for all quantiles.
-pub(crate) struct CrashDurations {
-    pooled: [PooledSamples; CrashDuration::ALL.len()],
+/// The detection times of all crashes, sorted once for all quantiles.
+pub(crate) struct DetectionTimes {
+    pooled: [PooledSamples; DetectedBy::ALL.len()],
 }
 
-impl CrashDurations {
+impl DetectionTimes {
     /// The durations in these runs.
-    pub(crate) fn of(records: &[RunRecord]) -> CrashDurations {
-        let pooled = |duration: CrashDuration| PooledSamples::new(duration.samples(records));
-        CrashDurations { pooled: CrashDuration::ALL.map(pooled) }
+    pub(crate) fn of(records: &[RunRecord]) -> DetectionTimes {
+        let pooled = |observers: DetectedBy| PooledSamples::new(observers.samples(records));
+        DetectionTimes { pooled: DetectedBy::ALL.map(pooled) }
     }
 }
 
@@ -204,7 +166,7 @@ impl MetricFormula {
     pub(crate) fn estimate(
         self,
         runs: &[RunRecord],
-        samples: &CrashDurations,
+        samples: &DetectionTimes,
         bursts: Bursts,
     ) -> Option<Estimate> {
         match self {
@@ -238,23 +200,23 @@ impl MetricFormula {
                 Some(without_interval_at_zero(Estimate { value: longest, interval }))
             }
             MetricFormula::Undetected => {
-                exact(samples.pooled[DETECTION.index()].count_infinite() as f64)
+                exact(samples.pooled[DetectedBy::Authority as usize].count_infinite() as f64)
             }
-            MetricFormula::CrashDuration(duration, Statistic::Mean)
-                if samples.pooled[duration.index()].count_infinite() > 0 =>
+            MetricFormula::DetectionTime(observers, Statistic::Mean)
+                if samples.pooled[observers as usize].count_infinite() > 0 =>
             {
                 exact(f64::INFINITY)
             }
-            MetricFormula::CrashDuration(duration, Statistic::Mean) => {
+            MetricFormula::DetectionTime(observers, Statistic::Mean) => {
                 let sums: Vec<(f64, f64)> = runs
                     .iter()
-                    .map(|run| duration.seconds(run))
+                    .map(|run| observers.seconds(run))
                     .map(|times| (times.iter().sum(), times.len() as f64))
                     .collect();
                 ratio(&sums)
             }
-            MetricFormula::CrashDuration(duration, Statistic::Quantile(level)) => {
-                samples.pooled[duration.index()].quantile(level)
+            MetricFormula::DetectionTime(observers, Statistic::Quantile(level)) => {
+                samples.pooled[observers as usize].quantile(level)
             }
         }
     }

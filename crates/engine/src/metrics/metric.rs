@@ -9,7 +9,7 @@ use super::MetricFormula::{
     Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
 };
 use super::Statistic::Quantile;
-use super::{CrashDuration, DetectedBy, MetricFormula, PossibleBursts, RunRecord, Statistic};
+use super::{DetectedBy, MetricFormula, PossibleBursts, RunRecord, Statistic};
 use crate::clients::FailureCause;
 use crate::outcome::run_outcome::{Cause, CrashOutcome};
 
@@ -64,29 +64,13 @@ metrics! {
     DetectionP999 "detection_s_p999" => detection(Authority, Quantile(0.999)),
     DetectionMax "detection_s_max" => detection(Authority, Quantile(1.0)),
     DetectedMean "detected_s_mean" =>
-        always(Ratio(|run| (DETECTION.seconds(run).iter().sum(), run.detected() as f64))),
+        always(Ratio(|run| (Authority.seconds(run).iter().sum(), run.detected() as f64))),
     DetectedMax "detected_s_max" =>
-        always(Maximum(|run| DETECTION.seconds(run).into_iter().fold(0.0, f64::max)))
+        always(Maximum(|run| Authority.seconds(run).into_iter().fold(0.0, f64::max)))
             .only_if(|run| run.detected() > 0),
     DetectionFirstMean "detection_first_s_mean" => detection(First, Statistic::Mean),
-    DetectionFirstP50 "detection_first_s_p50" => detection(First, Quantile(0.5)),
-    DetectionFirstP90 "detection_first_s_p90" => detection(First, Quantile(0.9)),
-    DetectionFirstP99 "detection_first_s_p99" => detection(First, Quantile(0.99)),
-    DetectionFirstMax "detection_first_s_max" => detection(First, Quantile(1.0)),
     DetectionMajorityMean "detection_majority_s_mean" => detection(Majority, Statistic::Mean),
-    DetectionMajorityP50 "detection_majority_s_p50" => detection(Majority, Quantile(0.5)),
-    DetectionMajorityP90 "detection_majority_s_p90" => detection(Majority, Quantile(0.9)),
-    DetectionMajorityP99 "detection_majority_s_p99" => detection(Majority, Quantile(0.99)),
-    DetectionMajorityMax "detection_majority_s_max" => detection(Majority, Quantile(1.0)),
     DetectionAllMean "detection_all_s_mean" => detection(All, Statistic::Mean),
-    DetectionAllP50 "detection_all_s_p50" => detection(All, Quantile(0.5)),
-    DetectionAllP90 "detection_all_s_p90" => detection(All, Quantile(0.9)),
-    DetectionAllP99 "detection_all_s_p99" => detection(All, Quantile(0.99)),
-    DetectionAllMax "detection_all_s_max" => detection(All, Quantile(1.0)),
-    DisseminationMean "dissemination_s_mean" => dissemination(Statistic::Mean),
-    DisseminationP50 "dissemination_s_p50" => dissemination(Quantile(0.5)),
-    DisseminationP99 "dissemination_s_p99" => dissemination(Quantile(0.99)),
-    DisseminationMax "dissemination_s_max" => dissemination(Quantile(1.0)),
     FalsePositives "false_positives" =>
         always(RareCount(|run| run.outcome.false_positives)).with(|bursts| bursts.false_positives),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
@@ -151,23 +135,6 @@ metrics! {
         if_recurring(Recurrence(|run| (run.recurring_wrong_opinions(), run.right_s())))
             .with(|bursts| bursts.wrong_opinions),
     QueryAccuracy "query_accuracy" => always(Accuracy(|run| (run.wrong_s(), run.pair_s()))),
-    FalseSuspicions "false_suspicions" =>
-        always(RareCount(|run| run.outcome.false_suspicions_total())),
-    FalseSuspicionsRelay "false_suspicions_relay" =>
-        false_suspicions::<{ Cause::ReportedByOther as usize }>(),
-    FalseSuspicionsPartition "false_suspicions_partition" =>
-        false_suspicions::<{ Cause::Partition as usize }>(),
-    FalseSuspicionsPause "false_suspicions_pause" =>
-        false_suspicions::<{ Cause::Pause as usize }>(),
-    FalseSuspicionsObserverPause "false_suspicions_observer_pause" =>
-        false_suspicions::<{ Cause::ObserverPause as usize }>(),
-    FalseSuspicionsOverload "false_suspicions_overload" =>
-        false_suspicions::<{ Cause::Overload as usize }>(),
-    FalseSuspicionsLoss "false_suspicions_loss" => false_suspicions::<{ Cause::Loss as usize }>(),
-    FalseSuspicionsStartUp "false_suspicions_start_up" =>
-        false_suspicions::<{ Cause::StartUp as usize }>(),
-    FalseSuspicionsLatency "false_suspicions_latency" =>
-        false_suspicions::<{ Cause::Latency as usize }>(),
     UndetectedDowntime "undetected_downtime_s" =>
         always(Sum(|run| run.outcome.undetected_downtime_nanos as f64 / NANOS_PER_S)),
     FalseDowntime "false_downtime_s" =>
@@ -433,13 +400,7 @@ fn in_long_term(formula: MetricFormula) -> Definition {
 
 /// The time from a crash until these observers declare the node dead.
 fn detection(class: DetectedBy, statistic: Statistic) -> Definition {
-    always(MetricFormula::CrashDuration(CrashDuration::Detection(class), statistic))
-}
-
-/// The time from the first observer that declares a node dead to the last.
-fn dissemination(statistic: Statistic) -> Definition {
-    let formula = MetricFormula::CrashDuration(CrashDuration::Dissemination, statistic);
-    always(formula).only_if(|run| run.possible.dissemination)
+    always(MetricFormula::DetectionTime(class, statistic))
 }
 
 /// The number of false positives with this cause.
@@ -458,13 +419,6 @@ fn wrong_opinions<const CAUSE: usize>() -> Definition {
     always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
 }
 
-/// The number of false suspicions with this cause.
-fn false_suspicions<const CAUSE: usize>() -> Definition {
-    let formula = RareCount(|run| run.outcome.false_suspicions_by_cause[CAUSE]);
-    always(formula).only_if(|run| run.has_opinions_with_cause(Cause::ALL[CAUSE]))
-}
-
-pub(super) const DETECTION: CrashDuration = CrashDuration::Detection(DetectedBy::Authority);
 /// A longer list would not be read.
 const MAX_SUGGESTIONS: usize = 5;
 const NANOS_PER_S: f64 = 1e9;

@@ -42,8 +42,6 @@ pub struct PossibleEvents {
     pub relayed_opinions: bool,
     /// Wrong opinions are too many to find their causes. Only false positives have one.
     pub opinions_without_causes: bool,
-    /// Several observers learn of a crash one after the other.
-    pub dissemination: bool,
     /// Nodes can be separated by a partition.
     pub partitions: bool,
     /// Nodes can be paused.
@@ -148,11 +146,8 @@ impl RunRecord {
 
     /// Whether mistakes of observers or of the cluster with this cause are possible, or occurred.
     pub(crate) fn has_cause(&self, cause: Cause) -> bool {
-        let counts = [
-            &self.outcome.false_positives_by_cause,
-            &self.outcome.wrong_opinions_by_cause,
-            &self.outcome.false_suspicions_by_cause,
-        ];
+        let counts =
+            [&self.outcome.false_positives_by_cause, &self.outcome.wrong_opinions_by_cause];
         counts.iter().any(|by_cause| by_cause[cause as usize] > 0)
             || match cause {
                 Cause::ReportedByOther => self.possible.relayed_opinions,

@@ -45,17 +45,11 @@ fn metric_names_are_unique() {
 #[test]
 fn metrics_without_a_meaning_in_a_scenario_are_empty() {
     let names = [
-        "dissemination_s_mean",
         "wrong_opinions_relay",
         "wrong_opinions_partition",
         "wrong_opinions_pause",
         "wrong_opinions_observer_pause",
         "wrong_opinions_overload",
-        "false_suspicions_relay",
-        "false_suspicions_partition",
-        "false_suspicions_pause",
-        "false_suspicions_observer_pause",
-        "false_suspicions_overload",
         "unmonitored_s",
         "leaderless_s",
         "two_leaders_s",
@@ -79,7 +73,6 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     run.possible = PossibleEvents {
         relayed_opinions: true,
         opinions_without_causes: false,
-        dissemination: true,
         partitions: true,
         pauses: true,
         several_regions: true,
@@ -92,12 +85,12 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     let runs = [run.clone(), run];
     for cause in Cause::ALL {
         let none_of = |what: &str| of(&runs, &format!("{what}_{}", cause.name().replace('-', "_")));
-        for none in ["wrong_opinions", "false_suspicions"].map(none_of) {
+        for none in ["wrong_opinions", "false_positives"].map(none_of) {
             let bound = none.and_then(|none| none.interval).map(|interval| interval.high);
             assert!(bound.is_some_and(|high| high > 2.9), "{cause:?}: {none:?}");
         }
     }
-    for name in ["wrong_opinions", "false_suspicions"] {
+    for name in ["wrong_opinions", "false_positives"] {
         let none = of(&runs, name).expect("it is possible");
         assert!(none.interval.is_some_and(|interval| interval.high > 2.9), "{name}: {none:?}");
     }
@@ -109,7 +102,6 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     for name in ["messages_blocked", "messages_dropped"] {
         assert_eq!(of(&runs, name).map(|none| none.value), Some(0.0), "{name}");
     }
-    assert_eq!(of(&runs, "dissemination_s_mean"), None, "there was no crash");
 }
 
 #[test]
@@ -117,8 +109,8 @@ fn events_that_occurred_are_reported_even_if_they_seemed_impossible() {
     for cause in Cause::ALL {
         let mut run = quiet_run();
         run.outcome.wrong_opinions_by_cause[cause as usize] = 3;
-        run.outcome.false_suspicions_by_cause[cause as usize] = 4;
-        let counts = ["wrong_opinions", "false_suspicions"].map(|what| {
+        run.outcome.false_positives_by_cause[cause as usize] = 4;
+        let counts = ["wrong_opinions", "false_positives"].map(|what| {
             let name = format!("{what}_{}", cause.name().replace('-', "_"));
             of(std::slice::from_ref(&run), &name).map(|estimate| estimate.value)
         });
@@ -137,7 +129,6 @@ fn counts_by_cause_add_up_to_the_total() {
     run.possible = PossibleEvents {
         relayed_opinions: true,
         opinions_without_causes: false,
-        dissemination: true,
         partitions: true,
         pauses: true,
         several_regions: true,
@@ -147,8 +138,9 @@ fn counts_by_cause_add_up_to_the_total() {
     };
     run.traffic.wait_times = Some(WaitTimes::default());
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
-    run.outcome.false_suspicions_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];
-    for (what, of_relay) in [("wrong_opinions", 1.0), ("false_suspicions", 128.0)] {
+    run.outcome.false_positives_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];
+    run.outcome.false_positives = 255;
+    for (what, of_relay) in [("wrong_opinions", 1.0), ("false_positives", 128.0)] {
         let value =
             |name: &str| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
         let parts = Cause::ALL.map(|cause| format!("{what}_{}", cause.name().replace('-', "_")));
@@ -196,7 +188,7 @@ fn a_split_brain_is_measured_in_seconds() {
 }
 
 #[test]
-fn dissemination_lasts_from_the_first_to_the_last_detection() {
+fn the_mean_for_all_observers_is_that_of_the_last_detections() {
     let crash = |first: Option<u64>, all: Option<u64>| {
         let (first, all) = (first.map(at), all.map(at));
         let (restarted, majority, acting) = (None, None, first);
@@ -213,7 +205,6 @@ fn dissemination_lasts_from_the_first_to_the_last_detection() {
         }
     };
     let mut run = quiet_run();
-    run.possible.dissemination = true;
     run.outcome.crashes = vec![
         crash(Some(14), Some(16)),
         crash(Some(20), None),
@@ -221,7 +212,6 @@ fn dissemination_lasts_from_the_first_to_the_last_detection() {
         crash(Some(15), Some(19)),
     ];
     let mean = |name| of(std::slice::from_ref(&run), name).map(|estimate| estimate.value);
-    assert_eq!((mean("dissemination_s_mean"), mean("dissemination_s_max")), (Some(3.0), Some(4.0)));
     assert_eq!(mean("detection_all_s_mean"), Some(7.5));
 }
 

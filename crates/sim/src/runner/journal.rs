@@ -20,7 +20,7 @@ use super::{Shard, is_plausible};
 use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 18;
+const FORMAT: u32 = 19;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 

@@ -111,7 +111,6 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
     for (total, sum, has_causes) in [
         ("false_positives", outcome.false_positives, true),
         ("wrong_opinions", outcome.wrong_opinions_total(), has_causes),
-        ("false_suspicions", outcome.false_suspicions_total(), has_causes),
     ] {
         // A cause that is impossible in the scenario has no column.
         let by_cause = Cause::ALL.map(|cause| {
