@@ -47,8 +47,8 @@ use recent_faults::RecentFaults;
 use restarts::RestartLog;
 use run_outcome::SampleOfMembers;
 pub use run_outcome::{
-    Cause, CrashOutcome, CrashRecord, Durations, Leadership, LeavesAndJoins, MAX_WRONG_OPINIONS,
-    MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
+    Cause, CrashOutcome, CrashRecord, DurationClass, Durations, Leadership, LeavesAndJoins,
+    MAX_WRONG_OPINIONS, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd,
 };
 use split_brain::SplitBrain;
 use uptime::Uptime;
@@ -107,6 +107,9 @@ struct SubjectOpinions {
     last_silence: Option<Reason>,
     /// Why it was last marked down while it was alive.
     last_false_positive: Option<Reason>,
+    /// The cause of the false positive at `last_verdict`, until its duration has been counted. That
+    /// waits for the next verdict, because a majority that flickers can still prolong it.
+    open_false_positive: Option<Cause>,
     /// The causes of the wrong opinions that observers have now, as far as they are needed.
     details: NodeMap<Box<Details>>,
 }

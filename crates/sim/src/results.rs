@@ -7,7 +7,7 @@ pub use hbsim_engine::metrics::{
 };
 pub use hbsim_engine::network::WaitTimes;
 pub use hbsim_engine::outcome::{
-    Cause, CrashOutcome, CrashRecord, Digest, FLAP_WITHIN, History, Load, MAX_WRONG_OPINIONS,
-    MessageCounts, Outcome, Status, WrongOpinion, WrongOpinionEnd,
+    Cause, CrashOutcome, CrashRecord, Digest, DurationClass, FLAP_WITHIN, History, Load,
+    MAX_WRONG_OPINIONS, MessageCounts, Outcome, Status, WrongOpinion, WrongOpinionEnd,
 };
 pub use hbsim_engine::simulation::EngineOutput;

@@ -4,6 +4,7 @@ use hbsim_base::units::Time;
 
 use super::Scorer;
 use super::history::Status;
+use super::run_outcome::DurationClass;
 use super::uptime::counted_span;
 use super::wrong_opinions::Reason;
 use crate::protocol::{Authority, NodeId, Pair};
@@ -148,7 +149,9 @@ impl Scorer {
         self.record(subject, Status::MarkedDown, true, now);
         self.add_verdict(subject);
         let is_new_event = !self.is_flicker(subject, now);
-        if !is_new_event && let Some(history) = &mut self.history {
+        if is_new_event {
+            self.close_false_positive(subject);
+        } else if let Some(history) = &mut self.history {
             history.flickers.insert((subject, now));
         }
 
@@ -211,6 +214,22 @@ impl Scorer {
         self.outcome.false_positives += weight;
         self.outcome.false_positives_by_cause[cause as usize] += weight;
         self.outcome.false_positives_at_start += weight * u64::from(is_at_start);
+        self.subjects.get_or_default(subject).open_false_positive = Some(cause);
+    }
+
+    /// Counts how long the last false positive of a subject has lasted.
+    fn close_false_positive(&mut self, subject: NodeId) {
+        let Some(opinions) = self.subjects.get_mut(subject) else { return };
+        let Some(cause) = opinions.open_false_positive.take() else { return };
+
+        let duration = match (opinions.last_verdict, opinions.marked_up_at) {
+            (Some(start), Some(end)) if opinions.marked_down_since.is_none() => {
+                DurationClass::of(end - start)
+            }
+            _ => DurationClass::NotCorrected,
+        };
+        let count = self.outcome.false_positives_by_duration.entry((duration, cause)).or_default();
+        *count += self.followed.weight_of(subject);
     }
 
     /// Whether the cluster has marked a node down.
@@ -257,6 +276,7 @@ impl Scorer {
         if is_from_warm_up && now > self.count_from {
             self.count_false_positive(subject, now);
         }
+        self.close_false_positive(subject);
         self.end_false_downtime(subject, now);
     }
 

@@ -1,5 +1,7 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 
+use std::collections::BTreeMap;
+
 use hbsim_base::units::{Span, Time};
 
 use super::digest::Digest;
@@ -256,6 +258,38 @@ impl CrashRecord {
     }
 }
 
+/// Roughly how long a false positive lasted. A run can have millions, so they are counted in classes.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
+pub enum DurationClass {
+    /// The node was marked up again within this one of the [`Self::LIMITS`], but no shorter one.
+    UpTo(Span),
+    /// It was marked up again after the last limit.
+    Longer,
+    /// It was still marked down when it failed, when an action killed it, or when the run ended.
+    NotCorrected,
+}
+
+impl DurationClass {
+    /// Round durations, about a factor of ten apart.
+    pub const LIMITS: [Span; 7] = [
+        Span::from_millis(1),
+        Span::from_millis(10),
+        Span::from_millis(100),
+        Span::from_secs(1),
+        Span::from_secs(10),
+        Span::from_secs(60),
+        Span::from_secs(600),
+    ];
+
+    /// The class of a false positive that was corrected after this time.
+    pub fn of(duration: Span) -> DurationClass {
+        let limit = Self::LIMITS.into_iter().find(|limit| duration <= *limit);
+        limit.map_or(DurationClass::Longer, DurationClass::UpTo)
+    }
+}
+
 /// The maximum number of wrong opinions that a run records in detail. All others are only counted.
 pub const MAX_WRONG_OPINIONS: usize = 100_000;
 
@@ -277,6 +311,8 @@ pub struct Outcome {
     pub false_positives: u64,
     /// The same by cause, in the order of [`Cause::ALL`].
     pub false_positives_by_cause: [u64; Cause::ALL.len()],
+    /// The same by duration and cause.
+    pub false_positives_by_duration: BTreeMap<(DurationClass, Cause), u64>,
     /// How many of them happened only because the run had begun, and no heartbeat had arrived yet.
     pub false_positives_at_start: u64,
     /// The same for wrong opinions.

@@ -66,6 +66,7 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
     are_counts(&outcome.wrong_opinions_by_cause)
         && are_counts(&outcome.false_suspicions_by_cause)
         && are_counts(&outcome.false_positives_by_cause)
+        && outcome.false_positives_by_duration.values().all(|count| are_counts(&[*count]))
         && are_counts(&[
             outcome.wrong_opinions_without_cause,
             outcome.false_suspicions_without_cause,

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use hbsim_base::units::{Span, Time};
 use hbsim_engine::control::RunControl;
 use hbsim_engine::event_log::{ActiveFault, Event, EventFilter, TimedEvent};
-use hbsim_engine::outcome::Outcome;
+use hbsim_engine::outcome::{DurationClass, Outcome};
 use hbsim_engine::protocol::{Authority, ElectionRole, FaultEffect, NodeId, Opinion, Pair};
 use hbsim_engine::simulation::EngineOutput;
 use hbsim_sim::scenario::Scenario;
@@ -33,7 +33,8 @@ fn the_judge_agrees_with_the_engine_in_many_more_scenarios() {
 fn compare(seeds: impl IntoIterator<Item = u64>) {
     let scores = for_each_scenario(seeds, with_overlapping_faults, |generated| {
         let output = traced_run(&generated.scenario);
-        let score = Judge::score(&generated.scenario, &output.event_log.events);
+        let mut score = Judge::score(&generated.scenario, &output.event_log.events);
+        score.durations.sort();
         assert_eq!(Score::of_engine(&output.outcome), score);
         score
     });
@@ -76,6 +77,8 @@ pub(super) fn traced_run(scenario: &Scenario) -> EngineOutput {
 struct Score {
     crashes: Vec<Crash>,
     false_positives: u64,
+    /// How long they lasted, the shortest first.
+    durations: Vec<DurationClass>,
     false_downtime: Span,
     undetected_downtime: Span,
 }
@@ -98,7 +101,10 @@ impl Score {
             back: crash.restarted,
             was_already_dead: crash.already_declared,
         });
+        let classes = outcome.false_positives_by_duration.iter();
+        let durations = classes.flat_map(|((class, _), count)| vec![*class; *count as usize]);
         Score {
+            durations: durations.collect(),
             crashes: crashes.collect(),
             false_positives: outcome.false_positives,
             false_downtime: Span::from_nanos(outcome.false_downtime_nanos as u64),
@@ -122,6 +128,8 @@ struct Node {
     marked_down_since: Option<Time>,
     marked_up_at: Option<Time>,
     falsely_down_since: Option<Time>,
+    /// The start of its last false positive, and the position of that in the durations.
+    false_positive: Option<(Time, usize)>,
     /// When it was last marked down, unless a majority only flickered then.
     last_event: Option<Time>,
 }
@@ -357,7 +365,9 @@ impl Judge {
         let since = self.node(node).falsely_down_since.take();
         if since.is_some_and(|since| since < self.end_of_warmup) && self.now > self.end_of_warmup {
             self.score.false_positives += 1;
+            self.score.durations.push(DurationClass::NotCorrected);
         }
+        self.node(node).false_positive = None;
     }
 
     fn is_declared_dead(&self, subject: NodeId) -> bool {
@@ -393,6 +403,9 @@ impl Judge {
             self.node(subject).marked_down_since = None;
             self.node(subject).marked_up_at = Some(now);
             self.node(subject).falsely_down_since = None;
+            if let Some((start, position)) = self.node(subject).false_positive {
+                self.score.durations[position] = DurationClass::of(now - start);
+            }
         } else if is_dead && !is_marked_down {
             let is_new_event = !self.is_flicker(subject);
             let node = self.node(subject);
@@ -401,7 +414,13 @@ impl Judge {
             node.falsely_down_since = is_alive.then_some(now);
             if is_new_event {
                 node.last_event = Some(now);
-                self.score.false_positives += u64::from(is_alive && now >= self.end_of_warmup);
+                if is_alive && now >= self.end_of_warmup {
+                    self.score.false_positives += 1;
+                    self.node(subject).false_positive = Some((now, self.score.durations.len()));
+                    self.score.durations.push(DurationClass::NotCorrected);
+                }
+            } else if let Some((_, position)) = node.false_positive {
+                self.score.durations[position] = DurationClass::NotCorrected;
             }
         }
     }
