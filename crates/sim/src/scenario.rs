@@ -6,6 +6,7 @@ mod cluster;
 mod cluster_size;
 mod conditions;
 mod expectations;
+mod formulas;
 pub mod keys;
 mod kinds;
 #[cfg(test)]
@@ -48,6 +49,7 @@ use cluster::ClusterConfig;
 pub use cluster_size::NODES_KEY;
 pub use conditions::{Conditions, use_conditions_file};
 pub use expectations::Expectation;
+pub use formulas::keys_with_formulas;
 pub(crate) use kinds::is_within;
 pub use kinds::{DETECTOR_KIND, KindChange, TOPOLOGY_KIND, TriedKinds, change_kinds};
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
@@ -199,7 +201,8 @@ impl Scenario {
             report_unexpected_sweep(document, &diagnostics);
             return Err(document.error(diagnostics));
         }
-        let (original, document) = (document, &*parameters::resolve(document)?);
+        let original = document;
+        let document = &*formulas::resolve(parameters::resolve(original)?)?;
         let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
             Scenario::read_from(table, document, &loader)

@@ -19,6 +19,8 @@ const NUMBER_PATTERN: &str = r"([0-9]+(\.[0-9]*)?|\.[0-9]+)";
 const POSITIVE_NUMBER_PATTERN: &str = r"([0-9]*[1-9][0-9]*(\.[0-9]*)?|[0-9]*\.[0-9]*[1-9][0-9]*)";
 /// The units of durations.
 const UNIT_PATTERN: &str = "(ns|us|µs|μs|ms|s|m|h|d)";
+/// A duration that follows from other keys. Only the program can check such a formula.
+const FORMULA_PATTERN: &str = r"\*|interval|timeout";
 /// A rate: a number per unit of time.
 const RATE_PATTERN: &str =
     r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
@@ -196,7 +198,7 @@ pub(crate) fn type_schema(value_type: &ValueType) -> Value {
         }
         ValueType::Duration((low, _)) => {
             let pattern = duration_pattern(matches!(low, Bound::Excluded(_)));
-            json!({ "type": "string", "pattern": pattern })
+            json!({ "type": "string", "pattern": format!("{pattern}|{FORMULA_PATTERN}") })
         }
         ValueType::Rate => json!({ "type": "string", "pattern": RATE_PATTERN }),
         ValueType::Number(bounds) if is_share(*bounds) => {
