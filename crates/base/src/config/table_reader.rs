@@ -369,14 +369,16 @@ impl<'a> TableReader<'a> {
     fn report_unknown_key(&self, key: &str, origin: &SourceLocation) {
         let reason = format!("`{}` is not a key of {}", printable(key), self.title);
         let suggestion = self.suggestion(key);
+        let mut names = Vec::from_iter(self.keys.iter().map(|known| known.name));
+        names.sort_unstable();
+        // People leave out a part of a name, and write `timeout` for `probe_timeout`.
+        let has_word = |name: &&str| name.split('_').any(|word| word == key);
+        let longer_names = Vec::from_iter(names.iter().copied().filter(has_word));
         let help = match suggestion {
             Some(suggestion) => format!("did you mean `{suggestion}`?"),
-            None if self.keys.is_empty() => "it has no keys".to_owned(),
-            None => {
-                let mut names: Vec<&str> = self.keys.iter().map(|known| known.name).collect();
-                names.sort_unstable();
-                format!("its keys are {}", names.join(", "))
-            }
+            None if names.is_empty() => "it has no keys".to_owned(),
+            None if longer_names.is_empty() => format!("its keys are {}", names.join(", ")),
+            None => format!("did you mean `{}`?", longer_names.join("` or `")),
         };
 
         // Then it does not matter that another table has a key of this name.

@@ -15,9 +15,9 @@ hbsim_base::table! {
         /// The name of a column of summary.csv.
         pub metric: Metric = required("detection_s_p99"),
         /// The upper limit. A duration is converted to seconds.
-        pub below: Option<ExpectationLimit> = optional().such_as("20s"),
+        pub below: Option<ExpectationLimit> = optional().such_as("20s").misnamed("max"),
         /// The lower limit. A duration is converted to seconds.
-        pub above: Option<ExpectationLimit> = optional().such_as("1s"),
+        pub above: Option<ExpectationLimit> = optional().such_as("1s").misnamed("min"),
     }
     one_of [below] or [above] or [below above];
     check Expectation::check;
@@ -48,13 +48,19 @@ impl Expectation {
         if let Some(below) = self.below.map(ExpectationLimit::as_number)
             && below <= self.above.map_or(0.0, ExpectationLimit::as_number)
         {
-            let reason = match self.above {
+            match self.above {
                 Some(above) => {
-                    format!("no number is above {} and below {below}", above.as_number())
+                    let reason =
+                        format!("no number is above {} and below {below}", above.as_number());
+                    table.report("below", reason, "increase below");
                 }
-                None => format!("no metric can be below {below}"),
-            };
-            table.report("below", reason, "increase below");
+                None => table.report(
+                    "below",
+                    format!("no metric can be below {below}"),
+                    "runs cannot show that something never happens, so write the most that you \
+                     accept; a count of 0 meets below = 3",
+                ),
+            }
         }
         let is_duration = self.metric.is_duration();
         for (key, limit) in [("below", self.below), ("above", self.above)] {

@@ -105,22 +105,33 @@ pub(super) fn explain_unknown_key(error: &mut Diagnostic, document: &Document) {
         return;
     }
 
-    // An option can name the keys of all tables without their table.
-    let misspelt = || table.is_empty().then(|| similar_key(name)).flatten();
-    if let Some(help) = right_table(name).or_else(misspelt) {
-        error.help = Some(help);
+    if let Some(places) = places_of(name) {
+        // A key of the same name often means something else, so those of this table come first.
+        let own_keys = error.help.take().unwrap_or_default();
+        let elsewhere = format!("There is a key `{name}` {places}");
+        error.help = Some(if own_keys.ends_with('?') {
+            format!("{own_keys} {elsewhere}")
+        } else if table.is_empty() {
+            // At the top, people have only left out the table.
+            format!("it belongs {places}; see hbsim help {name}")
+        } else {
+            format!("{own_keys}. {elsewhere}")
+        });
+    } else if table.is_empty() {
+        // An option can name the keys of all tables without their table.
+        error.help = similar_key(name).or(error.help.take());
     }
 }
 
-fn right_table(name: &str) -> Option<String> {
+/// Where a file can have a key of this name: `in [detector] and in [clients]`.
+fn places_of(name: &str) -> Option<String> {
     let keys = nearest_keys(|key| key.declaration.name == name);
     let mut places = Vec::from_iter(keys.iter().map(|key| match key.heading.as_str() {
         "" => "at the top, before the first table".to_owned(),
         heading => format!("in {heading}"),
     }));
     places.dedup();
-    (!places.is_empty())
-        .then(|| format!("it belongs {}; see hbsim help {name}", places.join(" or ")))
+    (!places.is_empty()).then(|| places.join(" and "))
 }
 
 fn similar_key(name: &str) -> Option<String> {

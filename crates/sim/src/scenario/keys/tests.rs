@@ -128,3 +128,20 @@ fn a_key_in_the_wrong_table_names_the_right_one() {
         }
     }
 }
+
+#[test]
+fn the_likely_keys_of_the_same_table_are_offered_first() {
+    let text = "cluster.nodes = 9\ntopology.kind = 'pull'\ndetector.kind = 'misses'\n\
+        expect = [{ metric = 'flaps' }]";
+    let document = Document::parse("a.toml", text).expect("it is TOML");
+    for (path, likely) in [
+        ("topology.timeout", "probe_timeout"),
+        ("expect.0.max", "below"),
+        ("expect.0.min", "above"),
+        ("network.jitter", "latency"),
+    ] {
+        let help = errors_with(&document, path, "1").remove(0).help.expect("help");
+        let first_sentence = help.split(['?', '.']).next().expect("a sentence");
+        assert!(first_sentence.contains(likely), "{path}: {help}");
+    }
+}
