@@ -9,6 +9,7 @@
 //! | What is the share, or the average per unit? | [`ratio`]                   |
 //! | How often does a rare event happen?        | [`rate()`], [`count`], [`sum`] |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
+//! | Do two designs differ?                     | [`paired_ratio`]             |
 //!
 //! Only runs are independent: events within one run are correlated, so a thousand events of one run
 //! count for less than a thousand events of a thousand runs. [`ratio`] therefore compares runs.
@@ -26,11 +27,13 @@
 #![cfg_attr(test, allow(clippy::float_cmp, clippy::excessive_precision))]
 
 mod means;
+mod paired;
 mod poisson;
 mod quantiles;
 pub mod special;
 
 pub use means::{mean, ratio};
+pub use paired::{Measured, RUNS_TO_COMPARE, paired_ratio};
 pub use poisson::{Bursts, count, expected_total_interval, rate, sum};
 pub use quantiles::{PooledSamples, observations_to_bound, quantile};
 

@@ -1,0 +1,125 @@
+//! The ratio of two means, from runs that come in pairs.
+//!
+//! Two designs with the same seed get the same faults. A bad run is then bad for both, so the
+//! difference within each pair says far more than two intervals that overlap.
+
+use super::special::student_quantile;
+use super::{Bounds, Estimate, Interval, TAIL, ratio};
+
+/// Fewer runs can have the same difference by chance, and would then seem certain.
+pub const RUNS_TO_COMPARE: usize = 5;
+
+/// So many halvings find a limit to all the digits that are shown.
+const BISECTIONS: u32 = 50;
+
+/// What one design has measured.
+pub struct Measured {
+    /// An amount and its units for each run, as for [`ratio`]: seconds and detected crashes.
+    pub runs: Vec<(f64, f64)>,
+    /// The amount per unit, with an interval that allows for bursts.
+    pub estimate: Estimate,
+}
+
+impl Measured {
+    /// How much farther the interval reaches up than down. That part stands for rare events which
+    /// the runs may have missed, so no variance between the runs can show it.
+    fn unseen(&self) -> f64 {
+        let Estimate { value, interval } = self.estimate;
+        interval.map_or(0.0, |Interval { low, high }| (high - value - (value - low)).max(0.0))
+    }
+
+    fn runs_with_units(&self) -> usize {
+        self.runs.iter().filter(|(_, units)| *units > 0.0).count()
+    }
+
+    /// What each run adds to the error of the mean.
+    fn errors(&self, mean: f64) -> Vec<f64> {
+        let all_units: f64 = self.runs.iter().map(|(_, units)| units).sum();
+        self.runs.iter().map(|(amount, units)| (amount - mean * units) / all_units).collect()
+    }
+}
+
+/// The mean of `other` divided by that of `first`; `None` with too few runs. Both have the same
+/// number of runs. If so many `questions` are asked of these runs, all their intervals hold
+/// together in 95 % of the cases (Bonferroni).
+///
+/// The interval has each ratio `r` for which a paired t-test accepts `other - r * first = 0` (E. C.
+/// Fieller, "Some problems in interval estimation", 1954), with room for unseen events.
+#[must_use]
+pub fn paired_ratio(first: &Measured, other: &Measured, questions: usize) -> Option<Bounds> {
+    let runs = first.runs_with_units().min(other.runs_with_units());
+    if runs < RUNS_TO_COMPARE {
+        return None;
+    }
+    let first_mean = ratio(&first.runs)?.value;
+    let other_mean = ratio(&other.runs)?.value;
+    if first_mean + other_mean == 0.0 {
+        return Some(Bounds { low: 0.0, value: 1.0, high: f64::INFINITY });
+    }
+
+    let degrees = runs as f64 - 1.0;
+    let quantile = student_quantile(1.0 - TAIL / questions as f64, degrees);
+    let errors = Vec::from_iter(first.errors(first_mean).into_iter().zip(other.errors(other_mean)));
+
+    // The search is for the share `r / (1 + r)`, which stays finite if the first mean is zero.
+    let is_accepted = |share: f64| {
+        let rest = 1.0 - share;
+        let differences = errors.iter().map(|(first, other)| rest * other - share * first);
+        let squares: f64 = differences.map(|difference| difference * difference).sum();
+        let noise = quantile * (squares * runs as f64 / degrees).sqrt();
+        let accepted = -noise - rest * other.unseen()..=noise + share * first.unseen();
+        accepted.contains(&(rest * other_mean - share * first_mean))
+    };
+    let limit_towards = |mut outside: f64| {
+        let mut inside = other_mean / (first_mean + other_mean);
+        for _ in 0..BISECTIONS {
+            let middle = inside.midpoint(outside);
+            if is_accepted(middle) {
+                inside = middle;
+            } else {
+                outside = middle;
+            }
+        }
+        outside / (1.0 - outside)
+    };
+    Some(Bounds {
+        low: limit_towards(0.0),
+        value: other_mean / first_mean,
+        high: limit_towards(1.0),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn measured(amounts: &[f64]) -> Measured {
+        let runs = Vec::from_iter(amounts.iter().map(|amount| (*amount, 1.0)));
+        Measured { estimate: ratio(&runs).expect("there are runs"), runs }
+    }
+
+    #[test]
+    fn known_ratios() {
+        // Student's t with four degrees of freedom, times the standard error of 3, 4, 5, 6 and 7.
+        let margin = 2.776_445_105 * 0.5_f64.sqrt();
+        let noisy = [10.0, 30.0, 20.0, 50.0, 40.0];
+        for (first, other, expected) in [
+            ([1.0; 5], [3.0, 4.0, 5.0, 6.0, 7.0], [5.0 - margin, 5.0, 5.0 + margin]),
+            (noisy, noisy, [1.0; 3]),
+            (noisy, noisy.map(|amount| 0.9 * amount), [0.9; 3]),
+            ([0.0; 5], [0.0; 5], [0.0, 1.0, f64::INFINITY]),
+            ([0.0; 5], [0.0, 0.0, 0.0, 0.0, 9.0], [0.0, f64::INFINITY, f64::INFINITY]),
+        ] {
+            let found = paired_ratio(&measured(&first), &measured(&other), 1).expect("five runs");
+            for (found, expected) in [found.low, found.value, found.high].into_iter().zip(expected)
+            {
+                assert!(found == expected || (found - expected).abs() < 1e-6, "{other:?}: {found}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_few_runs_that_agree_show_nothing() {
+        assert_eq!(paired_ratio(&measured(&[1.0; 4]), &measured(&[2.0; 4]), 1), None);
+    }
+}
