@@ -12,6 +12,7 @@
 //! would each need their own sentences, and would soon disagree.
 
 mod alternatives;
+mod causes;
 pub(crate) mod charts;
 mod clients;
 mod compare;
@@ -34,9 +35,9 @@ mod topologies;
 pub(crate) mod uncertainty;
 mod why;
 
-pub(crate) use alternatives::Alternative;
+pub(crate) use alternatives::{Alternative, MAX_ROWS};
 pub(crate) use compare::comparison_report;
-pub(crate) use conditions::conditions_notes;
+pub(crate) use conditions::{caveats, conditions_notes};
 pub(crate) use detail_files::DetailFiles;
 pub(crate) use expectations::add_goals;
 pub(crate) use explain::Explanation;

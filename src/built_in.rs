@@ -371,6 +371,12 @@ pub fn find(name: &str) -> Option<&'static BuiltIn> {
     scenarios_and_sweeps().find(|built_in| built_in.has_name(name))
 }
 
+/// The names that are this word, or have it as one of their parts.
+pub(crate) fn names_with_word(word: &str) -> Vec<&'static str> {
+    let has_word = |name: &&str| *name == word || name.split(['-', '/']).any(|part| part == word);
+    all_names().filter(has_word).collect()
+}
+
 /// The names of all scenarios and sweeps.
 pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
     scenarios_and_sweeps().map(BuiltIn::name)

@@ -19,6 +19,7 @@ mod input;
 mod job;
 mod list;
 mod measure;
+mod nearby_settings;
 mod protocols;
 mod replay;
 mod request;
@@ -52,6 +53,8 @@ pub use simulation::Simulation;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use workspace::{Detail, Workspace};
+
+pub(crate) use crate::answers::charts::CHART_NAMES;
 
 impl Session {
     /// Answers a request. Each kind of [`Request`] has an example.

@@ -22,6 +22,7 @@ use super::trials::Effort;
 use crate::analysis::settings::Setting;
 use crate::answers::rare_faults::RareFault;
 use crate::answers::setup::{evidence_text, list_text};
+use crate::answers::{caveats, conditions_notes};
 pub(crate) use charts::{HarmCurve, OtherTimeout};
 
 /// As many as the tables have.
@@ -56,29 +57,36 @@ impl Advice {
         overview.extend([self.goals_table(), self.faults_table()].map(Block::Table));
         let options = self.options();
         overview.extend((!options.is_empty()).then(|| Block::Paragraph(options.join(" "))));
-        overview.push(Block::Note(self.limits().join(" ")));
-        overview.extend(scenario.conditions_notes().iter().cloned().map(Block::Note));
+        overview.extend(conditions_notes(scenario));
 
         // The playground has fields for the goals, and shows no footer.
-        let mut footer = vec!["To count false positives over a longer time:".to_owned()];
-        footer.push(self.sweep.clone());
-        footer.extend((goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned()));
+        let mut footer = Vec::new();
+        if let Some(limit) = self.limit_of_zero() {
+            footer.push(format!(
+                "So short a run only shows that false positives are rarer than {limit}."
+            ));
+        }
+        if goals.count() == 0 {
+            footer.push(HOW_TO_ADD_GOALS.to_owned());
+        }
 
         let nodes = counted(scenario.cluster().members.into(), "node");
+        let setup =
+            format!("Scenario {} with {nodes}, {}.", scenario.name, scenario.conditions_text());
         Report {
             title: scenario.name.clone(),
             question: "Are the interval and the timeout good?".to_owned(),
             answer: self.answer(),
-            setup: format!(
-                "Scenario {} with {nodes}, {}.{}",
-                scenario.name,
-                scenario.conditions_text(),
-                evidence_text(scenario)
-            ),
+            setup: setup.clone() + &evidence_text(scenario),
             overview,
             details: vec![
                 Section::new("Other timeouts", self.trade_off_chart().map(Block::Chart)),
                 Section::new("Longer faults", self.harm_chart().map(Block::Chart)),
+                caveats(scenario, self.limits()),
+                Section::new(
+                    "To count false positives over a longer time",
+                    [Block::Lines(self.sweep.clone())],
+                ),
             ],
             footer,
             warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
@@ -89,6 +97,7 @@ impl Advice {
             data: self.data_table(),
             ..Report::default()
         }
+        .with_subtitle(&setup)
         .with_object(&self.object())
     }
 
@@ -406,20 +415,22 @@ impl Advice {
         if self.scenario.topology_properties().speed.follows_sample {
             text += ", counted in a sample of the nodes and scaled up";
         }
-        let Count { false_positives, simulated_s, .. } = self.count;
-        if false_positives.value == 0.0 {
-            let per_day =
-                round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
-            text += &format!(
-                ". This count of 0 has an upper limit of {} a day",
-                format_number(per_day)
-            );
+        if let Some(limit) = self.limit_of_zero() {
+            text += &format!(". This count of 0 has an upper limit of {limit}");
         }
         if !rare.is_empty() {
             let names = list_text(&Vec::from_iter(rare.iter().map(|fault| &fault.name)));
             text += &format!(". The simulated time is too short to contain {names}");
         }
         text + "."
+    }
+
+    /// If no false positive was counted, how many there can still be: `310 a day`.
+    fn limit_of_zero(&self) -> Option<String> {
+        let Count { false_positives, simulated_s, .. } = self.count;
+        let per_day =
+            round_with(false_positives.high / simulated_s * SECONDS_PER_DAY, 2, f64::ceil);
+        (false_positives.value == 0.0).then(|| format!("{} a day", format_number(per_day)))
     }
 
     /// The values in which a setting differs from the current one: `session.timeout.ms=38000`,

@@ -1,6 +1,6 @@
 //! Several results side by side: the settings of a sweep, or the rows of a comparison.
 //!
-//! Nothing is ranked or judged. `columns` says which metrics are shown, `keys` what tells the rows
+//! Nothing is ranked. `columns` says which metrics are shown, `keys` what tells the rows
 //! apart, and `tables` and `charts` show them in the order in which they were asked for.
 
 mod charts;
@@ -8,19 +8,25 @@ pub(super) mod columns;
 mod keys;
 mod tables;
 
+use std::collections::BTreeSet;
+
 use hbsim_base::statistics::Estimate;
-use hbsim_base::units::{Span, counted};
-use hbsim_report::{Block, Remark, Report};
+use hbsim_base::units::{Span, counted, format_number, short_duration};
+use hbsim_report::{Block, MET, Remark, Report};
 use hbsim_sim::model::Authority;
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::Scenario;
 
 use super::Summary;
+use super::expectations::{ExpectationResult, Grade};
 use super::findings::Finding;
 use super::rare_faults::{RareFault, too_short_sentence};
-use super::setup::{conditions_text, few_runs_note, few_runs_remark, range_text};
+use super::setup::{
+    conditions_text, fault_names, few_runs_note, few_runs_remark, list_text, range_text,
+};
 use columns::Column;
 pub(super) use keys::Key;
+pub(crate) use tables::MAX_ROWS;
 
 /// A setting with its results.
 #[derive(Default)]
@@ -33,16 +39,23 @@ pub(crate) struct Alternative {
     /// The silence that its detector tolerates, unless the detector learns that.
     timeout: Option<Span>,
     is_by_majority: bool,
-    /// Its network and faults in words.
+    /// Whether it is the setting that the file itself has.
+    pub is_own: bool,
+    /// Its network and faults in words, with the lengths of the faults and without.
     conditions: String,
+    conditions_without_lengths: String,
+    faults: Vec<String>,
+    nodes: u32,
+    duration: Span,
     runs: u32,
     /// The measured time of one run, added up over the nodes.
-    node_seconds: f64,
+    pub(super) node_seconds: f64,
     rare_faults: Box<[RareFault]>,
     /// The first of its findings.
     finding: Option<Finding>,
     burst: Option<String>,
     note: Option<String>,
+    goals: Vec<ExpectationResult>,
     estimates: Vec<(Metric, Estimate)>,
 }
 
@@ -62,13 +75,19 @@ impl Alternative {
             topology: scenario.topology.kind(),
             timeout: scenario.timeout().shortest(),
             is_by_majority: scenario.topology_properties().authority == Authority::Majority,
-            conditions: conditions_text(scenario),
+            is_own: false,
+            conditions: conditions_text(scenario, true),
+            conditions_without_lengths: conditions_text(scenario, false),
+            faults: fault_names(scenario, false),
+            nodes: scenario.cluster().members,
+            duration: scenario.duration,
             runs: summary.replications,
             node_seconds: f64::from(scenario.watched_nodes()) * measured.seconds(),
             rare_faults: summary.rare_faults.clone().into(),
             finding: summary.findings.first().copied(),
             burst: summary.burst.clone(),
             note: summary.note.clone(),
+            goals: summary.goals.clone(),
             estimates,
         }
     }
@@ -80,19 +99,22 @@ impl Alternative {
 
     /// A sweep keeps thousands of alternatives. Those that no table has only need what charts draw.
     pub(crate) fn keep_what_is_shown(&mut self, row: usize, chosen: &[Metric]) {
-        if row >= tables::MAX_ROWS {
-            let is_drawn = |metric| charts::COLUMNS.iter().any(|column| column.metric == metric);
+        if row >= MAX_ROWS {
+            let is_drawn =
+                |metric| charts::COLUMNS.iter().any(|(_, column)| column.metric == metric);
             self.estimates.retain(|(metric, _)| chosen.contains(metric) || is_drawn(*metric));
             self.estimates.shrink_to_fit();
         }
     }
 
     /// A table of these metrics with this one row, and a chart for each.
-    pub(super) fn alone(self, chosen: &[Metric]) -> Vec<Block> {
+    pub(super) fn alone(mut self, chosen: &[Metric]) -> Vec<Block> {
+        // A single scenario has a table of its own for them.
+        self.goals.clear();
         let table = Alternatives { noun: "scenario", keys: Vec::new(), all: vec![self], chosen };
         let notes = table.reading_aids(&table.main_columns()).join(" ");
         let charts = table.bar_charts().into_iter().map(Block::Chart);
-        table.main_tables().into_iter().chain([Block::Note(notes)]).chain(charts).collect()
+        [table.main_table(), Block::Note(notes)].into_iter().chain(charts).collect()
     }
 
     pub(super) fn estimate(&self, metric: Metric) -> Option<Estimate> {
@@ -119,35 +141,45 @@ pub(super) struct Alternatives<'a> {
 }
 
 impl Alternatives<'_> {
-    /// The table and the charts. The answer begins with `subject`, which says what the rows are.
-    pub(super) fn report(&self, subject: String) -> Report {
-        let mut overview = self.main_tables();
-        overview.extend(self.notes(&[]));
+    /// The table and the charts. The answer has the findings and the goals, and then these lines.
+    pub(super) fn report(&self, lines: Vec<String>, notes: Vec<String>) -> Report {
+        let mut overview = vec![self.main_table(), self.notes(&self.main_columns(), notes)];
         overview.extend(self.charts().into_iter().chain(self.grid()).map(Block::Chart));
 
-        let sentences =
-            [self.impossible_sentence(), self.marks_sentence(), self.too_short_sentence()];
+        let mut answer = self.finding_sentences();
+        answer.extend(self.goals_sentence());
+        answer.extend(lines);
+        answer.extend(self.too_short_sentence());
+
+        let subtitle = self.setup_sentence();
+        let mut setup = vec![subtitle.clone()];
+        setup.extend(self.common_cost_sentence());
+        if answer.is_empty() {
+            answer.push(setup.remove(0));
+        }
         Report {
             question: "How fast, how often wrong, at what cost?".to_owned(),
-            answer: Vec::from_iter([subject].into_iter().chain(sentences.into_iter().flatten()))
-                .join(" "),
+            answer: answer.join("\n"),
+            setup: setup.join(" "),
             overview,
             chosen_charts: self.chosen.len(),
             details: vec![self.details()],
             remarks: self.remarks(),
             ..Report::default()
         }
+        .with_subtitle(&subtitle)
     }
 
-    fn impossible_sentence(&self) -> Option<String> {
-        let count = self.all.iter().filter(|one| one.impossible.is_some()).count();
-        (count > 0).then(|| format!("{} impossible.", count_with_verb(count)))
-    }
-
-    fn marks_sentence(&self) -> Option<String> {
-        let count = self.all.iter().filter(|one| one.finding.is_some()).count();
-        let marks = Vec::from_iter(self.findings().into_iter().map(Finding::mark)).join(", ");
-        (count > 0).then(|| format!("{} marked: {marks}.", count_with_verb(count)))
+    /// A sentence for each mark that occurs, in their fixed order.
+    pub(super) fn finding_sentences(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for finding in self.findings() {
+            let mark = finding.mark();
+            let marked = self.all.iter().filter(|one| one.finding.map(Finding::mark) == Some(mark));
+            let rows = counted(marked.count() as f64, self.noun);
+            sentences.push(format!("In {rows} ({mark}), {}.", finding.meaning()));
+        }
+        sentences
     }
 
     /// One finding for each mark that occurs, in their fixed order.
@@ -161,44 +193,83 @@ impl Alternatives<'_> {
         findings
     }
 
+    fn goals_sentence(&self) -> Option<String> {
+        let grades = Vec::from_iter(self.all.iter().filter_map(|one| Grade::of_all(&one.goals)));
+        if grades.is_empty() {
+            return None;
+        }
+        let met = grades.iter().filter(|grade| **grade == Grade::Met).count();
+        let verb = if met == 1 { "is" } else { "are" };
+        let goals =
+            self.shared(|one| list_text(&Vec::from_iter(one.goals.iter().map(|one| &one.goal))));
+        Some(format!(
+            "{met} of {} {verb} shown to meet the goals ({MET}){}.",
+            counted(grades.len() as f64, self.noun),
+            goals.map_or(String::new(), |goals| format!(": {goals}"))
+        ))
+    }
+
+    /// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
+    pub(super) fn setup_sentence(&self) -> String {
+        let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
+            let values = self.all.iter().filter(|one| one.impossible.is_none()).map(value);
+            let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
+            range_text([format(low), format(values.fold(0.0, f64::max))])
+        };
+        let plural = |count: &str| if count == "1" { "" } else { "s" };
+        let nodes = range(|one| one.nodes.into(), format_number);
+        let runs = range(|one| one.runs.into(), format_number);
+        let duration = range(|one| one.duration.seconds(), short_duration);
+
+        let conditions = self.shared(|one| one.conditions.clone());
+        let conditions =
+            conditions.or_else(|| self.shared(|one| one.conditions_without_lengths.clone()));
+        format!(
+            "{nodes} node{}, {runs} run{} of {duration} for each {}, {}.",
+            plural(&nodes),
+            plural(&runs),
+            self.noun,
+            conditions.unwrap_or_else(|| self.different_conditions())
+        )
+    }
+
+    fn different_conditions(&self) -> String {
+        let faults = BTreeSet::from_iter(self.all.iter().flat_map(|one| &one.faults));
+        if faults.is_empty() {
+            return "in different conditions".to_owned();
+        }
+        format!("with {} in some or all of them", list_text(&Vec::from_iter(faults)))
+    }
+
+    /// What all simulated rows have in common, if they have.
+    pub(super) fn shared<T: PartialEq>(&self, of_row: impl Fn(&Alternative) -> T) -> Option<T> {
+        let mut values = self.simulated().map(of_row);
+        let first = values.next()?;
+        values.all(|value| value == first).then_some(first)
+    }
+
     /// All except those that are impossible, or whose messages are too large.
     fn simulated(&self) -> impl Iterator<Item = &Alternative> + Clone {
         self.all.iter().filter(|one| one.runs > 0)
     }
 
-    /// What was simulated, and how to read the table.
-    pub(super) fn notes(&self, further: &[String]) -> Vec<Block> {
-        let mut notes = Vec::from_iter(self.runs_sentence());
-        notes.extend_from_slice(further);
-        notes.extend(self.reading_aids(&self.main_columns()));
-        notes.extend(self.burst_sentence());
-        for finding in self.findings() {
-            notes.push(format!("{}: {}.", capitalised(finding.mark()), finding.meaning()));
+    /// These sentences, and what else changes how the table must be read.
+    pub(super) fn notes(&self, columns: &[Column], mut notes: Vec<String>) -> Block {
+        if self.all.len() > MAX_ROWS {
+            let shown = counted(MAX_ROWS as f64, self.noun);
+            notes.push(format!("These are the first {shown}. --out FILE.csv writes all."));
         }
+        notes.extend(self.reading_aids(columns));
+        notes.extend(self.row_marks());
+        notes.extend(self.burst_sentence());
         if self.has_any(Metric::FollowedNodes) {
             notes.push(
-                "In large clusters, false positives are counted in a sample of the nodes, and \
-                 scaled up."
+                "In large clusters, false positives are scaled up from a sample of the nodes."
                     .to_owned(),
             );
         }
-        let fewest_runs = self.simulated().map(|one| one.runs).min();
-        [Block::Note(notes.join(" "))]
-            .into_iter()
-            .chain(fewest_runs.and_then(few_runs_note))
-            .collect()
-    }
-
-    fn runs_sentence(&self) -> Option<String> {
-        let runs = self.simulated().map(|one| one.runs);
-        let each = [runs.clone().min()?, runs.max()?].map(|runs| counted(runs.into(), "run"));
-        let conditions = &self.simulated().next()?.conditions;
-        Some(match self.simulated().all(|one| one.conditions == *conditions) {
-            true => format!("{} each, {conditions}.", range_text(each)),
-            false => {
-                format!("{} each; the rows differ in faults or in packet loss.", range_text(each))
-            }
-        })
+        notes.extend(self.simulated().find_map(|one| few_runs_note(one.runs)));
+        Block::Note(notes.join(" "))
     }
 
     /// Names the faults for which the runs of any alternative are too short.
@@ -229,10 +300,6 @@ impl Alternatives<'_> {
             .copied()
             .find(|column| self.simulated().all(|one| one.estimate(column.metric).is_some()))
     }
-}
-
-fn count_with_verb(count: usize) -> String {
-    format!("{count} of them {}", if count == 1 { "is" } else { "are" })
 }
 
 fn capitalised(text: &str) -> String {

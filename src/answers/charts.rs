@@ -1,7 +1,25 @@
 //! Shared parts of all report pages: axes, and how estimates are drawn.
 
 use hbsim_base::statistics::{Estimate, Interval};
-use hbsim_report::chart::{AxisUnit, ErrorBar, NumberAxis};
+use hbsim_report::chart::{AxisUnit, NumberAxis};
+
+/// The names for `--chart`. The chart of a metric of `--show` has the name of that metric.
+pub(crate) const CHART_NAMES: [&str; 14] = [
+    "trade-off",
+    "heat-map",
+    "false-positives",
+    "detection",
+    "messages",
+    "busiest-node",
+    "failed-requests",
+    "durations",
+    "observers",
+    "leaders",
+    "partition",
+    "crash",
+    "timeline",
+    "harm",
+];
 
 /// An axis of numbers.
 pub(crate) fn number_axis(label: impl Into<String>) -> NumberAxis {
@@ -37,35 +55,9 @@ pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<
     }
 }
 
-/// An estimate as an error bar. If no event was seen, only the upper limit is drawn.
-pub(in crate::answers) fn error_bar(
-    name: impl Into<String>,
-    group: impl Into<String>,
-    estimate: Estimate,
-) -> ErrorBar {
-    let [low, high] = interval_ends(estimate.interval);
-    let is_bound = is_bound(estimate);
-    ErrorBar {
-        name: name.into(),
-        group: group.into(),
-        panel: String::new(),
-        value: (!is_bound).then(|| round_for_chart(estimate.value)),
-        low: low.filter(|_| !is_bound),
-        high,
-    }
-}
-
 /// Whether no event was seen and only an upper limit is known.
 pub(in crate::answers) fn is_bound(estimate: Estimate) -> bool {
     estimate.value == 0.0 && estimate.interval.is_some_and(|interval| interval.high > 0.0)
-}
-
-/// Where an estimate is drawn: at its value, or at the upper limit if no event was seen.
-pub(in crate::answers) fn plotted_value(estimate: Estimate) -> f64 {
-    match estimate.interval {
-        Some(interval) if is_bound(estimate) => interval.high,
-        _ => estimate.value,
-    }
 }
 
 /// The upper end of the interval, or the value if there is none. It compares settings fairly when

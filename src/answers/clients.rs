@@ -7,56 +7,17 @@ use hbsim_sim::results::{FailureCause, Metric};
 #[derive(Clone, Copy)]
 pub(super) struct CauseOfFailures {
     pub name: &'static str,
-    /// The same above a column.
-    pub heading: &'static str,
     /// The metric that counts them.
     pub total: Metric,
-    pub per_month: Metric,
 }
 
 pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
-    CauseOfFailures {
-        name: "crashed or hung nodes",
-        heading: "by crashed\nor hung\nnodes",
-        total: Metric::FailedRequestsCrash,
-        per_month: Metric::FailedRequestsPerMonthCrash,
-    },
-    CauseOfFailures {
-        name: "pauses and outages",
-        heading: "by pauses\nand\noutages",
-        total: Metric::FailedRequestsPause,
-        per_month: Metric::FailedRequestsPerMonthPause,
-    },
-    CauseOfFailures {
-        name: "false positives",
-        heading: "by false\npositives",
-        total: Metric::FailedRequestsFalsePositive,
-        per_month: Metric::FailedRequestsPerMonthFalsePositive,
-    },
-    CauseOfFailures {
-        name: "overload",
-        heading: "by\noverload",
-        total: Metric::FailedRequestsOverload,
-        per_month: Metric::FailedRequestsPerMonthOverload,
-    },
-    CauseOfFailures {
-        name: "nodes that leave or start",
-        heading: "by nodes\nthat leave\nor start",
-        total: Metric::FailedRequestsDeployment,
-        per_month: Metric::FailedRequestsPerMonthDeployment,
-    },
+    CauseOfFailures { name: "crashed or hung nodes", total: Metric::FailedRequestsCrash },
+    CauseOfFailures { name: "pauses and outages", total: Metric::FailedRequestsPause },
+    CauseOfFailures { name: "false positives", total: Metric::FailedRequestsFalsePositive },
+    CauseOfFailures { name: "overload", total: Metric::FailedRequestsOverload },
+    CauseOfFailures { name: "nodes that leave or start", total: Metric::FailedRequestsDeployment },
 ];
-
-/// The end of a sentence that names the cause of most failed requests. It is empty if there is
-/// none.
-pub(super) fn main_cause_text(count: impl Fn(Metric) -> f64) -> String {
-    let share = |cause: &CauseOfFailures| count(cause.total) / count(Metric::FailedRequests);
-    match FAILURE_CAUSES.iter().find(|cause| share(cause) > 0.5) {
-        Some(cause) if share(cause) > 0.995 => format!(", because of {}", cause.name),
-        Some(cause) => format!(", mostly because of {}", cause.name),
-        None => String::new(),
-    }
-}
 
 /// A number of requests: `4800`, `22.2 million`.
 pub(super) fn request_count(count: f64) -> String {

@@ -1,15 +1,52 @@
-//! What a comparison of scenarios says.
+//! What a comparison of scenarios says: how each differs from the first.
 
-use hbsim_base::units::counted;
-use hbsim_report::{Block, Remark, Report, Section};
+use hbsim_base::statistics::{Bounds, Measured, RUNS_TO_COMPARE, paired_ratio};
+use hbsim_base::units::{counted, format_number, percent, round_with};
+use hbsim_report::{Block, Remark, Report, ReportTable, Section};
 use hbsim_sim::cell::CellResult;
-use hbsim_sim::results::{Digest, Metric};
+use hbsim_sim::results::{Digest, Estimates, Metric, MetricFormula, RunRecord};
 
 use super::alternatives::{Alternative, Alternatives, Key};
-use super::{Summary, conditions_notes};
+use super::setup::list_text;
+use super::uncertainty::NOTABLE_SHARE;
+use super::{Summary, caveats, conditions_notes};
 
-/// The report of at least one scenario.
-pub(crate) fn comparison_report(results: &[CellResult], chosen: &[Metric]) -> Report {
+/// With more scenarios, a table of their differences is easier to read than sentences.
+const MAX_SCENARIOS_IN_SENTENCES: usize = 4;
+/// From this ratio on, "3 times more" is easier to grasp than "200 % more".
+const LARGE_RATIO: f64 = 2.0;
+/// Ratios that are this close to 1 come from rounding, when the runs are the same.
+const ROUNDING: f64 = 1e-9;
+
+/// Something in which scenarios can differ.
+#[derive(Clone, Copy)]
+struct Aspect {
+    metric: Metric,
+    noun: &'static str,
+    less: &'static str,
+    more: &'static str,
+}
+
+impl Aspect {
+    const fn count(metric: Metric, noun: &'static str) -> Aspect {
+        Aspect { metric, noun, less: "fewer", more: "more" }
+    }
+}
+
+/// What the runs show about one aspect of two scenarios.
+enum Difference {
+    /// Such as `11 % (6–16) fewer`.
+    Shown(String),
+    NotShown,
+    TooFewRuns,
+}
+
+/// The report of at least one scenario. Sentences call them by these `names`.
+pub(crate) fn comparison_report(
+    results: &[CellResult],
+    names: &[String],
+    chosen: &[Metric],
+) -> Report {
     let mut data = Summary::empty_table(&[], chosen);
     let (mut all, mut digests, mut digest) = (Vec::new(), Vec::new(), Digest::default());
     for CellResult { scenario, records } in results {
@@ -20,11 +57,29 @@ pub(crate) fn comparison_report(results: &[CellResult], chosen: &[Metric]) -> Re
         digest.add_digest(summary.digest);
     }
 
-    let subject = format!("The comparison has {}.", counted(all.len() as f64, "scenario"));
     let keys = vec![Key::new("scenario", 0, &all)];
-    let mut report = Alternatives { noun: "scenario", keys, all, chosen }.report(subject);
+    let scenarios = Alternatives { noun: "scenario", keys, all, chosen };
+    let aspects = aspects_of(&scenarios);
     let crashes = remark_on_crashes(results);
-    report.overview.push(Block::Note(crashes.text.clone()));
+    let mut notes = Vec::from_iter(crashes.is_important.then(|| crashes.text.clone()));
+    if results.iter().any(|one| one.scenario.replications != results[0].scenario.replications) {
+        notes.push("A difference only uses as many runs as both scenarios have.".to_owned());
+    }
+
+    let mut report;
+    if results.len() <= MAX_SCENARIOS_IN_SENTENCES {
+        let mut lines = Vec::new();
+        for (other, name) in results.iter().zip(names).skip(1) {
+            lines.extend(unequal_detections([(&names[0], &results[0]), (name, other)]));
+            let differences = differences(&results[0], other, &aspects);
+            lines.extend(sentences(&names[0], name, &aspects, differences));
+        }
+        report = scenarios.report(lines, notes);
+    } else {
+        report = scenarios.report(Vec::new(), notes);
+        report.overview.insert(0, Block::Table(table_of_differences(results, &aspects)));
+    }
+    report.details.push(caveats(&results[0].scenario, vec![crashes.text.clone()]));
     report.overview.extend(conditions_notes(&results[0].scenario));
     report.details.push(Section::new("Digests", [Block::Facts(digests)]));
     report.remarks.insert(0, crashes);
@@ -36,8 +91,170 @@ pub(crate) fn comparison_report(results: &[CellResult], chosen: &[Metric]) -> Re
     }
 }
 
-/// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole
-/// difference due to the scenarios.
+/// Says so if the detection times of two scenarios are those of different shares of their crashes.
+fn unequal_detections(both: [(&String, &CellResult); 2]) -> Option<String> {
+    let [(first, first_share), (other, other_share)] = both.map(|(name, result)| {
+        let results = Estimates::of(&result.records);
+        (name, results.total(Metric::Detected) / results.total(Metric::Crashes))
+    });
+    ((first_share - other_share).abs() > NOTABLE_SHARE).then(|| {
+        format!(
+            "In these runs, {other} detected {} of the crashes, and {first} {}.",
+            percent(other_share),
+            percent(first_share)
+        )
+    })
+}
+
+/// What is compared: false positives, and detection times and failed requests if there are any.
+fn aspects_of(scenarios: &Alternatives<'_>) -> Vec<Aspect> {
+    // A larger cluster or a longer run has more false positives, with the same settings.
+    let rate = Metric::FalsePositivesPerNodeDay;
+    let false_positives = if scenarios.shared(|one| one.node_seconds).is_some() {
+        Aspect::count(Metric::FalsePositivesPerRun, "false positives")
+    } else if scenarios.shared(|one| one.estimate(rate).is_some()) == Some(true) {
+        Aspect::count(rate, "false positives per node-day")
+    } else {
+        Aspect::count(Metric::FalsePositivesPerRun, "false positives per run")
+    };
+
+    let others = [
+        Aspect {
+            metric: Metric::DetectedMean,
+            noun: "detection times",
+            less: "shorter",
+            more: "longer",
+        },
+        Aspect::count(Metric::FailedRequests, "failed requests per run"),
+    ];
+    let mut aspects = vec![false_positives];
+    aspects.extend(others.into_iter().filter(|aspect| scenarios.has_any(aspect.metric)));
+    aspects
+}
+
+/// How a scenario differs from the first in each aspect; `None` where one of them has no value.
+fn differences(
+    first: &CellResult,
+    other: &CellResult,
+    aspects: &[Aspect],
+) -> Vec<Option<Difference>> {
+    let runs = first.records.len().min(other.records.len());
+    let both = [first, other].map(|one| {
+        let records = &one.records[..runs];
+        (records, Summary::of(&one.scenario, records))
+    });
+
+    let difference = |aspect: &Aspect| {
+        let [first, other] =
+            both.each_ref().map(|(records, summary)| measured(aspect.metric, records, summary));
+        Some(match paired_ratio(&first?, &other?, aspects.len()) {
+            None => Difference::TooFewRuns,
+            Some(ratio) if ratio.high < 1.0 - ROUNDING || ratio.low > 1.0 + ROUNDING => {
+                Difference::Shown(ratio_text(ratio, aspect))
+            }
+            Some(_) => Difference::NotShown,
+        })
+    };
+    aspects.iter().map(difference).collect()
+}
+
+fn measured(metric: Metric, records: &[RunRecord], summary: &Summary) -> Option<Measured> {
+    let mut estimate = summary.shown(metric)?;
+    let runs = match metric.formula() {
+        MetricFormula::Ratio(parts) => records.iter().map(parts).collect(),
+        MetricFormula::Rate(events) => {
+            records.iter().map(events).map(|(count, exposure)| (count as f64, exposure)).collect()
+        }
+        MetricFormula::Sum(amount) => {
+            estimate = estimate.scaled(1.0 / records.len() as f64);
+            records.iter().map(|run| (amount(run), 1.0)).collect()
+        }
+        _ => return None,
+    };
+    Some(Measured { runs, estimate })
+}
+
+/// `11 % (6–16) fewer`, or `3.2 (2.5–4) times more`.
+fn ratio_text(Bounds { low, value, high }: Bounds, aspect: &Aspect) -> String {
+    // Three digits tell 99.7 % from all.
+    let number =
+        |value: f64| format_number(round_with(value, if value > 99.0 { 3 } else { 2 }, f64::round));
+    let with_ends = |value: f64, unit: &str, ends: [f64; 2]| match ends.map(number) {
+        [low, high] if low == high => format!("{}{unit}", number(value)),
+        [low, high] => format!("{}{unit} ({low}–{high})", number(value)),
+    };
+    let percent = |ratio: f64| 100.0 * (ratio - 1.0).abs();
+
+    let Aspect { less, more, .. } = aspect;
+    if value < 1.0 {
+        format!("{} {less}", with_ends(percent(value), " %", [high, low].map(percent)))
+    } else if value < LARGE_RATIO {
+        format!("{} {more}", with_ends(percent(value), " %", [low, high].map(percent)))
+    } else if value.is_finite() {
+        format!("{} times {more}", with_ends(value, "", [low, high]))
+    } else {
+        // The first scenario has none at all.
+        (*more).to_owned()
+    }
+}
+
+/// A sentence for each difference, and one for the aspects without any.
+fn sentences(
+    first: &str,
+    other: &str,
+    aspects: &[Aspect],
+    differences: Vec<Option<Difference>>,
+) -> Vec<String> {
+    let mut sentences = Vec::new();
+    let mut alike = Vec::new();
+    let mut unknown = Vec::new();
+    for (Aspect { noun, .. }, difference) in aspects.iter().zip(differences) {
+        match difference {
+            Some(Difference::Shown(amount)) => {
+                sentences.push(format!("{other} has {amount} {noun} than {first}."))
+            }
+            Some(Difference::NotShown) => alike.push(*noun),
+            Some(Difference::TooFewRuns) => unknown.push(*noun),
+            None => (),
+        }
+    }
+    if !alike.is_empty() {
+        let alike = alike.join(" or ");
+        sentences
+            .push(format!("The runs show no difference in {alike} between {other} and {first}."));
+    }
+    if !unknown.is_empty() {
+        sentences.push(format!(
+            "Comparing the {} of {other} and {first} needs values from at least {RUNS_TO_COMPARE} runs.",
+            list_text(&unknown)
+        ));
+    }
+    sentences
+}
+
+fn table_of_differences(results: &[CellResult], aspects: &[Aspect]) -> ReportTable {
+    let first = &results[0];
+    let mut columns = vec![format!("compared with\n{}", first.scenario.name)];
+    columns.extend(aspects.iter().map(|aspect| aspect.noun.to_owned()));
+
+    let mut rows = Vec::new();
+    for other in &results[1..] {
+        let mut row = vec![other.scenario.name.clone()];
+        row.extend(differences(first, other, aspects).into_iter().map(
+            |difference| match difference {
+                Some(Difference::Shown(amount)) => amount,
+                Some(Difference::NotShown) => "no difference shown".to_owned(),
+                Some(Difference::TooFewRuns) => "too few runs".to_owned(),
+                None => String::new(),
+            },
+        ));
+        rows.push(row);
+    }
+    ReportTable { key_columns: 1, ..ReportTable::new(&columns, rows) }
+}
+
+/// Says whether the same nodes crash at the same times in all scenarios. Only then does chance
+/// cancel out between their runs.
 fn remark_on_crashes(results: &[CellResult]) -> Remark {
     let crashes = |one: &CellResult| {
         let all = one.records.iter().flat_map(|run| &run.outcome.crashes);
@@ -55,7 +272,7 @@ fn remark_on_crashes(results: &[CellResult]) -> Remark {
         None if first.is_empty() => "There are no crashes to detect.".to_owned(),
         None => format!("All scenarios have the same {}.", counted(first.len() as f64, "crash")),
         Some(other) => format!(
-            "The crashes of {} and {} differ, so part of the difference is random.",
+            "The crashes of {} and {} differ, so small differences are harder to show.",
             other.scenario.name, reference.scenario.name
         ),
     };

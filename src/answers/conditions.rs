@@ -1,22 +1,24 @@
-//! What conditions and changed parameters mean for a cluster.
+//! What the conditions of a scenario say about themselves.
 
-use hbsim_base::units::short_duration;
-use hbsim_report::{Block, ReportTable};
-use hbsim_sim::scenario::Scenario;
-use hbsim_sim::theory::{PredictedValue, Prediction};
+use hbsim_report::{Block, Section};
+use hbsim_sim::scenario::{Conditions, Scenario};
 
-/// What the logs contain, and what they cannot show.
+/// What the user's logs contain, and what they cannot show.
 pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
-    scenario.conditions_notes().iter().cloned().map(Block::Paragraph)
+    let notes = if has_built_in_conditions(scenario) { &[] } else { scenario.conditions_notes() };
+    notes.iter().cloned().map(Block::Paragraph)
 }
 
-/// What a change of parameters does to the detection time, if there is a formula for it.
-pub(super) fn before_and_after(scenario: &Scenario) -> Option<Block> {
-    let detection = |one: &Scenario| match Prediction::of(one).mean {
-        PredictedValue::Exactly(mean) => Some(short_duration(mean)),
-        _ => None,
-    };
-    let before = detection(&scenario.with_default_parameters().ok()?)?;
-    let row = vec!["mean detection time".to_owned(), before, detection(scenario)?];
-    Some(Block::Table(ReportTable::new(&["by formula", "defaults", "changed"], vec![row])))
+/// The caveats that hold for many results, and so only come with `--all`: these, and those of
+/// built-in conditions.
+pub(crate) fn caveats(scenario: &Scenario, mut sentences: Vec<String>) -> Section {
+    if has_built_in_conditions(scenario) {
+        sentences.extend_from_slice(scenario.conditions_notes());
+    }
+    let note = (!sentences.is_empty()).then(|| Block::Note(sentences.join(" ")));
+    Section::new("Limits of this result", note)
+}
+
+fn has_built_in_conditions(scenario: &Scenario) -> bool {
+    scenario.conditions.as_ref().is_some_and(|one| Conditions::built_in_text(&one.name).is_some())
 }

@@ -12,36 +12,55 @@ use super::findings::Finding;
 use super::uncertainty::with_interval;
 use crate::built_in::lesson_of;
 
-/// What the runs show of a goal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Grade {
+/// What the runs show of a goal, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Grade {
     Met,
-    Missed,
     /// These runs show neither.
     NotShown,
+    Missed,
+}
+
+impl Grade {
+    /// The worst grade of these goals, if there are any.
+    pub(super) fn of_all(goals: &[ExpectationResult]) -> Option<Grade> {
+        goals.iter().map(|goal| goal.grade).max()
+    }
+
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Grade::Met => "met",
+            Grade::NotShown => "not shown",
+            Grade::Missed => "missed",
+        }
+    }
+
+    pub(super) fn mark(self) -> &'static str {
+        match self {
+            Grade::Met => MET,
+            Grade::NotShown => NOT_SHOWN,
+            Grade::Missed => MISSED,
+        }
+    }
 }
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]
-struct ExpectationResult {
-    grade: Grade,
+pub(super) struct ExpectationResult {
+    pub metric: Metric,
+    pub grade: Grade,
     /// The metric and its limits.
-    goal: String,
+    pub goal: String,
     /// The value and its interval.
     result: String,
     /// Why it is not met, if the value alone does not show that.
-    note: String,
+    pub note: String,
 }
 
 impl ExpectationResult {
     /// All of it in one line.
     fn text(&self) -> String {
-        let grade = match self.grade {
-            Grade::Met => "met",
-            Grade::Missed => "missed",
-            Grade::NotShown => "not shown",
-        };
-        let goal = format!("goal {grade}: {}", self.goal);
+        let goal = format!("goal {}: {}", self.grade.name(), self.goal);
         let parts = [goal.as_str(), &self.result, &self.note];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("; ")
     }
@@ -49,16 +68,15 @@ impl ExpectationResult {
 
 /// Adds to a report whether the goals of its scenario are met.
 pub(crate) fn add_goals(report: &mut Report, scenario: &Scenario, summary: &Summary) {
-    let results =
-        Vec::from_iter(scenario.expectations.iter().map(|goal| check_expectation(goal, summary)));
+    let results = &summary.goals;
     if results.is_empty() {
         return;
     }
 
     let are_all_met = results.iter().all(|result| result.grade == Grade::Met);
     report.missed_goal = !are_all_met;
-    let sentence = grade_sentence(&results, summary.replications);
-    report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(&results))];
+    let sentence = grade_sentence(results, summary.replications);
+    report.grade = vec![Block::Paragraph(sentence), Block::Table(table_of(results))];
 
     if scenario.is_exercise() {
         let texts = match are_all_met {
@@ -87,12 +105,7 @@ fn grade_sentence(results: &[ExpectationResult], runs: u32) -> String {
 
 fn table_of(results: &[ExpectationResult]) -> ReportTable {
     let row = |ExpectationResult { grade, goal, result, .. }: &ExpectationResult| {
-        let mark = match grade {
-            Grade::Met => MET,
-            Grade::Missed => MISSED,
-            Grade::NotShown => NOT_SHOWN,
-        };
-        vec![mark.to_owned(), goal.clone(), result.clone()]
+        vec![grade.mark().to_owned(), goal.clone(), result.clone()]
     };
     let table = ReportTable::new(&["", "goal", "result"], results.iter().map(row).collect());
     let mut table = ReportTable { key_columns: 1, ..table };
@@ -101,7 +114,7 @@ fn table_of(results: &[ExpectationResult]) -> ReportTable {
 }
 
 /// Checks an expectation against the results.
-fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
+pub(super) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
     let format = match metric {
         // Four digits would round five nines to 1.
@@ -136,7 +149,7 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
             Some(note) => (Grade::Missed, note),
             None => (Grade::NotShown, reason.to_owned()),
         };
-        return ExpectationResult { grade, goal, result: String::new(), note };
+        return ExpectationResult { metric, grade, goal, result: String::new(), note };
     };
 
     let (grade, note) = ExpectationCheck { expectation, estimate, metric, summary }.evaluate();
@@ -147,7 +160,7 @@ fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expectatio
         _ if metric.formula().is_estimate() => with_interval(estimate, format),
         exact => format(exact),
     };
-    ExpectationResult { grade, goal, result, note }
+    ExpectationResult { metric, grade, goal, result, note }
 }
 
 /// The detection time leaves out crashes that were over before they were noticed. One that lasted

@@ -99,7 +99,7 @@ impl<'a> Explanation<'a> {
         let setup = format!(
             "{} The cluster runs {}.",
             cluster_text(self.scenario),
-            conditions_text(self.scenario)
+            conditions_text(self.scenario, false)
         );
         let overview = super::conditions_notes(self.scenario).chain(self.blocks()).collect();
         Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
@@ -107,7 +107,7 @@ impl<'a> Explanation<'a> {
     }
 
     /// Whether theory and simulation agree, the claims, and their formulas.
-    pub(super) fn blocks(&self) -> Vec<Block> {
+    fn blocks(&self) -> Vec<Block> {
         let mut blocks = vec![Block::Paragraph(self.conclusion())];
         let (mut rows, mut formulas) = (Vec::new(), Vec::new());
         let columns = &["", "#theory", "#simulated", ""][..if self.simulated { 4 } else { 2 }];

@@ -145,7 +145,7 @@ impl Finding {
         }
     }
 
-    /// What a note below a table says about all rows with its mark.
+    /// What the answer above a table says about all rows with its mark.
     pub(super) fn meaning(self) -> &'static str {
         match self {
             Finding::TooLarge => {
@@ -185,7 +185,7 @@ impl Finding {
                     format!("{start} and does not recover {runs}.")
                 } else {
                     let unrecovered = counted(unrecovered, "run");
-                    format!("{start} {runs}. In {unrecovered}, it does not recover.")
+                    format!("{start} {runs}, and does not recover in {unrecovered}.")
                 }
             }
             Finding::RestartLoop { share } => format!(

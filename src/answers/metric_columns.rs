@@ -7,9 +7,9 @@ use hbsim_base::units::{exact_seconds, precise_number};
 use hbsim_report::{DataColumn, DataTable, Presence, Remark};
 use hbsim_sim::results::{Digest, Estimates, Metric, RunRecord};
 use hbsim_sim::scenario::Scenario;
-use hbsim_sim::theory::wrong_opinions_per_pair_day;
 
-use self::ResultColumn::{Calculated, High, Low, Mark, Note, Replications, RunsDigest, Value};
+use self::ResultColumn::{Goals, High, Low, Mark, Note, Replications, RunsDigest, Value};
+use super::expectations::{ExpectationResult, Grade, check_expectation};
 use super::findings::{Finding, IMPOSSIBLE};
 use super::rare_faults::{RareFault, too_short_sentence};
 use super::setup::few_runs_remark;
@@ -26,9 +26,8 @@ pub struct Summary {
     pub(crate) estimates: Estimates,
     /// The counts on which all runs agree, if they are too many to do so by chance.
     pub(super) constant_counts: Vec<Metric>,
-    /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not
-    /// depend on the simulation.
-    pub(crate) calculated: Option<f64>,
+    /// What the runs show of each goal of the scenario.
+    pub(super) goals: Vec<ExpectationResult>,
     /// The faults for which the runs are too short.
     pub(crate) rare_faults: Vec<RareFault>,
     /// What went wrong in the runs, besides false positives.
@@ -62,7 +61,7 @@ impl Summary {
             estimates.get(Metric::FollowedNodes).is_none() && records.len() >= ENOUGH_RUNS;
         let is_constant =
             |metric: &Metric| is_exact && metric.formula().counts_the_same_in(records);
-        Summary {
+        let summary = Summary {
             constant_counts: Metric::ALL.iter().copied().filter(is_constant).collect(),
             note: scenario.left_out_text(),
             setting: setting_cells(scenario),
@@ -70,10 +69,12 @@ impl Summary {
             burst: burst_sentence(scenario, records, &estimates),
             replications: records.len() as u32,
             estimates,
-            calculated: wrong_opinions_per_pair_day(scenario),
+            goals: Vec::new(),
             rare_faults: RareFault::all_in(scenario, records.len() as u32),
             digest,
-        }
+        };
+        let goals = scenario.expectations.iter().map(|goal| check_expectation(goal, &summary));
+        Summary { goals: goals.collect(), ..summary }
     }
 
     /// The estimate as people read it. The interval of a count assumes that its events are random,
@@ -125,7 +126,7 @@ impl Summary {
             High(metric) => number_cell(interval(metric).map(|ends| ends.high)),
             Mark => self.findings.first().map_or("", |finding| finding.mark()).to_owned(),
             Note => self.note.clone().unwrap_or_default(),
-            Calculated => number_cell(self.calculated),
+            Goals => Grade::of_all(&self.goals).map_or("", Grade::name).to_owned(),
             RunsDigest => self.digest(),
         }));
         cells
@@ -168,7 +169,7 @@ enum ResultColumn {
     High(Metric),
     Mark,
     Note,
-    Calculated,
+    Goals,
     RunsDigest,
 }
 
@@ -181,7 +182,7 @@ impl ResultColumn {
             High(metric) => format!("{}_high", metric.name()),
             Mark => "finding".to_owned(),
             Note => "note".to_owned(),
-            Calculated => "wrong_opinions_per_pair_day_calculated".to_owned(),
+            Goals => "goals".to_owned(),
             RunsDigest => "digest".to_owned(),
         }
     }
@@ -239,6 +240,7 @@ const FURTHER_COLUMNS: &[ResultColumn] = &[
     Value(Metric::ConflictingWrites),
     Value(Metric::CollapsedRuns),
     Value(Metric::UnrecoveredRuns),
+    Goals,
     Note,
 ];
 
@@ -251,7 +253,7 @@ static RESULT_COLUMNS: LazyLock<Vec<(ResultColumn, Presence)>> = LazyLock::new(|
             others.extend([Low(metric), High(metric)]);
         }
     }
-    others.extend([Calculated, RunsDigest]);
+    others.push(RunsDigest);
     others.retain(|column| !CORE_COLUMNS.contains(column) && !FURTHER_COLUMNS.contains(column));
 
     let mut all = Vec::new();

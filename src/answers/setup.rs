@@ -6,7 +6,7 @@ use hbsim_base::units::{
 };
 use hbsim_report::{Block, Remark, Section};
 use hbsim_sim::model::{
-    Authority, CheckSchedule, DetectionModel, DetectorKind, NodeRole, TopologyConfig,
+    Authority, CheckSchedule, DetectionModel, DetectorKind, FaultConfig, NodeRole, TopologyConfig,
 };
 use hbsim_sim::scenario::Scenario;
 
@@ -190,29 +190,65 @@ fn span_text(span: Span) -> String {
     format_seconds(span.seconds())
 }
 
-/// The network and the faults: `in a cloud zone`, `with packet loss and pauses`.
-pub(super) fn conditions_text(scenario: &Scenario) -> String {
+/// What was simulated: `200 nodes, 20 runs of 30 min with pauses.`
+pub(super) fn subtitle_text(scenario: &Scenario, runs: u32) -> String {
+    format!(
+        "{}, {}.",
+        counted(scenario.cluster().members.into(), "node"),
+        runs_text(scenario, runs)
+    )
+}
+
+/// The same without the nodes.
+pub(super) fn runs_text(scenario: &Scenario, runs: u32) -> String {
+    let duration = short_duration(scenario.duration.seconds());
+    format!("{} of {duration} {}", counted(runs.into(), "run"), conditions_text(scenario, true))
+}
+
+/// What sentences and charts call the faults of one kind.
+pub(super) fn faults_noun(fault: &FaultConfig) -> &'static str {
+    match fault.kind() {
+        "crash" => "crashes",
+        "hang" => "hung nodes",
+        "leave" => "planned leaves",
+        "join" => "joins",
+        "pause" => "pauses",
+        "partition" => "partitions",
+        "slow" => "slow nodes",
+        "degrade" => "degraded links",
+        "clock" => "clock drift",
+        _ => "other faults",
+    }
+}
+
+/// What can go wrong, besides the faults of the conditions: `packet loss`, `6 s pauses`.
+pub(super) fn fault_names(scenario: &Scenario, with_lengths: bool) -> Vec<String> {
     let mut parts = Vec::new();
     if scenario.conditions.is_none() && scenario.network.can_lose_messages() {
-        parts.push("packet loss");
+        parts.push("packet loss".to_owned());
     }
+    let length_of = |fault: &FaultConfig| fault.disturbance_timing()?.fixed_length();
     for fault in scenario.own_faults() {
-        let name = match fault.kind() {
-            "crash" => "crashes",
-            "hang" => "hung nodes",
-            "leave" => "planned leaves",
-            "join" => "joins",
-            "pause" => "pauses",
-            "partition" => "partitions",
-            "slow" => "slow nodes",
-            "degrade" => "degraded links",
-            "clock" => "clock drift",
-            _ => "other faults",
-        };
+        let mut name = faults_noun(fault).to_owned();
+        // The length of a silence tells which timeouts outlast it.
+        let mut same_kind = scenario.own_faults().iter().filter(|one| one.kind() == fault.kind());
+        if with_lengths
+            && matches!(fault, FaultConfig::Pause(_) | FaultConfig::Partition(_))
+            && let Some(length) = length_of(fault)
+            && same_kind.all(|other| length_of(other) == Some(length))
+        {
+            name = format!("{} {name}", short_duration(length.seconds()));
+        }
         if !parts.contains(&name) {
             parts.push(name);
         }
     }
+    parts
+}
+
+/// The network and the faults: `in a cloud zone`, `with packet loss and pauses`.
+pub(super) fn conditions_text(scenario: &Scenario, with_lengths: bool) -> String {
+    let parts = fault_names(scenario, with_lengths);
     match (&scenario.conditions, parts.is_empty()) {
         (Some(_), true) => scenario.conditions_text(),
         (Some(_), false) => format!("{}, with {}", scenario.conditions_text(), list_text(&parts)),
@@ -274,9 +310,9 @@ pub(super) fn few_runs_remark(runs: u32) -> Option<Remark> {
 }
 
 /// A warning if there are too few runs.
-pub(super) fn few_runs_note(replications: u32) -> Option<Block> {
+pub(super) fn few_runs_note(replications: u32) -> Option<String> {
     (replications < ENOUGH_RUNS)
-        .then(|| Block::Note("Use --replications 10 or more for reliable intervals.".to_owned()))
+        .then(|| "Use --replications 10 or more for reliable intervals.".to_owned())
 }
 
 /// All values of the scenario, including the defaults.

@@ -1,7 +1,7 @@
 //! What a sweep says, and the columns of its keys.
 
-use hbsim_base::units::{counted, exact_seconds};
-use hbsim_report::{Block, Report, column_name};
+use hbsim_base::units::exact_seconds;
+use hbsim_report::{Report, column_name};
 use hbsim_sim::model::FaultConfig;
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::{NODES_KEY, Scenario, TOPOLOGY_KIND};
@@ -9,8 +9,8 @@ use hbsim_sim::sweep::SweepAxis;
 
 use super::alternatives::{Alternative, Alternatives, Key};
 use super::metric_columns::SETTING_COLUMNS;
-use super::setup::{author_notes, list_text, places_text};
-use super::{Summary, conditions_notes};
+use super::setup::{author_notes, places_text};
+use super::{Summary, caveats, conditions_notes};
 
 /// The keys whose values are in core columns, with the names of these columns.
 const CORE_KEYS: [(&str, &str); 5] = [
@@ -46,28 +46,21 @@ pub(crate) fn sweep_report(
         |key: &Key| key.values.len() == 1 && cells.iter().all(|one| key.applies_to(one));
     let (constant, keys): (Vec<Key>, Vec<Key>) = keys.into_iter().partition(is_constant);
 
-    let mut subject = format!("The sweep has {}", counted(cells.len() as f64, "setting"));
-    if matches!(&keys[..], [only] if only.name == "case") {
-        subject = format!("The sweep has {}", counted(cells.len() as f64, "case"));
-    } else if !keys.is_empty() {
-        subject += &format!(" of {}", list_text(&Vec::from_iter(keys.iter().map(|key| &key.name))));
-    }
-    let settings = Alternatives { noun: "setting", keys, all: cells, chosen };
-    let mut report = settings.report(subject + ".");
+    let mut notes = Vec::new();
     for Key { name, values, .. } in constant {
-        report.overview.push(Block::Note(format!("All settings have {name} {}.", values[0])));
+        notes.push(format!("All settings have {name} {}.", values[0]));
     }
     if paths.iter().any(|path| path == NODES_KEY)
         && first.load().is_none()
-        && settings.all.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
+        && cells.iter().all(|one| one.estimate(Metric::QueueWaitMean).is_none())
     {
-        report.overview.push(Block::Note(
-            "Overload is not simulated, because there is no cluster.capacity.".to_owned(),
-        ));
+        notes.push("Overload is not simulated, because there is no cluster.capacity.".to_owned());
     }
-    report.overview.extend(
-        places_text(first).map(|places| Block::Note(format!("In the first setting, {places}."))),
-    );
+
+    let settings = Alternatives { noun: "setting", keys, all: cells, chosen };
+    let mut report = settings.report(Vec::new(), notes);
+    let places = places_text(first).map(|places| format!("In the first setting, {places}."));
+    report.details.push(caveats(first, Vec::from_iter(places)));
     report.overview.extend(conditions_notes(first));
     report.details.insert(0, author_notes(first, is_changed));
     Report { title: first.name.clone(), ..report }

@@ -52,6 +52,7 @@ pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
         records,
         chart_data,
         shown: &[],
+        sweep_command: "hbsim sweep small",
     }
     .report(timeline.as_ref(), true)
 }
@@ -73,7 +74,7 @@ fn compare(changes: &[&str]) -> Report {
         let (scenario, records) = simulate(&document(SMALL, changes));
         CellResult { scenario, records }
     });
-    comparison_report(&compared, &[])
+    comparison_report(&compared, &["a".to_owned(), "b".to_owned()], &[])
 }
 
 pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
@@ -113,7 +114,7 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
         panic!("no heat map")
     };
     assert_eq!(y.categories, ["500ms", "1s", "2s"]);
-    assert!(cells.len() == 6 && cells.iter().all(|cell| cell.is_bound == (cell.text == "0")));
+    assert!(cells.len() == 6 && cells.iter().all(|cell| (cell.value == 0.0) == (cell.text == "0")));
     let highest =
         cells.iter().max_by(|one, other| one.value.total_cmp(&other.value)).expect("a cell");
     assert_eq!((highest.row, highest.column), (2, 0));
@@ -144,7 +145,7 @@ fn a_number_is_the_x_axis_a_kind_is_the_colour_and_further_keys_make_panels() {
         assert_eq!(
             chart_titles(&report)[..4],
             [
-                "False positives against detection time, with a point for each timeout",
+                "False positives against detection time",
                 "False positives per run",
                 "Mean detection time",
                 "Messages per s"
@@ -173,7 +174,7 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
     {
         let report =
             run_report(SMALL, &["network.loss=0.0", &format!("faults=[{partition}{others}]")]);
-        assert!(matches!(main_chart(&report), Some(Drawing::Lanes { .. })), "{others}");
+        assert!(report.charts().any(|chart| chart.name == "partition"), "{others}");
         let titles = chart_titles(&report);
         assert_eq!(
             titles.iter().any(|title| title.starts_with("The cluster declares")),
@@ -184,12 +185,11 @@ fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
 }
 
 #[test]
-fn upper_limits_are_not_part_of_a_curve() {
+fn a_count_of_zero_is_drawn_at_zero_with_its_upper_limit_in_the_band() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
-    let Curve { points, marks, .. } = &curves(&report, "False positives per run")[0];
-    assert_eq!(Vec::from_iter(points.iter().map(|[x, _]| *x)), [1.5, 2.5]);
-    let limits = marks.iter().filter(|mark| mark.is_bound);
-    assert_eq!(Vec::from_iter(limits.map(|mark| mark.x)), [9.0, 12.0]);
+    let Curve { points, band, .. } = &curves(&report, "False positives per run")[0];
+    assert_eq!(points[2..], [[9.0, 0.0], [12.0, 0.0]]);
+    assert!(band[2..].iter().all(|[_, low, high]| *low == 0.0 && *high > 0.9), "{band:?}");
 }
 
 #[test]
@@ -208,7 +208,11 @@ fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
 
 fn first_table(report: &Report) -> &[Vec<String>] {
     let Block::Table(table) = &report.overview[0] else { panic!("the table does not come first") };
-    assert!(report.answer.split(". ").count() <= 2 && report.setup.is_empty(), "{}", report.answer);
+    assert!(
+        report.answer.split(". ").count() <= 2 && report.setup.contains("Each setting sends"),
+        "{}",
+        report.answer
+    );
     &table.rows
 }
 
@@ -235,8 +239,8 @@ fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
         let notes = table.columns.iter().position(|column| column.name == "note");
         let marks = notes.map(|notes| Vec::from_iter(table.rows.iter().map(|row| &*row[notes])));
         assert_eq!(marks, mark.map(|mark| vec!["", mark]), "{change}");
-        let sentence = mark.map_or(String::new(), |mark| format!(" 1 of them is marked: {mark}."));
-        assert_eq!(report.answer, format!("The comparison has 2 scenarios.{sentence}"));
+        let start = mark.map_or("Comparing".to_owned(), |mark| format!("In 1 scenario ({mark}), "));
+        assert!(report.answer.starts_with(&start), "{}", report.answer);
     }
 }
 
@@ -264,7 +268,7 @@ fn the_trade_off_comes_first_and_has_a_labelled_curve_for_each_design() {
             let labels = Vec::from_iter(curve.marks.iter().map(|mark| &*mark.label));
             format!("{}: {}", curve.name, labels.join(", "))
         };
-        assert_eq!(x.label, "mean detection time");
+        assert!(x.label.starts_with("mean detection time"));
         assert_eq!(Vec::from_iter(curves.iter().map(described)).join("; "), expected);
     }
 }

@@ -108,22 +108,28 @@ impl<'a> Timeline<'a> {
             short_duration(verdict - crash),
             short_duration(verdict - last)
         );
-        Some(self.chart(title, vec![lane], window, crash))
+        Some(self.chart("crash", title, vec![lane], window, crash))
     }
 
-    /// The chart of the whole run, with a note. There is none if nothing happened beyond what
-    /// `main_chart` shows.
-    pub(super) fn blocks(&self, main_chart: Option<&Chart>) -> Vec<Block> {
+    /// The charts of the leaders or the first partition, of a crash, and of the whole run if more
+    /// has happened in it.
+    pub(super) fn blocks(&self) -> Vec<Block> {
+        let close_up = if self.scenario.topology_properties().elects_leader {
+            Some(self.leaders())
+        } else {
+            self.first_partition()
+        };
+
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
         let periods =
             |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
-        let shown: usize = match main_chart.map(|chart| &chart.drawing) {
+        let shown: usize = match close_up.as_ref().map(|chart| &chart.drawing) {
             Some(Drawing::Lanes { lanes, .. }) => periods(lanes),
             _ => 0,
         };
         if periods(&lanes) <= shown {
-            return Vec::new();
+            return Vec::from_iter(close_up.map(Block::Chart));
         }
         let count = |is: fn(&OpinionPeriod) -> bool| {
             lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count()
@@ -133,18 +139,23 @@ impl<'a> Timeline<'a> {
         let title =
             format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
         let note = format!(
-            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, \
+            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a verdict, \
              and hbsim run --trace lists all events."
         );
-        let charts =
-            self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);
+        let charts = close_up
+            .into_iter()
+            .chain(self.crash_close_up())
+            .chain([self.chart("timeline", title, lanes, window, 0.0)]);
         charts.map(Block::Chart).chain([Block::Note(note)]).collect()
     }
 
     /// Who declares whom dead during the first partition.
-    pub(super) fn first_partition(&self) -> Chart {
-        let partition =
-            self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
+    fn first_partition(&self) -> Option<Chart> {
+        let is_partition = |fault: &&Lasting<NodeProblem>| {
+            fault.value.condition == NodeCondition::Partitioned
+                && fault.until > Time::ZERO + self.scenario.warmup
+        };
+        let partition = self.histories.problems.iter().find(is_partition)?.seconds();
 
         // Subjects with the same accusers share a clause of the title.
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
@@ -185,12 +196,12 @@ impl<'a> Timeline<'a> {
                 if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
         lanes.sort_by(|one, other| one.group.cmp(&other.group));
-        self.chart(title, lanes, window, partition.from)
+        Some(self.chart("partition", title, lanes, window, partition.from))
     }
 
     /// Who leads around the first fault if that brings a new leader, and otherwise in the whole
     /// run.
-    pub(super) fn leaders(&self) -> Chart {
+    fn leaders(&self) -> Chart {
         let terms = &self.histories.leadership;
         let takeover = self.first_fault().and_then(|fault| {
             let old = terms
@@ -234,6 +245,7 @@ impl<'a> Timeline<'a> {
         let lanes =
             self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
         self.chart(
+            "leaders",
             title,
             lanes.collect(),
             window,
@@ -261,7 +273,14 @@ impl<'a> Timeline<'a> {
 
     /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too
     /// crowded.
-    fn chart(&self, title: String, mut lanes: Vec<Lane>, window: TimeRange, origin: f64) -> Chart {
+    fn chart(
+        &self,
+        name: &str,
+        title: String,
+        mut lanes: Vec<Lane>,
+        window: TimeRange,
+        origin: f64,
+    ) -> Chart {
         let (from, mut until) = (window.from - origin, window.until - origin);
         for lane in &mut lanes {
             let states =
@@ -291,11 +310,7 @@ impl<'a> Timeline<'a> {
             short_duration(from),
             short_duration(until)
         );
-        Chart {
-            title,
-            summary,
-            drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until },
-        }
+        Chart::new(name, title, summary, Drawing::Lanes { x: time_axis(label), lanes, from, until })
     }
 
     fn lanes(&self, window: TimeRange) -> Vec<Lane> {

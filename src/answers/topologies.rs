@@ -11,7 +11,7 @@ use hbsim_sim::results::{Digest, Metric};
 use super::alternatives::columns::{COSTS, MEDIAN};
 use super::alternatives::{Alternative, Alternatives, Key};
 use super::setup::places_text;
-use super::{Summary, conditions_notes};
+use super::{Summary, caveats, conditions_notes};
 use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
 
 /// The name of the row with the scenario itself.
@@ -38,10 +38,12 @@ impl TopologiesReport<'_> {
         let (own, shown) = (&rows[0].result.scenario, alternatives(rows, self.shown));
 
         let mut answer = self.sentences(&shown);
-        let mut notes = answer.split_off(answer.len().min(2));
+        let notes = answer.split_off(answer.len().min(2));
         answer.extend(shown.too_short_sentence());
+        answer.extend(shown.finding_sentences());
+        let mut places = Vec::new();
         for row in self.first_rows() {
-            notes.extend(
+            places.extend(
                 places_text(&row.result.scenario)
                     .map(|places| format!("With {}, {places}.", name(row))),
             );
@@ -51,20 +53,17 @@ impl TopologiesReport<'_> {
         curves.all.rotate_left(1);
 
         let mut overview =
-            if self.shown.is_empty() { self.tables(&shown) } else { shown.main_tables() };
-        overview.extend(shown.notes(&notes));
+            if self.shown.is_empty() { self.tables(&shown) } else { vec![shown.main_table()] };
+        overview.push(shown.notes(&shown.mistake_columns(), notes));
         overview.extend(conditions_notes(own));
-        let charts = match curves.trade_off(MEDIAN) {
-            Some(trade_off) if self.shown.is_empty() => vec![trade_off],
-            _ => shown.bar_charts(),
-        };
+        let mut charts = Vec::from_iter(curves.trade_off(MEDIAN).filter(|_| self.shown.is_empty()));
+        charts.extend(shown.bar_charts());
         overview.extend(charts.into_iter().map(Block::Chart));
 
         let commands = rows
             .iter()
             .map(|row| (self.command_for)(&row.changes).replace(" --set ", " \\\n  --set ") + "\n");
-        let mut details = vec![shown.details()];
-        details.push(Section::new("Clients", shown.clients_table()));
+        let mut details = vec![shown.details(), caveats(own, places)];
         details.push(Section::new(
             "The commands that repeat the rows",
             [Block::Code(commands.collect())],
@@ -78,6 +77,7 @@ impl TopologiesReport<'_> {
             title: own.name.clone(),
             question: "Which topology?".to_owned(),
             answer: answer.join(" "),
+            setup: shown.setup_sentence(),
             overview,
             chosen_charts: self.shown.len(),
             details,
@@ -86,6 +86,7 @@ impl TopologiesReport<'_> {
             remarks: shown.remarks(),
             ..Report::default()
         }
+        .with_subtitle(&shown.setup_sentence())
     }
 
     /// What was compared, and then what limits the comparison. The first two are the answer.
@@ -133,6 +134,7 @@ impl TopologiesReport<'_> {
             .map(|(row, one)| format!("{} {}", fit_word(row.fit), one.cell(MEDIAN)));
         quality.add_column("#median\ndetection time", medians);
         shown.add(&mut quality, &shown.mistake_columns());
+        shown.add(&mut quality, &shown.client_columns());
         shown.add_notes(&mut quality);
 
         let names = self.first_rows().map(|row| vec![name(row).to_owned()]).collect();

@@ -65,6 +65,20 @@ pub(super) fn with_interval(estimate: Estimate, format: impl Fn(f64) -> String) 
     format!("{value} ({})", ends.join("–"))
 }
 
+/// The same estimate with two digits at the ends of a wide interval, because a third would be noise.
+pub(super) fn with_rounded_ends(estimate: Estimate) -> Estimate {
+    /// Rounding outwards adds little to an interval whose ends differ by this factor.
+    const WIDE: f64 = 2.0;
+    match estimate.interval {
+        Some(Interval { low, high }) if high > WIDE * low => {
+            let low = round_with(low, 2, f64::floor);
+            let high = round_with(high, 2, f64::ceil);
+            Estimate { interval: Some(Interval { low, high }), ..estimate }
+        }
+        _ => estimate,
+    }
+}
+
 /// The highest upper limit among the counts of zero, rounded up; `None` if there are none.
 pub(super) fn limit_of_zeros(estimates: impl Iterator<Item = Estimate>) -> Option<String> {
     let limit =

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
-use hbsim_base::error::Error;
+use hbsim_base::error::{Error, printable};
 use hbsim_base::files::{OutputFile, Replaces, shown};
 use hbsim_report::{DataFormat, HTML_SIGNATURE, Report, SVG_SIGNATURE};
 use hbsim_sim::results::Metric;
@@ -15,12 +15,12 @@ use hbsim_sim::runner::Shard;
 
 use super::inputs::paths_of;
 use super::printing::{
-    OutputFormat, Status, print_cost, print_report, print_to_stderr, print_warnings, stdout,
+    OutputFormat, Status, print, print_cost, print_report, print_to_stderr, print_warnings, stdout,
 };
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
 use crate::cli::storage::Store;
-use crate::commands::{Detail, Job, Request, Session, Workspace};
+use crate::commands::{CHART_NAMES, Detail, Job, Request, Session, Workspace};
 
 /// What to use instead of a file that cannot be replaced.
 pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
@@ -54,12 +54,56 @@ impl ReportFormat {
             ReportFormat::Chart => SVG_SIGNATURE,
         }
     }
+}
 
-    pub(super) fn text_of(self, report: &Report) -> String {
-        match self {
-            ReportFormat::Page => report.to_html(),
-            ReportFormat::Chart => report.to_svg(),
+/// What a picture shows.
+#[derive(Clone, Debug, Args)]
+pub(super) struct ChartChoice {
+    /// The chart for a file that ends in .svg, such as heat-map; the HTML report has the name below
+    /// each chart [default: the first]
+    #[arg(long, value_name = "NAME")]
+    chart: Option<String>,
+    /// Your own title for that chart
+    #[arg(long, value_name = "TEXT")]
+    title: Option<String>,
+}
+
+impl ChartChoice {
+    /// Finds the mistakes that need no simulation.
+    pub(super) fn check(&self, files: &[PathBuf], metrics: &[Metric]) -> Result<(), Error> {
+        let has_picture = files.iter().any(|file| ReportFormat::of(file) != Ok(ReportFormat::Page));
+        if !has_picture && (self.chart.is_some() || self.title.is_some()) {
+            return Err(Error::invalid("--chart and --title need a file that ends in .svg")
+                .with_help("add --report chart.svg, or -o chart.svg for hbsim report"));
         }
+
+        let mut names = CHART_NAMES.to_vec();
+        names.extend(metrics.iter().map(|metric| metric.name()));
+        match self.chart.as_deref() {
+            Some(name) if !names.contains(&name) => {
+                Err(Error::invalid(format!("there is no chart `{}`", printable(name))).with_help(
+                    format!(
+                        "the names are {}; --show METRIC draws any other metric",
+                        names.join(", ")
+                    ),
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The content of a file of `--report`.
+    pub(super) fn text_of(&self, report: &Report, format: ReportFormat) -> Result<String, Error> {
+        if format == ReportFormat::Page {
+            return Ok(report.to_html());
+        }
+        let name = self.chart.as_deref();
+        report.picture(name, self.title.as_deref()).ok_or_else(|| {
+            let names = Vec::from_iter(report.charts().map(|chart| chart.name.as_str()));
+            let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+            Error::invalid(format!("this result has no chart `{}`", name.unwrap_or_default()))
+                .with_help(format!("it has {names}"))
+        })
     }
 }
 
@@ -98,10 +142,12 @@ pub(super) struct OutputOptions {
     /// Replace the results of another experiment in DIR, or an existing CSV file
     #[arg(long, requires = "out")]
     pub(super) replace: bool,
-    /// Also write an HTML report to this file, or only its main chart to a file that ends in .svg;
+    /// Also write an HTML report to this file, or one chart to a file that ends in .svg;
     /// can be repeated
     #[arg(long, value_name = "FILE")]
     pub(super) report: Vec<PathBuf>,
+    #[command(flatten)]
+    chart: ChartChoice,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
     pub(super) format: OutputFormat,
@@ -150,6 +196,7 @@ impl ExperimentOptions {
         mut inputs: Vec<PathBuf>,
         add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
+        self.output.chart.check(&self.output.report, &self.output.shown.read()?)?;
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
@@ -182,8 +229,10 @@ impl ExperimentOptions {
             })?;
 
         // The result is printed even if a report could not be written.
-        let written =
-            files.into_iter().try_for_each(|(file, format)| file.write(&format.text_of(&report)));
+        let written = files.into_iter().try_for_each(|(file, format)| {
+            file.write(&self.output.chart.text_of(&report, format)?)?;
+            Ok::<_, Error>(())
+        });
         let printed = self.output.print(job, &report, &mut workspace);
         written?;
         printed
@@ -240,10 +289,10 @@ impl ExperimentOptions {
 impl OutputOptions {
     fn detail(&self) -> Detail {
         match self.format {
-            _ if !self.report.is_empty() => Detail::Sections,
-            OutputFormat::Table if self.all => Detail::Sections,
-            OutputFormat::Table => Detail::Overview,
+            _ if !self.report.is_empty() => Detail::Charts,
             OutputFormat::Json | OutputFormat::Csv => Detail::Data,
+            _ if self.all => Detail::Sections,
+            _ => Detail::Overview,
         }
     }
 
@@ -296,11 +345,13 @@ impl OutputOptions {
     ) -> Result<Status, Error> {
         match self.format {
             OutputFormat::Table => _ = print_report(report, self.all)?,
+            OutputFormat::Markdown => _ = print(report.to_markdown(self.all))?,
             OutputFormat::Json => job.write_data(report, workspace, DataFormat::Json, stdout())?,
             OutputFormat::Csv => job.write_data(report, workspace, workspace.csv, stdout())?,
         }
         for remark in &report.remarks {
-            let is_repeated = remark.is_in_text && self.format == OutputFormat::Table;
+            let is_repeated = remark.is_in_text
+                && matches!(self.format, OutputFormat::Table | OutputFormat::Markdown);
             if !is_repeated && (remark.is_important || !self.quiet) {
                 print_to_stderr(&remark.text);
             }

@@ -21,7 +21,10 @@ const GROUPS: [(&str, &[&str]); 4] = [
 const OPTION_GROUPS: [(&str, &[&str]); 6] = [
     ("Network and pauses", &["conditions", "ping", "gc"]),
     ("Runs", &["replications", "seed"]),
-    ("Details of the output", &["all", "all_columns", "detections", "traffic", "replace", "quiet"]),
+    (
+        "Details of the output",
+        &["chart", "title", "all", "all_columns", "detections", "traffic", "replace", "quiet"],
+    ),
     ("Limits of the search", &["keep", "over"]),
     ("Events of one run", &["trace", "traced_run", "from", "until", "of", "among", "max_events"]),
     ("Large simulations", &["dry_run", "resume", "threads", "memory", "shard", "no_fast_path"]),
@@ -33,8 +36,8 @@ const EXAMPLES: &str = "  hbsim run first
 
 #[derive(Debug, Args)]
 pub(super) struct HelpArguments {
-    /// A command such as sweep, a key such as probation, a table such as detector, or a kind such
-    /// as phi
+    /// A command such as sweep, a key such as probation, a table such as detector, a kind such as
+    /// phi, a metric such as flaps, a selector such as each, or a word of a built-in scenario
     #[arg(value_name = "COMMAND|KEY")]
     words: Vec<String>,
 }

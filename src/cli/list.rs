@@ -40,6 +40,7 @@ pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
     };
     match arguments.format {
         OutputFormat::Table => print_report(&report, false),
+        OutputFormat::Markdown => print(report.to_markdown(false)),
         OutputFormat::Json => print(report.to_json()),
         OutputFormat::Csv => print(report.to_csv(true)),
     }

@@ -35,6 +35,8 @@ impl Status {
 pub(super) enum OutputFormat {
     /// A readable report
     Table,
+    /// The same as Markdown, for a pull request or a wiki
+    Markdown,
     /// JSON, for other programs
     Json,
     /// CSV with one row for each scenario or setting

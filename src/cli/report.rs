@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use hbsim_base::error::Error;
 
-use super::experiment::{REPORT_HELP, ReportFormat, ShownMetrics};
+use super::experiment::{ChartChoice, REPORT_HELP, ReportFormat, ShownMetrics};
 use super::printing::{Status, output_target};
 use super::session::with_progress;
 use crate::cli::storage::StoredResults;
@@ -17,18 +17,21 @@ pub(super) struct ReportArguments {
     /// compared
     #[arg(value_name = "RESULTS", required = true)]
     results: Vec<PathBuf>,
-    /// The file to write, or - for standard output; a name that ends in .svg gets only the main
-    /// chart; an earlier report is replaced
+    /// The file to write, or - for standard output; a name that ends in .svg gets one chart;
+    /// an earlier report is replaced
     #[arg(long, short, value_name = "FILE", default_value = "report.html")]
     out: PathBuf,
     #[command(flatten)]
     shown: ShownMetrics,
+    #[command(flatten)]
+    chart: ChartChoice,
 }
 
 pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<Status, Error> {
     with_progress(session.clone(), true, |session| {
         let shown = arguments.shown.read()?;
         let format = ReportFormat::of(&arguments.out)?;
+        arguments.chart.check(std::slice::from_ref(&arguments.out), &shown)?;
         let write = output_target(&arguments.out, format.signature(), REPORT_HELP)?;
         let results = arguments.results.iter().map(|folder| StoredResults::open(folder, session));
         let mut results = results.collect::<Result<Vec<_>, _>>()?;
@@ -36,6 +39,6 @@ pub(super) fn report(arguments: &ReportArguments, session: &Session) -> Result<S
             1 => results.remove(0).report_with(shown, session)?,
             _ => StoredResults::compare(&mut results, shown, session)?,
         };
-        write(&format.text_of(&report))
+        write(&arguments.chart.text_of(&report, format)?)
     })
 }

@@ -14,8 +14,8 @@ use crate::commands::{Job, Request, Session};
 pub(super) struct SweepArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
-    /// Values of a key: interval=1s,2s,5s, or 'timeout=1s..10s log 5'; can be
-    /// repeated
+    /// Values of a key: interval=1s,2s,5s, or 'timeout=1s..10s log 5'; can be repeated [default:
+    /// the sweep of the file, or else intervals and timeouts around its own]
     #[arg(long = "sweep", value_name = "PATH=VALUES")]
     sweeps: Vec<String>,
     /// Only simulate cells that match this condition: 'timeout >= 2 * interval';
@@ -28,7 +28,7 @@ pub(super) struct SweepArguments {
     #[command(flatten)]
     options: ExperimentOptions,
     /// Only simulate one part of the sweep, such as 3/16, and write it to DIR for hbsim merge
-    #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["report", "show"])]
+    #[arg(long, value_name = "I/N", requires = "out", conflicts_with_all = ["report", "show", "chart", "title"])]
     shard: Option<Shard>,
     /// Only check DIR, and print the sweep with all its files as JSON, for hbsim shard
     #[arg(long, hide = true)]

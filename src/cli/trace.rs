@@ -13,8 +13,18 @@ use crate::commands;
 use crate::commands::{ScenarioInput, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
 /// These would have no effect on a trace.
-pub(super) const OPTIONS_OF_RESULTS: [&str; 8] =
-    ["out", "report", "format", "all", "all_columns", "traffic", "replace", "resume"];
+pub(super) const OPTIONS_OF_RESULTS: [&str; 10] = [
+    "out",
+    "report",
+    "chart",
+    "title",
+    "format",
+    "all",
+    "all_columns",
+    "traffic",
+    "replace",
+    "resume",
+];
 
 /// Which events a trace contains.
 #[derive(Debug, Args)]

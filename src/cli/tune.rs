@@ -10,12 +10,12 @@ use super::inputs::ScenarioArguments;
 use super::printing::Status;
 use crate::commands::{DetectionGoal, Job, MessagesGoal, Request, Session, SurvivalGoal};
 
-// The answer of `tune` always has all details and columns.
+// The answer of `tune` always has all columns.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Without goals, the current settings are reviewed. Without --in, they are judged \
         in a cloud zone.",
-    mut_arg("all", |all| all.hide(true)),
+    mut_arg("all", |all| all.help("Also print the limits of the answer, and a command for a longer count")),
     mut_arg("all_columns", |all_columns| all_columns.hide(true)),
     mut_arg("detections", |detections| detections.hide(true))
 )]

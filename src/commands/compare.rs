@@ -11,6 +11,8 @@ use crate::answers::{Summary, comparison_report};
 
 pub(super) struct CompareCommand {
     scenarios: Vec<Scenario>,
+    /// What sentences call each: `after.toml` is easier to read there than `after`.
+    names: Vec<String>,
 }
 
 impl CompareCommand {
@@ -31,7 +33,13 @@ impl CompareCommand {
                 scenario.name += &format!(" #{number}");
             }
         }
-        Ok(CompareCommand { scenarios })
+
+        let mut names = Vec::new();
+        for (Scenario { name, .. }, input) in scenarios.iter().zip(inputs) {
+            let file = format!("{name}.toml");
+            names.push(if input.name.ends_with(&file) { file } else { name.clone() });
+        }
+        Ok(CompareCommand { scenarios, names })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -56,7 +64,7 @@ impl CompareCommand {
             .map(|cell| workspace.result(&plan, cell))
             .collect::<Result<_, _>>()?;
 
-        let report = comparison_report(&results, &workspace.shown);
+        let report = comparison_report(&results, &self.names, &workspace.shown);
         workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
         let digests: Vec<String> =
             results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();

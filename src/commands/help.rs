@@ -1,5 +1,5 @@
 //! `help KEY`: explains a key, a table or a kind, from the declarations that also make the
-//! reference.
+//! reference. It also finds metrics, selectors and built-in scenarios.
 
 use hbsim_base::config::{
     DefaultValue, KeyDeclaration, TableDeclaration, closest_match, without_item_numbers,
@@ -9,8 +9,13 @@ use hbsim_report::{Block, Report, Section};
 use hbsim_sim::results::Metric;
 use hbsim_sim::scenario::keys::{ALL_KEYS, DeclaredKey, nearest_keys};
 
+use super::ScenarioInput;
 use crate::answers::setup::list_text;
-use crate::built_in::{BuiltIn, SYSTEMS};
+use crate::built_in::{self, BuiltIn, SYSTEMS};
+
+/// Metrics and selectors are explained in the tables of these pages, and nowhere else.
+const METRICS_PAGE: &str = include_str!("../../docs/reference/metrics.md");
+const FAULTS_PAGE: &str = include_str!("../../docs/reference/scenario/faults.md");
 
 /// Explains all that has this name, or else the keys that have it as one of their words.
 pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
@@ -25,11 +30,82 @@ pub(crate) fn explain_name(name: &str) -> Result<Report, Error> {
         let has_word = |key: &DeclaredKey| key.declaration.name.split('_').any(|word| word == name);
         sections = key_sections(&nearest_keys(has_word));
     }
+    sections.extend(metrics_section(name, sections.is_empty()));
+    sections.extend(selectors_section(name));
+    sections.extend(scenarios_section(name)?);
 
     if sections.is_empty() {
         return Err(unknown_name(name));
     }
     Ok(Report { details: sections, ..Report::default() })
+}
+
+/// The metric of this name, or all of them for `metrics`. `is_search` adds those that contain it.
+fn metrics_section(name: &str, is_search: bool) -> Option<Section> {
+    let words = format!("_{}_", name.replace(['.', '-', ' '], "_"));
+    let meant = Metric::from_short_name(name).ok();
+    let is_meant = |metric: &&Metric| match meant {
+        Some(meant) => **metric == meant,
+        None => name == "metrics" || is_search && format!("_{}_", metric.name()).contains(&words),
+    };
+    let metrics = Vec::from_iter(Metric::ALL.iter().filter(is_meant));
+
+    let mut rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
+    rows.retain(|(names, _)| metrics.iter().any(|metric| lists(names, metric.name())));
+    let usage = "--show NAME puts a metric into the table, and [[expect]] sets a goal for it.";
+    (!rows.is_empty())
+        .then(|| Section::new("Metrics", [Block::Facts(rows), Block::Note(usage.to_owned())]))
+}
+
+/// Whether a list such as `detection_s_p50, _p90` has this metric.
+fn lists(names: &str, metric: &str) -> bool {
+    names.split(", ").any(|name| match metric.strip_suffix(name) {
+        Some(stem) => stem.is_empty() || name.starts_with('_') && names.starts_with(stem),
+        None => false,
+    })
+}
+
+/// The selector that begins with this name, or all of them for `selectors`.
+fn selectors_section(name: &str) -> Option<Section> {
+    let mut rows = rows_below(FAULTS_PAGE, "| selector | nodes |");
+    if !["selector", "selectors"].contains(&name) {
+        let word = name.split(':').next().filter(|word| !word.is_empty())?;
+        rows.retain(|(selectors, _)| selectors.split(['"', ':']).any(|known| known == word));
+    }
+    (!rows.is_empty())
+        .then(|| Section::new("Selectors, which name the nodes of a fault", [Block::Facts(rows)]))
+}
+
+/// The first two cells of each row in the Markdown tables with this heading, as plain text.
+fn rows_below(page: &str, heading: &str) -> Vec<(String, String)> {
+    let mut rows = Vec::new();
+    for table in page.split(heading).skip(1) {
+        // The rest of the heading's line and the line of dashes come first.
+        for line in table.lines().skip(2).take_while(|line| line.starts_with('|')) {
+            let mut cells = line.split('|').skip(1).map(without_markup);
+            rows.extend(cells.next().zip(cells.next()));
+        }
+    }
+    rows
+}
+
+fn without_markup(cell: &str) -> String {
+    let mut text = cell.trim().replace('`', "");
+    while let Some((before, rest)) = text.split_once("](") {
+        let after = rest.split_once(')').map_or("", |(_, after)| after);
+        text = before.replacen('[', "", 1) + after;
+    }
+    text
+}
+
+/// The built-in scenarios that have this name, or have it as one of their words.
+fn scenarios_section(name: &str) -> Result<Option<Section>, Error> {
+    let mut rows = Vec::new();
+    for known in built_in::names_with_word(name) {
+        rows.push((known.to_owned(), ScenarioInput::built_in(known)?.read_first_cell()?.about));
+    }
+    let usage = Block::Note("hbsim show NAME prints a scenario.".to_owned());
+    Ok((!rows.is_empty()).then(|| Section::new("Built-in scenarios", [Block::Facts(rows), usage])))
 }
 
 /// A key that several kinds or tables share is explained once.
@@ -111,18 +187,48 @@ fn unknown_name(name: &str) -> Error {
     let has_setting = |system: &&BuiltIn| system.text.contains(&format!("]]\nname = \"{name}\""));
     let help = match (
         SYSTEMS.iter().find(has_setting).map(BuiltIn::name),
-        closest_match(last_step, names),
+        closest_match(last_step, names.chain(Metric::ALL.iter().map(|metric| metric.name()))),
     ) {
         (Some(system), _) => format!("it is a setting of a real system; see hbsim show {system}"),
-        _ if Metric::from_name(name).is_some() => {
-            format!(
-                "it is a metric: --show {name} shows it, and docs/reference/metrics.md explains it"
-            )
-        }
         (_, Some(meant)) => format!("did you mean `{meant}`?"),
         _ => "hbsim help lists the commands, and hbsim help TABLE the keys of cluster, topology, \
-            detector, verdict, network, faults, clients or actions"
+            detector, verdict, network, faults, clients or actions; there are also hbsim help \
+            metrics and hbsim help selectors"
             .to_owned(),
     };
-    Error::invalid(format!("`{}` is neither a command nor a key", printable(name))).with_help(help)
+    Error::invalid(format!(
+        "`{}` is no command, key, metric, selector or scenario",
+        printable(name)
+    ))
+    .with_help(help)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_metric_is_explained_in_the_reference() {
+        let rows = rows_below(METRICS_PAGE, "| column | meaning | interval |");
+        for metric in Metric::ALL {
+            assert!(rows.iter().any(|(names, _)| lists(names, metric.name())), "{metric:?}");
+        }
+    }
+
+    #[test]
+    fn metrics_selectors_and_scenarios_are_found() {
+        for (name, words) in [
+            ("flaps", "declared a node dead again"),
+            ("false_positives_loss", "false positives by cause"),
+            ("downtime", "false_downtime_s"),
+            ("metrics", "queued_share"),
+            ("random:5", "random nodes"),
+            ("selectors", "[cluster] has"),
+            ("rolling", "rolling-restart"),
+        ] {
+            let text = explain_name(name).expect("it is found").to_text(true);
+            let text = Vec::from_iter(text.split_whitespace()).join(" ");
+            assert!(text.contains(words), "{name}: {text}");
+        }
+    }
 }

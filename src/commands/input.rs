@@ -220,9 +220,7 @@ fn no_such_scenario(name: &str) -> Error {
     }
     // The name may be a path to a file that has moved, or one word of longer names.
     let stem = name.rsplit('/').next().unwrap_or(name).trim_end_matches(".toml");
-    let has_word =
-        |known: &&str| *known == stem || known.split(['-', '/']).any(|word| word == stem);
-    let similar: Vec<&str> = built_in::all_names().filter(has_word).collect();
+    let similar = built_in::names_with_word(stem);
     let help = match closest_match(name, built_in::all_names()) {
         _ if built_in::scenarios_in(name).next().is_some() => {
             format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")

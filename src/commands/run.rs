@@ -11,7 +11,8 @@ use hbsim_sim::runner::{Plan, RunControl, RunDetails, Runner};
 use hbsim_sim::scenario::{NODES_KEY, Scenario};
 use hbsim_sim::single_run::run_in_detail;
 
-use super::{Detail, ScenarioInput, Workspace};
+use super::command_line::command_line;
+use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than
@@ -24,6 +25,7 @@ pub(super) struct RunCommand {
     assignments: Vec<Assignment>,
     is_changed: bool,
     counts_by_second: bool,
+    sweep_command: String,
 }
 
 impl RunCommand {
@@ -35,7 +37,15 @@ impl RunCommand {
         input.files.clone_from(&scenario.files);
         let mut assignments = input.set.clone();
         assignments.extend(input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
-        Ok(RunCommand { scenario, assignments, is_changed: input.is_changed(), counts_by_second })
+        let sweep =
+            Request::Sweep { scenario: input.clone(), axes: Vec::new(), filters: Vec::new() };
+        Ok(RunCommand {
+            scenario,
+            assignments,
+            is_changed: input.is_changed(),
+            counts_by_second,
+            sweep_command: command_line(&sweep).unwrap_or_default(),
+        })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -55,6 +65,7 @@ impl RunCommand {
             records,
             chart_data: &chart_data,
             shown: &workspace.shown.clone(),
+            sweep_command: &self.sweep_command,
         };
         write_files(&result, summary, workspace)?;
         remarks.extend(summary.remarks());
@@ -66,11 +77,7 @@ impl RunCommand {
 
     /// Whether a file or a chart shows single wrong opinions.
     fn shows_wrong_opinions(&self, workspace: &Workspace) -> bool {
-        let has_chart = match workspace.detail {
-            Detail::Data => false,
-            Detail::Overview => RunReport::may_begin_with_wrong_opinions(&self.scenario),
-            Detail::Sections | Detail::Everything => true,
-        };
+        let has_chart = workspace.detail >= Detail::Sections;
         has_chart || workspace.folder.is_some() || workspace.journal.is_on_disk()
     }
 
@@ -130,9 +137,8 @@ fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error>
         return Ok(Report::default());
     }
     let with_details = workspace.detail >= Detail::Sections;
-    let is_shown = with_details || run.needs_timeline();
     let timeline =
-        is_shown.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
+        with_details.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
     workspace.check_interrupted()?;
     Ok(run.report(timeline.as_ref(), with_details))
 }

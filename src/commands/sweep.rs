@@ -6,16 +6,18 @@ use std::collections::BTreeSet;
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
 use hbsim_base::units::counted;
-use hbsim_report::{DataWriter, Remark, Report};
+use hbsim_report::{Block, DataWriter, Remark, Report};
 use hbsim_sim::cell::CellResult;
 use hbsim_sim::results::Digest;
 use hbsim_sim::runner::{Journal, Plan, Row, Runner, Shard};
 use hbsim_sim::sweep::Sweep;
 
 use super::check::{CostEstimate, cost_of_cells};
-use super::{Detail, ScenarioInput, Session, Workspace};
+use super::command_line::command_line;
+use super::nearby_settings::{nearby_settings, own_setting};
+use super::{Detail, Request, ScenarioInput, Session, Workspace};
 use crate::answers::{
-    Alternative, CellColumns, DetailFiles, Summary, sweep_report, write_scenario,
+    Alternative, CellColumns, DetailFiles, MAX_ROWS, Summary, sweep_report, write_scenario,
 };
 
 /// The report of a larger sweep would need too much memory. Its CSV has all cells.
@@ -26,6 +28,10 @@ pub(crate) struct SweepCommand {
     /// The text of the file, and whether the request changes it.
     text: String,
     is_changed: bool,
+    /// See [`own_setting`].
+    own_setting: Vec<String>,
+    /// If hbsim has chosen the values, the command that names them.
+    command_to_change: Option<String>,
 }
 
 /// Totals over all cells.
@@ -41,12 +47,33 @@ impl SweepCommand {
         axes: &[Assignment],
         filters: &[String],
     ) -> Result<SweepCommand, Error> {
-        let mut document = input.base_document()?;
-        let sweep = Sweep::extract(&mut document, axes, filters)?;
-        let plan = Plan::of_sweep(document, input.input_files(), sweep)?;
+        let mut base = input.clone();
+        let mut axes = axes.to_vec();
+        let mut command_to_change = None;
+        if axes.is_empty() && base.base_document()?.at("sweep").is_none() {
+            axes = nearby_settings(&mut base)?;
+            let scenario = base.clone();
+            let request =
+                Request::Sweep { scenario, axes: axes.clone(), filters: filters.to_vec() };
+            command_to_change = command_line(&request);
+        }
+
+        let mut document = base.base_document()?;
+        let sweep = Sweep::extract(&mut document, &axes, filters)?;
+        let mut plan = Plan::of_sweep(document, input.input_files(), sweep)?;
+        if command_to_change.is_some() {
+            // Nobody needs a warning about hbsim's own choices.
+            plan.notes = BTreeSet::from_iter(input.read()?.notes());
+        }
         input.files = plan.files().to_vec();
         let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
-        Ok(SweepCommand { plan, text: input.text.clone(), is_changed })
+        Ok(SweepCommand {
+            plan,
+            text: input.text.clone(),
+            is_changed,
+            own_setting: own_setting(input),
+            command_to_change,
+        })
     }
 
     /// The cells and their cost. `keeps_runs` says whether all finished runs would stay in memory.
@@ -137,7 +164,11 @@ impl SweepCommand {
                     totals.runs += records.len() as u64;
                     totals.digest.add_digest(summary.digest);
                     let cells = [columns.cells(&labels), summary.cells()].concat();
-                    (cells, Alternative::new(labels, &scenario, &summary))
+                    let mut alternative = Alternative::new(labels, &scenario, &summary);
+                    alternative.is_own = row_count < MAX_ROWS
+                        && !self.own_setting.is_empty()
+                        && self.own_setting.contains(&scenario.to_resolved_toml()?);
+                    (cells, alternative)
                 }
                 Row::Impossible(reason) => (
                     columns.impossible_row(&labels, reason),
@@ -154,9 +185,13 @@ impl SweepCommand {
         let first = &plan.scenario(0)?;
         let mut report = sweep_report(shown, &workspace.shown, plan.axes(), first, self.is_changed);
         if row_count > MAX_SHOWN_CELLS {
-            report.setup = format!("This only describes the first {MAX_SHOWN_CELLS} settings.");
+            report.setup += &format!(" This only describes the first {MAX_SHOWN_CELLS} settings.");
         }
-        report.footer = totals.lines(plan);
+        if let Some(command) = &self.command_to_change {
+            report.overview.push(Block::Note("To try other values, change this command:".into()));
+            report.overview.push(Block::Lines(command.clone()));
+        }
+        report.footer = vec![format!("digest {}", totals.digest)];
         report.data = data;
         report.remarks.extend(report.footer.iter().map(Remark::for_data));
         Ok((report, totals))
@@ -191,14 +226,5 @@ impl SweepCommand {
 
     fn columns(&self) -> CellColumns {
         CellColumns::new(&self.plan.columns(), self.plan.rows().map(|(labels, _)| labels))
-    }
-}
-
-impl SweepTotals {
-    /// The summary below the results.
-    fn lines(&self, plan: &Plan) -> Vec<String> {
-        let runs = counted(self.runs as f64, "run");
-        let simulations = counted(plan.units().count() as f64, "simulation");
-        vec![format!("{runs} in all, from {simulations}."), format!("digest {}", self.digest)]
     }
 }

@@ -56,7 +56,7 @@ impl TuneCommand {
         let mut advice = self.question.answer(&mut steps, runs, |count| self.command_for(count))?;
 
         // The charts take longer than the review, so only a report that shows them gets them.
-        let has_all_charts = workspace.detail == Detail::Sections;
+        let has_all_charts = workspace.detail == Detail::Charts;
         if (has_all_charts || self.with_curves) && advice.tuning.chosen.breakdown.is_none() {
             let threads = workspace.session.threads_for_trials(self.question.scenario())?;
             let workers = Workers { control: &workspace.control, threads };

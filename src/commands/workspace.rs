@@ -44,8 +44,10 @@ pub(crate) enum Detail {
     Data,
     /// The answer and the main figures.
     Overview,
-    /// All sections and charts.
+    /// All that text can show.
     Sections,
+    /// Also the charts that only a report has.
+    Charts,
     /// Also the rows of a sweep, which are otherwise calculated while they are written.
     Everything,
 }

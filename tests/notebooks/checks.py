@@ -48,7 +48,7 @@ def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
 
     by_setting = lesson.grid.set_index(["loss", "misses"])
     expect(
-        by_setting.wrong_opinions_per_pair_day_calculated[0.2, 3],
+        by_setting.theory[0.2, 3],
         about=(0.8 * 0.2**2 + 0.8 * 0.2**3) / 2 * 86_400,
         within=2,
     )

@@ -176,7 +176,7 @@ fn a_goal_is_not_met_by_runs_that_happen_to_lack_a_long_pause_of_the_monitor() {
 fn a_few_runs_that_agree_keep_their_interval() {
     let scenario =
         format!("{TEN_NODES}faults = [{{ kind = 'pause', nodes = 'n1', at = '1m', for = '9s' }}]");
-    assert!(text(&scenario, "run - --replications 2").contains("2 in 2 runs: 1 (0.121–3.61)"));
+    assert!(text(&scenario, "run - --replications 2").contains("1 (0.121–3.61) per run"));
     assert!(text(&scenario, "run - --replications 10").contains("1 in every run"));
 }
 
@@ -210,10 +210,11 @@ fn the_picture_of_a_sample_only_has_followed_nodes() {
         topology = { kind = 'gossip', interval = '1s', follow = 'sample' }
         detector = { kind = 'timeout', timeout = '15s' }
         faults = [{ kind = 'partition', isolate = 'n0..n119', at = '20s', for = '40s' }]";
-    let answer = text(scenario, "run -");
+    let answer = text(scenario, "run - --all");
 
     // A node that is cut off is declared dead, and only then has the majority a row in its lane.
     let (_, chart) = answer.split_once("The majority declares ").expect(&answer);
+    let (chart, _) = chart.split_once("time since the fault").expect(&answer);
     let declared: usize =
         chart.split(' ').next().and_then(|word| word.parse().ok()).expect(&answer);
     let lanes = chart.split(' ').filter_map(|word| word.strip_prefix('n')?.parse::<u32>().ok());

@@ -139,7 +139,7 @@ fn a_sweep_warns_about_timeouts_in_which_gossip_cannot_spread_and_says_what_it_s
         let output = hbsim_ok(&[&sweep[..], &["--sweep", timeouts]].concat());
         assert_eq!(output.stderr.contains("too short"), has_warning, "{}", output.stderr);
         assert!(
-            output.stdout.replace('\n', " ").contains("in a sample of the nodes"),
+            output.stdout.replace('\n', " ").contains("from a sample of the nodes"),
             "{}",
             output.stdout
         );

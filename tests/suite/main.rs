@@ -12,6 +12,7 @@ mod csv_table;
 mod deployments;
 mod determinism;
 #[cfg(unix)]
+mod differences;
 mod documents;
 mod exercises;
 mod features;
@@ -34,6 +35,7 @@ mod replay;
 mod reports;
 mod scenario_notes;
 mod schema;
+mod short_answers;
 mod studies;
 mod survival;
 mod sweeps;

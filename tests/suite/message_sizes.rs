@@ -216,6 +216,6 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
             assert_eq!(row.text("finding") == "too large", *is_too_large, "{command}");
             assert_eq!(row.number("messages_per_s").is_none(), *is_too_large, "{command}");
         }
-        assert!(hbsim(text, command).stdout.contains("Too large: UDP cannot carry"), "{command}");
+        assert!(hbsim(text, command).stdout.contains("(too large), UDP cannot carry"), "{command}");
     }
 }

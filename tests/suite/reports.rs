@@ -67,7 +67,7 @@ fn report_of_a_run() {
         &page,
         &[
             "small",
-            "How often is a living node declared dead?",
+            "How fast, how often wrong, at what cost?",
             "A false positive occurs ",
             "<figure",
             "detection time",
@@ -76,7 +76,6 @@ fn report_of_a_run() {
             "The cluster sends ",
             "One run",
             "Metrics",
-            "Theory and simulation",
             "All values",
             "digest",
         ],
@@ -118,7 +117,7 @@ fn report_of_a_sweep() {
     let page = report_of(&folder, &sweep);
     assert_in_order(
         &page,
-        &["The sweep has 12 settings", "against detection time", "<table", "metrics that differ"],
+        &["for each setting", "against detection time", "<table", "metrics that differ"],
     );
     // A finished sweep can be reported again without simulating.
     let (out, again) = (folder.join("out"), folder.join("resumed.html"));
@@ -150,9 +149,11 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &["The comparison has 2 scenarios", "against detection time", "<table", "that differ"],
+        &["other.toml and small.toml", "against detection time", "<table", "that differ"],
     );
-    assert!(page.contains(" s (") && page.contains("All scenarios have the same 4 crashes"));
+    assert!(
+        page.contains("Brackets give") && page.contains("All scenarios have the same 4 crashes")
+    );
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {
         let out = folder.join(name);
         hbsim_ok(&["run", utf8(file), "--quiet", "--out", utf8(&out)]);
@@ -366,10 +367,11 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
     let [out, chart, again] = ["out", "chart.svg", "again.SVG"].map(|name| folder.join(name));
     let trade_off = "False positives against detection time";
     for (command, titles) in [
-        ("run --set loss=0", &["crashes were detected"][..]),
+        ("run --set loss=0", &["crashes that were detected"][..]),
         ("run --show detection,false_positives", &["Mean detection time", "False positives"]),
         ("sweep --sweep timeout=2s,3s", &[trade_off]),
         ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
+        ("run", &["How long were living nodes marked down"]),
         ("compare game", &[trade_off]),
         ("compare --topologies=pull", &[trade_off]),
         ("compare --topologies=pull --show bytes", &["Bytes"]),
@@ -417,4 +419,53 @@ fn the_sweep_of_the_readme_gives_its_picture_and_a_small_page() {
         fs::read(&chart).ok() == fs::read(project().join("docs/pictures/sweep.svg")).ok(),
         "copy {chart:?} to docs/pictures/sweep.svg"
     );
+}
+
+#[test]
+fn each_chart_of_a_page_can_be_written_by_its_name_with_a_title_and_a_subtitle() {
+    let (folder, file) = folder_with_scenario("reports-names");
+    let [out, chart] = ["out", "chart.svg"].map(|name| folder.join(name));
+    for (command, expected) in [
+        ("run --traffic", "durations detection false-positives messages crash timeline"),
+        ("sweep", "trade-off false-positives detection messages heat-map"),
+        ("tune --set timeout=8s", "trade-off harm"),
+    ] {
+        let mut arguments = Vec::from_iter(command.split(' '));
+        arguments.insert(1, utf8(&file));
+        let page = report_of(&folder, &arguments);
+        let names = page.split(">--chart ").skip(1).filter_map(|rest| rest.split('<').next());
+        assert_eq!(Vec::from_iter(names).join(" "), expected);
+
+        let mut pictures = Vec::new();
+        for name in expected.split(' ') {
+            hbsim_ok(&[
+                "report",
+                utf8(&out),
+                "-o",
+                utf8(&chart),
+                "--chart",
+                name,
+                "--title",
+                "Mine",
+            ]);
+            let svg = fs::read_to_string(&chart).expect("the chart");
+            assert_in_order(&svg, &[">Mine</text>", "12 nodes"]);
+            assert!(!pictures.contains(&svg), "{command}: {name}");
+            pictures.push(svg);
+        }
+    }
+}
+
+#[test]
+fn a_wrong_choice_of_a_chart_says_what_is_possible() {
+    let chart = scratch("reports-wrong-name").join("chart.svg");
+    for (options, words) in [
+        (&["--title", "Mine"][..], "need a file that ends in .svg"),
+        (&["--report", utf8(&chart), "--chart", "pie"], "the names are trade-off, "),
+        (&["--report", utf8(&chart), "--chart", "heat-map"], "it has durations, "),
+    ] {
+        let output = hbsim(&[&["run", "game"], options].concat());
+        assert!(output.code == Some(2) && output.stderr.contains(words), "{}", output.stderr);
+        assert!(!chart.exists());
+    }
 }

@@ -180,7 +180,7 @@ fn an_answer_says_what_makes_its_figures_meaningless() {
         (
             "clients.rate = '10/s'\n\
              faults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
-            "No request fails in these runs. No false positives. The runs are too short for the crash \
+            "No false positives. The runs are too short for the crash \
              in faults.0",
         ),
     ] {
@@ -243,7 +243,7 @@ fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
                 "cluster.nodes = 3\nreplications = 1\n{lease}\n\
                  faults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
             ),
-            "After the first election, the cluster always has a leader.",
+            "leader            never two at once",
         ),
         (format!("cluster.nodes = 1\n{pairs}"), "1 node has no partner"),
         (

@@ -5,8 +5,14 @@ use serde::{Deserialize, Serialize};
 /// A chart of a [`Report`](super::Report).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Chart {
+    /// What users call it when they ask for it, such as `heat-map`.
+    #[serde(default)]
+    pub name: String,
     /// What it shows.
     pub title: String,
+    /// What was simulated. Only a file shows it, because a page says that once for all its charts.
+    #[serde(default)]
+    pub subtitle: String,
     /// Describes the chart in a sentence, for readers who cannot see it.
     pub summary: String,
     /// The data.
@@ -15,9 +21,25 @@ pub struct Chart {
 }
 
 impl Chart {
+    /// A chart without a subtitle.
+    pub fn new(
+        name: &str,
+        title: impl Into<String>,
+        summary: impl Into<String>,
+        drawing: Drawing,
+    ) -> Chart {
+        Chart {
+            name: name.to_owned(),
+            title: title.into(),
+            subtitle: String::new(),
+            summary: summary.into(),
+            drawing,
+        }
+    }
+
     /// What stands in place of a chart that would be empty.
-    pub fn sentence(title: String) -> Chart {
-        Chart { title, summary: String::new(), drawing: Drawing::Nothing }
+    pub fn sentence(name: &str, title: String) -> Chart {
+        Chart::new(name, title, "", Drawing::Nothing)
     }
 
     pub(crate) fn has_drawing(&self) -> bool {
@@ -94,17 +116,22 @@ pub struct NumberAxis {
     pub label: String,
     /// The unit, which decides how values are formatted.
     pub unit: AxisUnit,
-    /// Whether the axis is logarithmic. Such an axis has no zero: a value of zero is drawn at its
-    /// upper limit, or not at all.
+    /// Whether the axis is logarithmic. Zero then has a place of its own, below all other values.
     pub logarithmic: bool,
 }
 
 impl NumberAxis {
-    /// The same axis, logarithmic if the largest of the values is at least 30 times the smallest.
+    /// The same axis, logarithmic if a linear one would press many of these values against zero.
     pub fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
-        let (min, max) =
-            values.fold((f64::INFINITY, 0.0), |(min, max), value| (value.min(min), value.max(max)));
-        NumberAxis { logarithmic: min > 0.0 && max >= 30.0 * min, ..self }
+        /// Below this share of the largest value, a point touches the line of zero.
+        const NEARLY_ZERO: f64 = 1.0 / 30.0;
+        /// A straight rise from zero has a few such points, too.
+        const MANY: f64 = 0.25;
+
+        let positive = Vec::from_iter(values.filter(|value| *value > 0.0));
+        let largest = positive.iter().copied().fold(0.0, f64::max);
+        let pressed = positive.iter().filter(|value| **value < NEARLY_ZERO * largest).count();
+        NumberAxis { logarithmic: pressed as f64 > MANY * positive.len() as f64, ..self }
     }
 }
 
@@ -133,8 +160,7 @@ pub struct Curve {
     pub points: Vec<[f64; 2]>,
     /// The 95 % confidence band: positions, each with the lower and the upper limit there.
     pub band: Vec<[f64; 3]>,
-    /// More about each point, if they stand for settings. These include the upper limits, which are
-    /// not part of the line.
+    /// More about each point, if they stand for settings.
     pub marks: Vec<Mark>,
     /// The name of a colour in the style sheet. Usually it is empty, and the position decides.
     pub colour: String,
@@ -153,10 +179,8 @@ pub struct Mark {
     pub x_range: Option<[f64; 2]>,
     /// The same for `y`.
     pub y_range: Option<[f64; 2]>,
-    /// Whether nothing was observed, so that `y` is only an upper limit.
-    pub is_bound: bool,
-    /// Whether the setting has a note in the table.
-    pub has_problem: bool,
+    /// What went wrong with the setting, such as `overload`.
+    pub finding: Option<String>,
     /// The text beside the point, if any.
     pub label: String,
     /// The text that appears when one points at it.
@@ -168,6 +192,8 @@ pub struct Mark {
 pub struct VerticalLine {
     /// The horizontal position.
     pub at: f64,
+    /// If a period begins there, such as a fault, its end. The period is shaded.
+    pub until: Option<f64>,
     /// The label.
     pub label: String,
 }
@@ -262,7 +288,7 @@ pub struct OpinionPeriod {
 }
 
 /// A value with its interval.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ErrorBar {
     /// The name.
     pub name: String,
@@ -270,8 +296,8 @@ pub struct ErrorBar {
     pub group: String,
     /// The title of its panel, if the chart has several. They have the same axes.
     pub panel: String,
-    /// The value; `None` if nothing was observed and only the upper limit `high` is known.
-    pub value: Option<f64>,
+    /// The value.
+    pub value: f64,
     /// The lower end of the 95 % interval.
     pub low: Option<f64>,
     /// The upper end of the 95 % interval.
@@ -298,8 +324,6 @@ pub struct HeatmapCell {
     pub value: f64,
     /// The text in the cell.
     pub text: String,
-    /// Whether `value` is only an upper limit.
-    pub is_bound: bool,
     /// The text of the tooltip.
     pub tooltip: String,
 }

@@ -5,6 +5,7 @@
 
 use super::chart::Chart;
 use super::text::words;
+use super::text_table::split_at_point;
 use super::{Block, HTML_SIGNATURE, Report, ReportTable, STYLE_SHEET, escaped};
 
 /// A page runs no script, and neither loads nor sends anything.
@@ -14,6 +15,9 @@ const CONTENT_SECURITY_POLICY: &str =
 /// A picture cannot rearrange itself, and its text would be too small if it only shrank. So each
 /// chart is drawn for these two widths, and the style sheet shows the one that fits.
 const CHART_WIDTHS: [(&str, f64); 2] = [("wide", 860.0), ("narrow", 368.0)];
+
+/// A wider table is for looking things up. Aligning its points would make the page a fifth larger.
+const MAX_ALIGNED_COLUMNS: usize = 20;
 
 /// Formats a report as HTML.
 pub(crate) fn to_html(report: &Report) -> String {
@@ -124,7 +128,8 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize) {
             "\n<div class=\"{class}\" role=\"img\" aria-label=\"{label}\">{svg}</div>"
         ));
     }
-    out.push_str("\n</figure>\n");
+    write_paragraph(out, "chart-name", &format!("--chart {}", chart.name));
+    out.push_str("</figure>\n");
 }
 
 fn write_table(out: &mut String, table: &ReportTable) {
@@ -158,6 +163,15 @@ fn write_table(out: &mut String, table: &ReportTable) {
         out.push_str(&format!("</{tag}>"));
     }
     out.push_str("</tr></thead>\n<tbody>\n");
+    let widest_rest = |position: usize| {
+        let rests = table.rows.iter().map(|row| split_at_point(&row[position]).1.chars().count());
+        rests.max().filter(|width| {
+            *width > 0
+                && table.columns.len() <= MAX_ALIGNED_COLUMNS
+                && table.aligns_points(position)
+        })
+    };
+    let rest_widths = Vec::from_iter((0..table.columns.len()).map(widest_rest));
     for row in &table.rows {
         out.push_str("<tr>");
         // The note of a row without results takes their place.
@@ -165,7 +179,17 @@ fn write_table(out: &mut String, table: &ReportTable) {
         let note = table.note_of(row);
         let has_only_note = !note.is_empty() && others.concat() == note;
         for (position, cell) in if has_only_note { keys } else { row }.iter().enumerate() {
-            write_element(out, "td", class(position), cell);
+            let Some(width) = rest_widths[position] else {
+                write_element(out, "td", class(position), cell);
+                continue;
+            };
+            // Decimal points align if all that follows them has the same width.
+            let (whole, rest) = split_at_point(cell);
+            out.push_str(&format!(
+                "<td>{}<span style=\"min-width:{width}ch\">{}</span></td>",
+                escaped(whole),
+                escaped(rest)
+            ));
         }
         if has_only_note {
             out.push_str(&format!("<td class=\"text\" colspan=\"{}\">", others.len()));

@@ -1,11 +1,12 @@
 //! A [`Report`] holds the sentences, tables and charts of an answer as data. This crate writes it
-//! as text, HTML, SVG, JSON or CSV.
+//! as text, Markdown, HTML, SVG, JSON or CSV.
 //!
 //! It knows nothing about simulations, so every command of hbsim gets all formats.
 
 pub mod chart;
 mod csv_and_json;
 mod html;
+mod markdown;
 mod screen;
 mod svg;
 #[cfg(test)]
@@ -98,21 +99,15 @@ impl Report {
     /// What the command line prints: the text, and without `all` a line on how to see more.
     pub fn on_screen(&self, screen: Screen, all: bool) -> String {
         let text = text::to_text(self, all, screen);
-        let has_keys =
-            |block: &Block| matches!(block, Block::Table(table) if table.key_columns > 0);
-        // The details may not have been computed. If they were, they may consist of charts that
-        // only HTML shows.
-        let has_all_text = || !self.details.is_empty() && text::to_text(self, true, screen) == text;
-        let more = if all || self.command.is_empty() {
-            ""
-        } else if self.overview.first().is_some_and(has_keys) {
-            "More metrics with --all or --show NAME,NAME; charts with --report FILE.html.\n"
-        } else if has_all_text() {
-            "Charts with --report FILE.html.\n"
-        } else {
-            "More with --all, charts with --report FILE.html.\n"
-        };
-        text + &screen.paint(screen::FAINT, more)
+        if all || self.command.is_empty() {
+            return text;
+        }
+        text + &screen.paint(screen::FAINT, "More with --all, charts with --report FILE.html.\n")
+    }
+
+    /// The answer and the main tables for a pull request or a wiki, and with `all` also the details.
+    pub fn to_markdown(&self, all: bool) -> String {
+        markdown::to_markdown(self, all)
     }
 
     /// A page with all details and charts that works offline.
@@ -123,14 +118,41 @@ impl Report {
     /// The main chart as a picture, with its title and legend. If metrics were chosen, it has a
     /// chart for each. A report without a chart gives a picture of its answer.
     pub fn to_svg(&self) -> String {
-        let mut charts = self.charts();
-        if self.chosen_charts > 0 {
-            return svg::to_file(&Vec::from_iter(charts.take(self.chosen_charts)));
+        self.picture(None, None).expect("no chart was named")
+    }
+
+    /// The same, or the chart of this name, optionally with another title. `None` if no chart has
+    /// that name.
+    pub fn picture(&self, name: Option<&str>, title: Option<&str>) -> Option<String> {
+        let mut all = self.charts().cloned();
+        let mut charts = match name {
+            Some(name) => vec![all.find(|chart| chart.name == name)?],
+            None if self.chosen_charts > 0 => all.take(self.chosen_charts).collect(),
+            None => vec![
+                all.find(Chart::has_drawing).unwrap_or(Chart::sentence("", self.answer.clone())),
+            ],
+        };
+
+        if let (Some(title), Some(first)) = (title, charts.first_mut()) {
+            let own = std::mem::replace(&mut first.title, title.to_owned());
+            // A sentence in place of a chart is all that it has to show.
+            if !first.has_drawing() {
+                first.subtitle = format!("{own} {}", first.subtitle);
+            }
         }
-        match charts.find(|chart| chart.has_drawing()) {
-            Some(chart) => chart.to_svg(),
-            None => Chart::sentence(self.answer.clone()).to_svg(),
+        Some(svg::to_file(&Vec::from_iter(&charts)))
+    }
+
+    /// The same report, in which each chart says what was simulated.
+    #[doc(hidden)]
+    pub fn with_subtitle(mut self, subtitle: &str) -> Report {
+        let details = self.details.iter_mut().flat_map(|section| &mut section.blocks);
+        for block in self.overview.iter_mut().chain(details) {
+            if let Block::Chart(chart) = block {
+                chart.subtitle = format!("{subtitle} {}", chart.subtitle).trim_end().to_owned();
+            }
         }
+        self
     }
 
     /// All of its charts, in their order.
@@ -272,6 +294,8 @@ pub struct TableColumn {
     pub(crate) is_numeric: bool,
     /// Whether a table that is too wide for a terminal had best be divided before this column.
     pub starts_part: bool,
+    /// Whether text shows a value only once if all rows with the same first key have it.
+    pub omits_repeats: bool,
     /// Whether it has notes on some rows. In text, they stand at the end of their rows.
     pub(crate) has_notes: bool,
 }
@@ -283,6 +307,7 @@ impl ReportTable {
             name: name.strip_prefix('#').unwrap_or(name).to_owned(),
             is_numeric: name.starts_with('#'),
             starts_part: false,
+            omits_repeats: false,
             has_notes: false,
         };
         ReportTable {

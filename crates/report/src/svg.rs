@@ -4,8 +4,8 @@
 //! its marks, and the name of its horizontal axis. Each kind of chart has a file here.
 //!
 //! Plotting crates would bring either the platform's mathematics, which changes random numbers, or
-//! minutes of compile time. And little of this code is generic: most of it places labels, upper
-//! limits and lanes.
+//! minutes of compile time. And little of this code is generic: most of it places labels and
+//! lanes.
 
 mod canvas;
 mod curves;
@@ -24,8 +24,9 @@ mod tests;
 use super::chart::{Chart, Drawing};
 use canvas::{Canvas, Destination, Text};
 
-/// The width of a file in pixels. Its text is as large as that of a README around it.
-const FILE_WIDTH: f64 = 800.0;
+/// A file is drawn this narrow, and enlarged as a whole. If it fills a slide, its text then has
+/// about 18 points. It still has room for two panels.
+const FILE_WIDTH: f64 = 624.0;
 /// Less room would leave none for the marks.
 const MIN_WIDTH: f64 = 240.0;
 /// The space between two charts of a file.
@@ -58,6 +59,9 @@ pub(crate) fn to_file(charts: &[&Chart]) -> String {
             canvas.advance(CHART_DISTANCE);
         }
         canvas.paragraph(&chart.title, Text::TITLE);
+        if number == 0 {
+            canvas.paragraph(&chart.subtitle, Text::MUTED);
+        }
         draw(&mut canvas, &chart.drawing);
     }
     canvas.finish()

@@ -16,14 +16,14 @@ pub(crate) const HOSTILE: [&str; 7] = [
 fn curves(name: &str, points: Vec<[f64; 2]>) -> Drawing {
     let axis = NumberAxis { label: name.to_owned(), unit: AxisUnit::Seconds, logarithmic: false };
     let curve = Curve { name: name.to_owned(), stepped: true, points, ..Curve::default() };
-    let vertical_lines = vec![VerticalLine { at: 1.0, label: name.to_owned() }];
+    let vertical_lines = vec![VerticalLine { until: None, at: 1.0, label: name.to_owned() }];
     Drawing::Curves { x: axis.clone(), y: axis, curves: vec![curve], vertical_lines }
 }
 
 /// A page with `text` in every place.
 fn page_of(text: &str) -> Report {
     let name = || text.to_owned();
-    let chart = Chart { title: name(), summary: name(), drawing: curves(text, vec![[0.0, 1.0]]) };
+    let chart = Chart::new(text, text, text, curves(text, vec![[0.0, 1.0]]));
     let table = ReportTable::new(&[format!("#{text}")], vec![vec![name()], vec![name()]]);
     let details = [
         Block::Paragraph(name()),
@@ -106,4 +106,40 @@ fn tables_and_charts_are_accessible() {
     assert_eq!(page.matches("tabindex=\"0\" role=\"group\"").count(), 2);
     // The style sheet shows one of the two widths.
     assert_eq!(page.matches("role=\"img\" aria-label=\"a name\"").count(), 2);
+}
+
+fn small_sweep() -> Report {
+    let rows = [
+        ["1s", "3s", "44.4 (41–48)", "194"],
+        ["1s", "2*3s", "0.15 (0–1)", "194"],
+        ["2s", "3s", "1760", "97.1"],
+    ];
+    let rows = rows.map(|row| row.map(str::to_owned).to_vec()).to_vec();
+    let mut table = ReportTable::new(&["#interval", "#timeout", "#count", "#cost"], rows);
+    table.key_columns = 2;
+    table.columns[3].omits_repeats = true;
+    Report::of_blocks(vec![Block::Table(table)])
+}
+
+#[test]
+fn a_table_aligns_decimal_points_and_says_a_shared_value_once() {
+    let expected = [
+        "interval  timeout  count             cost",
+        "      1s       3s    44.4  (41–48)  194",
+        "             2*3s     0.15 (0–1)",
+        "      2s       3s  1760              97.1",
+    ];
+    assert_eq!(Vec::from_iter(small_sweep().to_text(false).lines()), expected);
+}
+
+#[test]
+fn a_table_in_markdown_has_all_cells_and_no_accidental_markup() {
+    let expected = [
+        "| interval | timeout | count | cost |",
+        "| ---: | ---: | ---: | ---: |",
+        "| 1s | 3s | 44.4 (41–48) | 194 |",
+        r"| 1s | 2\*3s | 0.15 (0–1) | 194 |",
+        "| 2s | 3s | 1760 | 97.1 |",
+    ];
+    assert_eq!(Vec::from_iter(small_sweep().to_markdown(false).lines()), expected);
 }

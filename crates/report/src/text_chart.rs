@@ -2,10 +2,7 @@
 
 use hbsim_base::units::{TimeRange, short_duration, short_number};
 
-use super::ReportTable;
-use super::chart::{
-    CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar,
-};
+use super::chart::{AxisUnit, Chart, Drawing, ErrorBar, Lane, NodeCondition, StackedBar};
 use super::screen::{STRONG, Screen};
 use super::text::push_wrapped;
 
@@ -13,6 +10,8 @@ use super::text::push_wrapped;
 const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 /// The number of characters along a time axis.
 const STEPS: usize = 56;
+/// The length of a bar of 100 %. It leaves room for a long label.
+const FULL_BAR: usize = 28;
 /// The number of lines of a histogram.
 const HISTOGRAM_LINES: usize = 4;
 
@@ -23,14 +22,11 @@ pub(crate) fn chart_text(chart: &Chart, screen: Screen) -> String {
         Drawing::StackedBars { x, categories, bars, .. } => {
             stacked_bars(&x.label, categories, bars)
         }
-        Drawing::Curves { x, curves, .. } if curves.iter().all(|curve| curve.stepped) => {
-            shares(&x.label, curves)
-        }
+        Drawing::ErrorBars { x, bars } if x.unit == AxisUnit::Share => Some(labelled_bars(bars)),
         Drawing::Lanes { x, lanes: all, from, until } => {
             Some(lanes(&x.label, all, TimeRange { from: *from, until: *until }))
         }
-        Drawing::Heatmap { x, y, colour, cells } => matrix(&colour.label, [x, y], cells, screen),
-        Drawing::Curves { .. } | Drawing::ErrorBars { .. } | Drawing::Nothing => None,
+        _ => None,
     };
     let Some(picture) = picture else { return String::new() };
     let mut text = String::new();
@@ -86,17 +82,17 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
     Some(above_axis(lines, label, range))
 }
 
-/// A line for each cumulative distribution.
-fn shares(label: &str, curves: &[Curve]) -> Option<String> {
-    let times = || curves.iter().flat_map(|curve| &curve.points).map(|[time, _]| *time);
-    let range = TimeRange { from: times().reduce(f64::min)?, until: times().reduce(f64::max)? };
-    let line = |curve: &Curve| {
-        let share = |until| {
-            curve.points.iter().rfind(|[time, _]| *time <= until).map_or(0.0, |[_, share]| *share)
-        };
-        (curve.name.clone(), steps(range).map(|step| bar(share(step.until))).collect())
-    };
-    Some(above_axis(curves.iter().map(line).collect(), label, range))
+/// A line for each share, with its name and its percentage.
+fn labelled_bars(bars: &[ErrorBar]) -> String {
+    let margin = bars.iter().map(|bar| bar.name.chars().count()).max().unwrap_or(0);
+    let mut text = String::new();
+    for ErrorBar { name, value, .. } in bars {
+        let bar = "█".repeat((value * FULL_BAR as f64).ceil() as usize);
+        let percent = format!("{:.1}", 100.0 * value);
+        let percent = if percent == "0.0" { "<0.1" } else { &percent };
+        text += &format!("  {name:margin$}  {percent:>5} %  {bar}\n");
+    }
+    text
 }
 
 /// A line for each node, and a legend.
@@ -136,25 +132,4 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
         Some(NodeCondition::Leader) => ('L', "leader"),
         None => ('·', "up"),
     }
-}
-
-/// The texts of a heat map as a table, if it is narrow enough.
-fn matrix(
-    label: &str,
-    [x, y]: [&CategoryAxis; 2],
-    cells: &[HeatmapCell],
-    screen: Screen,
-) -> Option<String> {
-    let columns: Vec<String> =
-        [&y.label].into_iter().chain(&x.categories).map(|name| format!("#{name}")).collect();
-    let empty_row =
-        |name: &String| [vec![name.clone()], vec![String::new(); x.categories.len()]].concat();
-    let mut rows: Vec<Vec<String>> = y.categories.iter().map(empty_row).collect();
-    for cell in cells {
-        rows[cell.row][cell.column + 1] = cell.text.clone();
-    }
-    let table = ReportTable::new(&columns, rows);
-    let fits = table.to_text(Screen::FILE).lines().all(|line| line.chars().count() <= screen.width);
-    let table = ReportTable { key_columns: 1, ..table };
-    fits.then(|| format!("({label}, by {})\n{}", x.label, table.to_text(screen)))
 }

@@ -23,6 +23,8 @@ struct TextColumn<'a> {
     width: usize,
     /// Values end here, and their intervals follow.
     value_width: usize,
+    /// The room for the decimal point of a value and what follows it, if the points are aligned.
+    fraction_width: Option<usize>,
 }
 
 impl ReportTable {
@@ -39,18 +41,67 @@ impl ReportTable {
 
         let mut tables = Vec::new();
         for part in split(others, room) {
-            let columns = Vec::from_iter(keys.iter().chain(part));
-            let mut text = screen.paint(STRONG, &heading_text(&columns));
-            for row in &self.rows {
-                if tables.is_empty() {
-                    text += &self.row_text(row, &columns, self.note_of(row), screen);
-                } else if part.iter().any(|column| !row[column.position].is_empty()) {
-                    text += &self.row_text(row, &columns, "", screen);
-                }
-            }
-            tables.push(text);
+            tables.push(self.part_text(keys, part, tables.is_empty(), screen));
         }
         tables.join("\n")
+    }
+
+    /// The keys and some other columns. What several rows have in common is written once.
+    fn part_text<'a>(
+        &self,
+        mut keys: &[TextColumn<'a>],
+        part: &[TextColumn<'a>],
+        is_first: bool,
+        screen: Screen,
+    ) -> String {
+        let mut rows = Vec::from_iter(&self.rows);
+        if !is_first {
+            rows.retain(|row| part.iter().any(|column| !row[column.position].is_empty()));
+        }
+
+        let follows_first_key = |column: &&TextColumn<'_>| {
+            let agree = |pair: &[&Vec<String>]| {
+                pair[0][0] != pair[1][0] || pair[0][column.position] == pair[1][column.position]
+            };
+            keys.len() > 1 && column.column.omits_repeats && rows.windows(2).all(agree)
+        };
+        let mut shared = Vec::from_iter(part.iter().filter(follows_first_key));
+        if !is_first && shared.len() == part.len() {
+            // Costs that only depend on the topology need no row for each timeout.
+            keys = &keys[..1];
+            rows.dedup_by_key(|row| &row[0]);
+        }
+        // A key that does not apply is empty, too, and must not look like a repeated one.
+        if keys.len() > 1 && rows.iter().all(|row| !row[0].is_empty()) {
+            shared.push(&keys[0]);
+        }
+
+        let columns = Vec::from_iter(keys.iter().chain(part));
+        let mut text = screen.paint(STRONG, &heading_text(&columns));
+        for (number, row) in rows.iter().enumerate() {
+            let mut cells = row.to_vec();
+            if number > 0 && rows[number - 1][0] == row[0] {
+                for column in &shared {
+                    cells[column.position].clear();
+                }
+            }
+            let note = if is_first { self.note_of(row) } else { "" };
+            text += &self.row_text(&cells, &columns, note, screen);
+        }
+        text
+    }
+
+    /// Whether a column has results in one unit. Otherwise 314 B would look larger than 1.6 kB.
+    pub(crate) fn aligns_points(&self, position: usize) -> bool {
+        let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
+        let mut units = Vec::new();
+        for value in values.filter(|value| value.contains(|c: char| c.is_ascii_digit())) {
+            units.push(value.trim_start_matches(|c: char| c.is_ascii_digit() || ".,".contains(c)));
+        }
+        units.dedup();
+
+        let is_result = (1..=position).contains(&self.key_columns);
+        is_result && self.columns[position].is_numeric && units.len() == 1
     }
 
     fn has_sentences(&self, position: usize) -> bool {
@@ -59,18 +110,30 @@ impl ReportTable {
 
     fn measure(&self, position: usize) -> TextColumn<'_> {
         let column = &self.columns[position];
-        let (mut value_width, mut interval_width) = (0, 0);
+        let values = self.rows.iter().map(|row| split_interval(&row[position]).0);
+        let fractions = values.map(|value| length(split_at_point(value).1));
+        let fraction_width = fractions.max().filter(|_| self.aligns_points(position));
+
+        let mut value_width = 0;
+        let mut interval_width = 0;
         for cell in self.rows.iter().map(|row| row[position].as_str()) {
             let (value, interval) =
                 if column.is_numeric { split_interval(cell) } else { (cell, "") };
-            value_width = value_width.max(length(value));
+            value_width = value_width.max(length(&padded(value, fraction_width)));
             interval_width = interval_width.max(length(interval));
         }
 
         let cell_width = value_width + interval_width;
         let heading = heading_lines(&column.name, cell_width.max(HEADING_WIDTH));
         let width = heading.iter().map(|line| length(line)).fold(cell_width, usize::max);
-        TextColumn { position, column, heading, width, value_width: width - interval_width }
+        TextColumn {
+            position,
+            column,
+            heading,
+            width,
+            value_width: width - interval_width,
+            fraction_width,
+        }
     }
 
     fn row_text(
@@ -82,7 +145,7 @@ impl ReportTable {
     ) -> String {
         // The note of a row without results takes their place.
         let last_filled = columns.iter().rposition(|column| !row[column.position].is_empty());
-        let count = last_filled.map_or(0, |last| last + 1).max(self.key_columns);
+        let count = last_filled.map_or(0, |last| last + 1).max(self.key_columns).min(columns.len());
 
         let (mut text, mut indent) = (String::new(), 0);
         for column in &columns[..count] {
@@ -113,10 +176,11 @@ impl ReportTable {
             _ if value.ends_with(": met") => GOOD,
             _ => PLAIN,
         };
+        let value = &padded(value, column.fraction_width);
         let before = if column.column.is_numeric { column.value_width - length(value) } else { 0 };
-        let after = column.width - before - length(cell);
-        let [value, interval] =
-            [(style, value), (FAINT, interval)].map(|(style, text)| screen.paint(style, text));
+        let after = column.width - before - length(value) - length(interval);
+        let [value, interval] = [(style, value.as_str()), (FAINT, interval)]
+            .map(|(style, text)| screen.paint(style, text));
         format!("{:before$}{value}{interval}{:after$}", "", "")
     }
 }
@@ -186,6 +250,17 @@ fn width_of(columns: &[TextColumn<'_>]) -> usize {
 fn split_interval(cell: &str) -> (&str, &str) {
     let start = cell.rfind(" (").filter(|start| cell[*start..].contains('–'));
     cell.split_at(start.unwrap_or(cell.len()))
+}
+
+/// `1,200` and `.5 s`. A word such as `never` counts as a whole number.
+pub(crate) fn split_at_point(value: &str) -> (&str, &str) {
+    value.split_at(value.find(['.', ' ']).unwrap_or(value.len()))
+}
+
+/// A value with the spaces after it that bring its decimal point to its place.
+fn padded(value: &str, fraction_width: Option<usize>) -> String {
+    let (whole, fraction) = split_at_point(value);
+    format!("{whole}{fraction:0$}", fraction_width.unwrap_or(0))
 }
 
 fn length(text: &str) -> usize {

@@ -29,9 +29,9 @@ mod warnings;
 use std::path::Path;
 
 use hbsim_base::config::{
-    AddedKind, DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table,
-    TableDeclaration, TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of,
-    optional, read_document,
+    AddedKind, DefaultValue, Document, FileLoader, FromValue, InputFile, Table, TableDeclaration,
+    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional,
+    read_document,
 };
 use hbsim_base::error::{Diagnostics, Error, printable};
 use hbsim_base::units::Span;
@@ -499,16 +499,6 @@ impl Scenario {
         let mut document = Document::parse(&self.name, &self.to_resolved_toml()?)?;
         document.added_kinds.extend(self.topology.own().map(|own| own.added_kind.clone()));
         Ok(document)
-    }
-
-    /// The scenario after a change to its document.
-    fn changed(
-        &self,
-        change: impl FnOnce(&mut Document) -> Result<(), Error>,
-    ) -> Result<Scenario, Error> {
-        let mut document = self.to_document()?;
-        change(&mut document)?;
-        Scenario::read(&document, InputFiles::from_files(self.files.clone()))
     }
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.

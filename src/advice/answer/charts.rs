@@ -52,26 +52,33 @@ impl Advice {
             });
         }
 
-        let mut vertical_lines =
-            vec![VerticalLine { at: detection, label: self.name_of_chosen().to_owned() }];
+        let mut vertical_lines = vec![VerticalLine {
+            at: detection,
+            until: None,
+            label: self.name_of_chosen().to_owned(),
+        }];
         for OtherTimeout { setting, detection, .. } in &self.other_timeouts {
             let mut changes = setting.assignments.clone();
             changes.retain(|change| !chosen.setting.assignments.contains(change));
-            vertical_lines.push(VerticalLine { at: *detection, label: changes.join(" ") });
+            vertical_lines.push(VerticalLine {
+                at: *detection,
+                until: None,
+                label: changes.join(" "),
+            });
         }
 
         let statistic = self.tuning.goals.detection_or_default().label();
-        Some(Chart {
-            title: "What other timeouts would survive, from a few trials each".to_owned(),
-            summary: "The longest harmless pause and outage, against the detection time."
-                .to_owned(),
-            drawing: Drawing::Curves {
+        Some(Chart::new(
+            "trade-off",
+            "What other timeouts would survive, from a few trials each",
+            "The longest harmless pause and outage, against the detection time.",
+            Drawing::Curves {
                 x: time_axis(format!("detection time of a dead machine ({statistic})")),
                 y: time_axis("survived up to"),
                 curves,
                 vertical_lines,
             },
-        })
+        ))
     }
 
     pub(super) fn harm_chart(&self) -> Option<Chart> {
@@ -83,16 +90,18 @@ impl Advice {
                 .collect(),
             ..Curve::default()
         };
-        (!self.curves.is_empty()).then(|| Chart {
-            title: "Harm against the length of a fault".to_owned(),
-            summary: "Each line begins at the survived length, and shows the worst role."
-                .to_owned(),
-            drawing: Drawing::Curves {
-                x: time_axis("length of the fault"),
-                y: number_axis("trials with harm (%)"),
-                curves: self.curves.iter().map(curve).collect(),
-                vertical_lines: Vec::new(),
-            },
+        (!self.curves.is_empty()).then(|| {
+            Chart::new(
+                "harm",
+                "Harm against the length of a fault",
+                "Each line begins at the survived length, and shows the worst role.",
+                Drawing::Curves {
+                    x: time_axis("length of the fault"),
+                    y: number_axis("trials with harm (%)"),
+                    curves: self.curves.iter().map(curve).collect(),
+                    vertical_lines: Vec::new(),
+                },
+            )
         })
     }
 }

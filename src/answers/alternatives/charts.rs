@@ -11,7 +11,7 @@ use super::columns::{BUSIEST, Column, DETECTION, FAILED_REQUESTS, FALSE_POSITIVE
 use super::keys::name_of;
 use super::{Alternative, Alternatives, Key};
 use crate::answers::charts::{
-    error_bar, finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis,
+    finite_interval, interval_ends, number_axis, round_for_chart, time_axis, upper_bound,
 };
 use crate::answers::setup::range_text;
 
@@ -27,9 +27,15 @@ const MAX_GRID_VALUES: usize = 24;
 /// A node with this share of all messages needs no chart of its own.
 const NEARLY_ALL: f64 = 0.85;
 
-/// What is drawn unless the user chooses.
-pub(super) const COLUMNS: [Column; 6] =
-    [FAILED_REQUESTS[0], FAILED_REQUESTS[1], FALSE_POSITIVES, DETECTION, MESSAGES, BUSIEST];
+/// What is drawn unless the user chooses, with the names of these charts.
+pub(super) const COLUMNS: [(&str, Column); 6] = [
+    ("failed-requests", FAILED_REQUESTS[0]),
+    ("failed-requests", FAILED_REQUESTS[1]),
+    ("false-positives", FALSE_POSITIVES),
+    ("detection", DETECTION),
+    ("messages", MESSAGES),
+    ("busiest-node", BUSIEST),
+];
 
 /// What each key becomes in a chart.
 struct Layout<'a> {
@@ -94,31 +100,35 @@ impl Alternatives<'_> {
             Some(HeatmapCell {
                 row: row?,
                 column: column?,
-                value: round_for_chart(plotted_value(estimate)),
+                value: round_for_chart(estimate.value),
                 text: if one.finding.is_some() { text + "*" } else { text },
-                is_bound: is_bound(estimate),
                 tooltip: self.tooltip(one, &[DETECTION, shown]),
             })
         };
         let cells = Vec::from_iter(self.all.iter().filter_map(cell));
         let [y, x] = [down, across]
             .map(|key| CategoryAxis { label: key.name.clone(), categories: key.values.clone() });
-        let legend = if self.findings().is_empty() { "" } else { "; * has a note in the table" };
-        Some(Chart {
-            title: format!("The grid of {} and {}{legend}", y.label, x.label),
-            summary: self.summary(shown),
-            drawing: Drawing::Heatmap { x, y, colour: self.axis(shown), cells },
-        })
+        let marks = Vec::from_iter(self.findings().iter().map(|finding| finding.mark()));
+        let mut colour = self.axis(shown);
+        if !marks.is_empty() {
+            colour.label += &format!("; * means {}", marks.join(" or "));
+        }
+        Some(Chart::new(
+            "heat-map",
+            format!("{} by {} and {}", shown.title(), y.label, x.label),
+            self.summary(shown),
+            Drawing::Heatmap { x, y, colour, cells },
+        ))
     }
 
-    /// It is logarithmic if the values span a wide range.
+    /// It is logarithmic if the values need that.
     fn axis(&self, column: Column) -> NumberAxis {
         let axis = if column.metric.is_duration() {
             time_axis(column.label())
         } else {
             number_axis(column.label())
         };
-        axis.fitted_to(self.all.iter().filter_map(|one| one.drawn(column)).map(plotted_value))
+        axis.fitted_to(self.all.iter().filter_map(|one| one.drawn(column)).map(|one| one.value))
     }
 
     /// The text alternative of a chart: the lowest and the highest value.
@@ -220,20 +230,21 @@ impl<'a> Layout<'a> {
     }
 
     fn chart(&self, column: Column) -> Chart {
+        let usual = COLUMNS.iter().find(|(_, usual)| *usual == column && self.of.chosen.is_empty());
+        let name = usual.map_or(column.metric.name(), |(name, _)| name);
         let title = column.title();
         let values = Vec::from_iter(self.of.all.iter().filter_map(|one| one.drawn(column)));
         if values.is_empty() {
-            return Chart::sentence(format!("{title}: no value."));
+            return Chart::sentence(name, format!("{title}: no value."));
         } else if values.iter().all(|estimate| estimate.value == 0.0) {
-            let limit = match values.into_iter().map(plotted_value).fold(0.0, f64::max) {
+            let limit = match values.into_iter().map(upper_bound).fold(0.0, f64::max) {
                 0.0 => String::new(),
                 limit => format!(", with a 95 % upper limit of {}", column.format(limit)),
             };
-            return Chart::sentence(format!("{title}: always zero{limit}."));
+            return Chart::sentence(name, format!("{title}: always zero{limit}."));
         }
 
-        // The title names it.
-        let axis = NumberAxis { label: String::new(), ..self.of.axis(column) };
+        let axis = self.of.axis(column);
         let drawing = match self.x {
             Some(x) => Drawing::Curves {
                 x: x.axis(),
@@ -246,7 +257,7 @@ impl<'a> Layout<'a> {
                 bars: self.lines.iter().flatten().filter_map(|one| self.bar(one, column)).collect(),
             },
         };
-        self.titled(title, &[column], drawing)
+        self.titled(name, title, &[column], drawing)
     }
 
     fn curve(&self, line: &[&Alternative], x: &Key, column: Column) -> Curve {
@@ -264,18 +275,17 @@ impl<'a> Layout<'a> {
     fn mark(&self, one: &Alternative, x: f64, y: Estimate, columns: &[Column]) -> Mark {
         Mark {
             x: round_for_chart(x),
-            y: round_for_chart(plotted_value(y)),
-            y_range: finite_interval(y.interval).filter(|_| !is_bound(y)),
-            is_bound: is_bound(y),
-            has_problem: one.finding.is_some(),
+            y: round_for_chart(y.value),
+            y_range: finite_interval(y.interval),
+
+            finding: one.finding.map(|finding| finding.mark().to_owned()),
             tooltip: self.of.tooltip(one, columns),
             ..Mark::default()
         }
     }
 
     fn curve_through(&self, first: &Alternative, marks: Vec<Mark>) -> Curve {
-        let values = marks.iter().filter(|mark| !mark.is_bound);
-        let points = values.map(|mark| [mark.x, mark.y]).collect();
+        let points = marks.iter().map(|mark| [mark.x, mark.y]).collect();
         Curve {
             name: self.design(first),
             panel: self.panel(first),
@@ -288,9 +298,15 @@ impl<'a> Layout<'a> {
     fn bar(&self, one: &Alternative, column: Column) -> Option<ErrorBar> {
         let mark = one.finding.map_or(String::new(), |finding| format!(" ({})", finding.mark()));
         let name = name_of(self.colour.iter().chain(&self.knobs).copied(), one);
+        let estimate = one.drawn(column)?;
+        let [low, high] = interval_ends(estimate.interval);
         Some(ErrorBar {
+            name: name + &mark,
+            group: self.group(one),
             panel: self.panel(one),
-            ..error_bar(name + &mark, self.group(one), one.drawn(column)?)
+            value: round_for_chart(estimate.value),
+            low,
+            high,
         })
     }
 
@@ -305,7 +321,7 @@ impl<'a> Layout<'a> {
             [] if is_crowded => self.design(one),
             [] => one.timeout_text(),
             _ if is_crowded => String::new(),
-            // The title names it.
+            // The axis names it.
             [knob] if knob.is_timeout() => knob.label(one).to_owned(),
             knobs => name_of(knobs.iter().copied(), one),
         };
@@ -331,30 +347,33 @@ impl<'a> Layout<'a> {
             }
         }
 
-        let mut title = "False positives against detection time".to_owned();
+        let [mut x, y] = [detection, wrong].map(|column| self.of.axis(column));
         if let [knob] = &self.knobs[..]
             && knob.is_timeout()
         {
-            title += &format!(", with a point for each {}", knob.name);
+            x.label += &format!(", with a point for each {}", knob.name);
         }
-        let [x, y] = [detection, wrong].map(|column| self.of.axis(column));
         self.titled(
-            title,
+            "trade-off",
+            "False positives against detection time".to_owned(),
             &[detection, wrong],
             Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
         )
     }
 
     /// The title says if something is left out, because it lacks a value or there is no room.
-    fn titled(&self, mut title: String, columns: &[Column], drawing: Drawing) -> Chart {
+    fn titled(&self, name: &str, mut title: String, columns: &[Column], drawing: Drawing) -> Chart {
         let has_values = |one: &&&Alternative| columns.iter().all(|all| one.drawn(*all).is_some());
         let drawn = self.lines.iter().flatten().filter(has_values).count();
         let all = self.of.simulated().count();
+        let mut subtitle = String::new();
         if drawn < all {
             title += &format!(" ({drawn} of {all} {}s)", self.of.noun);
+            // The user may replace the title.
+            subtitle = format!("Not all {}s are drawn.", self.of.noun);
         }
         let summaries = Vec::from_iter(columns.iter().map(|column| self.of.summary(*column)));
-        Chart { title, summary: summaries.join(" "), drawing }
+        Chart { subtitle, ..Chart::new(name, title, summaries.join(" "), drawing) }
     }
 }
 

@@ -4,10 +4,10 @@ use hbsim_base::units::{byte_rate, short_duration};
 use hbsim_sim::results::Metric;
 
 use super::capitalised;
-use crate::answers::clients::{FAILURE_CAUSES, availability_text, request_count};
+use crate::answers::clients::{availability_text, request_count};
 
 /// A metric with its heading.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(in crate::answers) struct Column {
     pub metric: Metric,
     /// Without "per run", which all totals get.
@@ -37,7 +37,7 @@ impl Column {
             Metric::FalsePositives => "false positives",
             _ => {
                 let usual = [DETECTION, MEDIAN, FALSE_POSITIVES, WRONG_OPINIONS, FALSE_DOWNTIME];
-                let mut usual = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS[..3]);
+                let mut usual = usual.iter().chain(&FAILED_REQUESTS).chain(&COSTS);
                 usual.find(|usual| usual.metric == metric).map_or(metric.name(), |usual| usual.name)
             }
         };
@@ -71,10 +71,17 @@ impl Column {
 
 /// One undetected crash would make the mean of all infinite, so this is that of the others.
 pub(super) const DETECTION: Column =
-    Column::with_interval(Metric::DetectedMean, "mean\ndetection time");
+    Column::with_interval(Metric::DetectedMean, "mean detection time");
+/// A table has room for one detection time: the first of these that has a goal, or else the mean.
+pub(super) const DETECTION_TIMES: [Column; 5] = [
+    Column::with_interval(Metric::DetectedMean, "mean\ndetection"),
+    Column::with_interval(Metric::DetectionP50, "median\ndetection"),
+    Column::with_interval(Metric::DetectionP90, "p90 of\ndetection"),
+    Column::with_interval(Metric::DetectionP99, "p99 of\ndetection"),
+    Column::with_interval(Metric::DetectionP999, "p99.9 of\ndetection"),
+];
 pub(in crate::answers) const MEDIAN: Column =
     Column::plain(Metric::DetectionP50, "median\ndetection time");
-pub(super) const P99: Column = Column::plain(Metric::DetectionP99, "p99");
 pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
 pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
 pub(super) const UNNOTICED: Column = Column::plain(Metric::Unnoticed, "back\nunnoticed");
@@ -82,6 +89,8 @@ pub(super) const ALREADY_DOWN: Column = Column::plain(Metric::AlreadyDead, "alre
 
 pub(super) const FALSE_POSITIVES: Column =
     Column::with_interval(Metric::FalsePositivesPerRun, "false positives\nper run");
+pub(super) const FALSE_POSITIVE_RATE: Column =
+    Column::with_interval(Metric::FalsePositivesPerNodeDay, "false positives\nper node-day");
 pub(super) const VERDICTS: Column = Column::plain(Metric::Verdicts, "verdicts");
 pub(super) const AT_START: Column = Column::plain(Metric::FalsePositivesAtStart, "at the\nstart");
 pub(super) const PER_NODE_DAY: Column =
@@ -100,11 +109,11 @@ pub(super) const FAILED_REQUESTS: [Column; 2] = [
 pub(super) const MESSAGES: Column = Column::plain(Metric::MessagesPerSecond, "messages\nper s");
 pub(super) const BUSIEST: Column =
     Column::plain(Metric::BusiestNodeMessagesPerSecond, "busiest node:\nmessages/s");
-pub(in crate::answers) const COSTS: [Column; 5] = [
+pub(super) const BYTES: Column = Column::plain(Metric::BytesPerSecond, "bytes\nper s");
+pub(in crate::answers) const COSTS: [Column; 4] = [
     MESSAGES,
-    Column::plain(Metric::BytesPerSecond, "bytes\nper s"),
+    BYTES,
     BUSIEST,
-    Column::plain(Metric::MessagesPeakPerSecond, "at its\npeak"),
     Column::plain(Metric::MessagesBetweenRegionsPerSecond, "messages/s\nbetween\nregions"),
 ];
 
@@ -116,11 +125,3 @@ pub(super) const CONSEQUENCES: [Column; 5] = [
     Column::plain(Metric::UnfinishedFailovers, "unfinished\nfailovers"),
     Column::plain(Metric::ConflictingWrites, "conflicting\nwrites"),
 ];
-
-/// The causes of failed requests, in the same unit.
-pub(super) fn causes_of(failed: Column) -> [Column; FAILURE_CAUSES.len()] {
-    let is_per_run = failed.metric == Metric::FailedRequests;
-    FAILURE_CAUSES.map(|cause| {
-        Column::plain(if is_per_run { cause.total } else { cause.per_month }, cause.heading)
-    })
-}

@@ -1,74 +1,153 @@
 //! Tables with a row for each alternative.
 
-use hbsim_report::{Block, ReportTable, Section};
+use hbsim_base::statistics::Bounds;
+use hbsim_base::units::{counted, short_duration, short_number};
+use hbsim_report::{Block, NOT_SHOWN, ReportTable, Section};
 use hbsim_sim::results::Metric;
 
 use super::columns::{
-    ALREADY_DOWN, AT_START, CONSEQUENCES, COSTS, CRASHES, Column, DETECTION, ELECTIONS,
-    FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVES, FLAPS, P99, PER_NODE_DAY, UNDETECTED,
-    UNNOTICED, VERDICTS, WRONG_OPINIONS, causes_of,
+    ALREADY_DOWN, AT_START, BYTES, CONSEQUENCES, COSTS, CRASHES, Column, DETECTION,
+    DETECTION_TIMES, ELECTIONS, FAILED_REQUESTS, FALSE_DOWNTIME, FALSE_POSITIVE_RATE,
+    FALSE_POSITIVES, FLAPS, MESSAGES, PER_NODE_DAY, UNDETECTED, UNNOTICED, VERDICTS,
+    WRONG_OPINIONS,
 };
 use super::{Alternative, Alternatives};
+use crate::answers::causes::{CAUSES, main_causes};
+use crate::answers::clients::FAILURE_CAUSES;
+use crate::answers::expectations::Grade;
 use crate::answers::findings::{Finding, impossible_text};
 use crate::answers::setup::list_text;
-use crate::answers::uncertainty::{NOTABLE_SHARE, format_estimate, limit_of_zeros};
+use crate::answers::uncertainty::{
+    NOTABLE_SHARE, format_estimate, limit_of_zeros, with_rounded_ends,
+};
 
 /// A longer table is not read, but plotted or filtered.
-pub(super) const MAX_ROWS: usize = 200;
+pub(crate) const MAX_ROWS: usize = 200;
+/// The mark of the setting that the file itself has.
+const OWN_SETTING: &str = "▸";
+/// Detection times that are all known to this share get one note instead of their intervals.
+const PRECISE: f64 = 0.15;
 
 impl Alternatives<'_> {
-    /// The table below the answer, and another if there are clients or deployments.
-    pub(in crate::answers) fn main_tables(&self) -> Vec<Block> {
+    /// The table below the answer.
+    pub(in crate::answers) fn main_table(&self) -> Block {
         let mut table = self.table();
-        for columns in self.main_parts() {
-            self.add(&mut table, &columns);
-        }
+        let marks = self.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
+        table.add_column("", marks.map(str::to_owned));
+        self.add(&mut table, &self.main_columns());
         self.add_notes(&mut table);
-        if self.chosen.is_empty() {
-            self.add(&mut table, &COSTS);
-        }
-
-        let rest =
-            format!("These are the first {MAX_ROWS} {}s. --out FILE.csv writes all.", self.noun);
-        let mut blocks = vec![Block::Table(table)];
-        blocks.extend(self.clients_table().filter(|_| self.chosen.is_empty()));
-        blocks.extend((self.all.len() > MAX_ROWS).then_some(Block::Note(rest)));
-        blocks
+        Block::Table(table)
     }
 
-    /// The chosen columns, or else those for how fast and those for how often wrong.
-    fn main_parts(&self) -> Vec<Vec<Column>> {
+    /// The chosen columns, or else those for how fast, how often wrong, and at what cost.
+    pub(super) fn main_columns(&self) -> Vec<Column> {
         if !self.chosen.is_empty() {
-            return vec![self.chosen.iter().copied().map(Column::of).collect()];
+            return self.chosen.iter().copied().map(Column::of).collect();
         }
-        let mut detection = vec![DETECTION, P99];
-        // The mean leaves these crashes out.
-        let mut left_out = Vec::from_iter(self.has_any(UNDETECTED.metric).then_some(UNDETECTED));
-        left_out.extend(self.has_any(UNNOTICED.metric).then_some(UNNOTICED));
-        left_out.extend(self.is_notable(ALREADY_DOWN, CRASHES).then_some(ALREADY_DOWN));
-        if !left_out.is_empty() {
-            detection.push(CRASHES);
-            detection.extend(left_out);
+        let mut columns =
+            [self.detection_columns(), self.mistake_columns(), self.client_columns()].concat();
+
+        let costs = self.cost_columns();
+        for goal in self.rows().flat_map(|one| &one.goals) {
+            // That mean is in the first column, unless the table shows undetected crashes.
+            if goal.metric != Metric::DetectionMean
+                && columns.iter().chain(&costs).all(|column| column.metric != goal.metric)
+            {
+                columns.push(Column::of(goal.metric));
+            }
         }
-        vec![detection, self.mistake_columns()]
+        columns.extend(costs);
+        columns
+    }
+
+    /// The simulated alternatives that the table has room for.
+    fn rows(&self) -> impl Iterator<Item = &Alternative> + Clone {
+        self.all.iter().take(MAX_ROWS).filter(|one| one.runs > 0)
+    }
+
+    fn has_goal(&self, column: Column) -> bool {
+        self.rows().flat_map(|one| &one.goals).any(|goal| goal.metric == column.metric)
+    }
+
+    /// The detection time, and the crashes that it leaves out.
+    fn detection_columns(&self) -> Vec<Column> {
+        let has_goal = |time: &Column| self.has_goal(*time);
+        let mut time = DETECTION_TIMES.into_iter().find(has_goal).unwrap_or(DETECTION_TIMES[0]);
+        time.has_interval = self.largest_error(time) > PRECISE;
+
+        let mut columns = vec![time];
+        columns.extend([UNDETECTED, UNNOTICED].iter().filter(|column| self.has_any(column.metric)));
+        if self.is_notable(ALREADY_DOWN, CRASHES) {
+            columns.push(ALREADY_DOWN);
+        }
+        if columns.len() > 1 && self.shared(|one| one.value(CRASHES.metric)).is_none() {
+            columns.insert(1, CRASHES);
+        }
+        columns
+    }
+
+    /// The largest share by which an end of an interval in this column differs from its value.
+    fn largest_error(&self, column: Column) -> f64 {
+        let estimates = self.rows().map(|one| one.estimate(column.metric)).filter(Option::is_some);
+        let error = |Bounds { low, value, high }| (high - value).max(value - low) / value;
+        estimates.map(Bounds::from).map(error).fold(0.0, f64::max)
+    }
+
+    /// Failed requests and other consequences, if there are any.
+    pub(in crate::answers) fn client_columns(&self) -> Vec<Column> {
+        let [_, per_run] = FAILED_REQUESTS;
+        let mut columns = vec![self.common(&FAILED_REQUESTS).unwrap_or(per_run)];
+        // Where the election is the verdict, the failover time would only repeat the detection time.
+        let is_new = |column: &Column| {
+            let detection = |one: &Alternative| one.value(DETECTION.metric).map(short_duration);
+            self.rows()
+                .any(|one| one.has(column.metric) && detection(one) != Some(one.cell(*column)))
+        };
+        columns.extend(CONSEQUENCES.into_iter().filter(is_new));
+        columns
+    }
+
+    /// The messages unless all rows have the same, and the costs that tell another story.
+    fn cost_columns(&self) -> Vec<Column> {
+        let tells_another_story = |column: &Column| {
+            let per_message =
+                |one: &Alternative| Some(one.value(column.metric)? / one.value(MESSAGES.metric)?);
+            let ratios = self.rows().filter_map(per_message);
+            let lowest = ratios.clone().fold(f64::INFINITY, f64::min);
+            ratios.fold(0.0, f64::max) > (1.0 + NOTABLE_SHARE) * lowest
+        };
+        let mut columns = Vec::from_iter(COSTS.into_iter().filter(tells_another_story));
+        if !columns.is_empty() || self.shared(|one| one.cell(MESSAGES)).is_none() {
+            columns.insert(0, MESSAGES);
+        }
+        columns
+    }
+
+    /// The cost, if it needs no column.
+    pub(super) fn common_cost_sentence(&self) -> Option<String> {
+        if !self.chosen.is_empty() || !self.cost_columns().is_empty() {
+            return None;
+        }
+        let first = self.rows().next()?;
+        Some(format!(
+            "Each {} sends {} messages/s, or about {}.",
+            self.noun,
+            first.cell(MESSAGES),
+            first.cell(BYTES)
+        ))
     }
 
     /// Whether a part is a notable share of the whole in any row.
     fn is_notable(&self, part: Column, whole: Column) -> bool {
-        self.simulated().take(MAX_ROWS).any(|one| {
+        self.rows().any(|one| {
             one.value(part.metric) > one.value(whole.metric).map(|all| NOTABLE_SHARE * all)
         })
     }
 
-    pub(super) fn main_columns(&self) -> Vec<Column> {
-        self.main_parts().concat()
-    }
-
     /// The false positives, and what they alone would hide.
     pub(in crate::answers) fn mistake_columns(&self) -> Vec<Column> {
-        let rows = || self.simulated().take(MAX_ROWS);
         let any_two = |test: fn(&Alternative, &Alternative) -> bool| {
-            rows().any(|one| rows().any(|other| test(one, other)))
+            self.rows().any(|one| self.rows().any(|other| test(one, other)))
         };
         // A larger cluster or a longer run has more false positives, with the same settings.
         let differ_in_size = any_two(|a, b| a.node_seconds != b.node_seconds)
@@ -83,9 +162,10 @@ impl Alternatives<'_> {
                     > b.value(Metric::FalseDowntime).map(|time| 2.0 * time)
         });
         // Single nodes may act on their opinions, although only that of the majority counts.
-        let has_majority = rows().any(|one| one.is_by_majority);
+        let has_majority =
+            self.rows().any(|one| one.is_by_majority && one.has(Metric::WrongOpinions));
         // Other flaps only repeat the false positives.
-        let flaps_by_crashes = rows().any(|one| {
+        let flaps_by_crashes = self.rows().any(|one| {
             one.value(Metric::Flaps) > one.value(Metric::WrongOpinions)
                 && !one.has(Metric::Elections)
         });
@@ -98,46 +178,29 @@ impl Alternatives<'_> {
         // it avoids them. Only their sum shows which setting is quiet.
         let nodes_come_back = self.is_notable(UNNOTICED, CRASHES);
 
-        let further = [
+        let as_rate = self.has_goal(PER_NODE_DAY) && self.common(&[PER_NODE_DAY]).is_some();
+        let columns = [
+            (FALSE_POSITIVES, !as_rate),
+            (FALSE_POSITIVE_RATE, as_rate),
             (VERDICTS, nodes_come_back),
             (AT_START, start_matters),
-            (PER_NODE_DAY, differ_in_size),
+            (PER_NODE_DAY, differ_in_size && !as_rate),
             (FALSE_DOWNTIME, differ_only_in_downtime),
             (WRONG_OPINIONS, has_majority),
             (ELECTIONS, differ_in_elections),
             (FLAPS, flaps_by_crashes),
         ];
-        let further = further.into_iter().filter_map(|(column, matters)| matters.then_some(column));
-        [FALSE_POSITIVES].into_iter().chain(further).collect()
-    }
-
-    /// Failed requests by cause, and other consequences, if there are any.
-    pub(in crate::answers) fn clients_table(&self) -> Option<Block> {
-        let [_, per_run] = FAILED_REQUESTS;
-        let failed = self.common(&FAILED_REQUESTS).unwrap_or(per_run);
-        let mut parts = [causes_of(failed).to_vec(), CONSEQUENCES.to_vec()];
-        for columns in &mut parts {
-            columns.retain(|column| self.has_any(column.metric));
-        }
-        parts[0].insert(0, failed);
-
-        let mut table = self.table();
-        for columns in &parts {
-            self.add(&mut table, columns);
-        }
-        (table.columns.len() > table.key_columns).then_some(Block::Table(table))
+        columns.into_iter().filter_map(|(column, matters)| matters.then_some(column)).collect()
     }
 
     /// All further metrics that are not the same in all rows.
     pub(in crate::answers) fn details(&self) -> Section {
-        let mut shown = self.main_columns();
-        shown.extend(COSTS.iter().filter(|_| self.chosen.is_empty()));
-        let rows = || self.simulated().take(MAX_ROWS);
+        let shown = self.main_columns();
         let is_new = |metric: &Metric| {
             shown.iter().all(|column| column.metric != *metric)
                 // Per run, it is the same as `false_positives_per_run`.
                 && *metric != Metric::FalsePositives
-                && rows().zip(rows().skip(1)).any(|(a, b)| a.value(*metric) != b.value(*metric))
+                && self.rows().zip(self.rows().skip(1)).any(|(a, b)| a.value(*metric) != b.value(*metric))
         };
         let columns = Vec::from_iter(Metric::ALL.iter().copied().filter(is_new).map(Column::of));
 
@@ -152,26 +215,39 @@ impl Alternatives<'_> {
 
     /// What one must know to read these columns.
     pub(super) fn reading_aids(&self, columns: &[Column]) -> Vec<String> {
-        let rows = || self.all.iter().take(MAX_ROWS);
         let mut sentences = Vec::new();
-        let is_by_majority = rows().any(|one| one.is_by_majority);
+        let is_by_majority = self.rows().any(|one| one.is_by_majority);
         if is_by_majority && columns.iter().any(|column| column.metric == Metric::WrongOpinions) {
             sentences.push(
                 "A wrong opinion of one node is a false positive only if most nodes share it."
                     .to_owned(),
             );
         }
+        if [UNDETECTED, UNNOTICED, ALREADY_DOWN].iter().any(|part| columns.contains(part))
+            && let Some(Some(crashes)) = self.shared(|one| one.value(CRASHES.metric))
+        {
+            sentences.push(format!("A run has {}.", counted(crashes, "crash")));
+        }
         if columns.iter().any(|column| column.metric == Metric::Verdicts) {
             sentences
                 .push("Verdicts are detected crashes and false positives together.".to_owned());
         }
-        if columns.iter().any(|column| rows().any(|one| one.cell(*column).ends_with(')'))) {
+        if columns.iter().any(|column| self.rows().any(|one| one.cell(*column).ends_with(')'))) {
             sentences.push("Brackets give the 95 % interval.".to_owned());
+        }
+        // Only the detection time can come first without its interval.
+        if let Some(time) = columns.first()
+            && !time.has_interval
+            && self.largest_error(*time) > 0.0
+        {
+            let percent = (100.0 * self.largest_error(*time)).ceil();
+            sentences.push(format!("Detection times are good to ±{percent} %."));
         }
 
         let limit_in = |columns: &[Column]| {
-            let cells =
-                columns.iter().flat_map(|column| rows().map(|one| one.estimate(column.metric)));
+            let cells = columns
+                .iter()
+                .flat_map(|column| self.rows().map(|one| one.estimate(column.metric)));
             limit_of_zeros(cells.flatten())
         };
         let (per_run, rates): (Vec<Column>, Vec<Column>) =
@@ -194,27 +270,77 @@ impl Alternatives<'_> {
         sentences
     }
 
+    /// What the marks beside the keys mean.
+    pub(super) fn row_marks(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if !self.keys.is_empty() && self.rows().any(|one| one.is_own) {
+            sentences.push(format!("{OWN_SETTING} is your setting."));
+        }
+        let open_rows =
+            self.rows().filter(|one| Grade::of_all(&one.goals) == Some(Grade::NotShown));
+        let mut open =
+            open_rows.flat_map(|one| &one.goals).filter(|goal| goal.grade == Grade::NotShown);
+        if let Some(goal) = open.next() {
+            let metric = goal.metric.name();
+            sentences.push(format!("The first {NOT_SHOWN} is about {metric}: {}.", goal.note));
+        }
+        sentences
+    }
+
     /// A table with the keys of the first alternatives.
     pub(in crate::answers) fn table(&self) -> ReportTable {
         let rows = vec![Vec::new(); MAX_ROWS.min(self.all.len())];
         let mut table = ReportTable { rows, ..ReportTable::default() };
-        for key in &self.keys {
+        for (number, key) in (1..).zip(&self.keys) {
             let alignment = if key.is_numeric { "#" } else { "" };
-            let labels = self.all.iter().map(|one| key.label(one).to_owned());
+            // The first key is not repeated in each row, so the mark goes with the last.
+            let has_mark = number == self.keys.len() && self.rows().any(|one| one.is_own);
+            let labels = self.all.iter().map(|one| match one.is_own {
+                true if has_mark => format!("{OWN_SETTING} {}", key.label(one)),
+                false if has_mark && !key.is_numeric => format!("  {}", key.label(one)),
+                _ => key.label(one).to_owned(),
+            });
             table.add_column(&format!("{alignment}{}", key.name), labels);
+        }
+        // A formula or a number of misses lets the timeout follow the interval.
+        if matches!(&self.keys[..], [only] if only.name == "interval")
+            && self.shared(|one| one.timeout).is_none()
+        {
+            let timeout = |one: &Alternative| one.timeout.map(|timeout| timeout.to_string());
+            table.add_column(
+                "#timeout",
+                self.all.iter().map(|one| timeout(one).unwrap_or_default()),
+            );
         }
         ReportTable { key_columns: table.columns.len(), ..table }
     }
 
-    /// Adds columns that stay together if the table is too wide.
+    /// Adds these columns, and the main causes beside a count that has causes.
     pub(in crate::answers) fn add(&self, table: &mut ReportTable, columns: &[Column]) {
-        let first = table.columns.len();
         for column in columns {
-            let cells = self.all.iter().map(|one| one.cell(*column));
+            // Among seconds, 750 ms would look like the longest time.
+            let values = self.rows().filter_map(|one| one.value(column.metric));
+            let in_seconds = values
+                .filter(|value| *value > 0.0)
+                .any(|value| column.format(value).ends_with(" s"));
+            let format = |value: f64| match in_seconds && value.is_finite() {
+                true => format!("{} s", short_number(value)),
+                false => column.format(value),
+            };
+            let position = table.columns.len();
+            let cells = self.all.iter().map(|one| one.formatted(*column, format));
             table.add_column(&format!("#{}", column.heading()), cells);
-        }
-        if let Some(column) = table.columns.get_mut(first) {
-            column.starts_part = true;
+
+            if let Some(added) = table.columns.get_mut(position) {
+                added.omits_repeats = COSTS.contains(column);
+                // If the table is too wide, the costs move below it together.
+                added.starts_part = !COSTS[1..].contains(column);
+            }
+            // Failed requests only get the room for their causes if these tell rows apart.
+            if !FAILED_REQUESTS.contains(column) || self.shared(|one| one.causes(*column)).is_none()
+            {
+                table.add_column("mostly from", self.all.iter().map(|one| one.causes(*column)));
+            }
         }
     }
 
@@ -232,12 +358,33 @@ impl Alternatives<'_> {
 }
 
 impl Alternative {
+    /// The main causes of its false positives or failed requests; empty for other columns.
+    fn causes(&self, column: Column) -> String {
+        let count = |metric| self.value(metric).unwrap_or(0.0);
+        let causes = if [FALSE_POSITIVES, FALSE_POSITIVE_RATE].contains(&column) {
+            main_causes(CAUSES.map(|(cause, metric, _)| (cause, count(metric))))
+        } else if FAILED_REQUESTS.contains(&column) {
+            main_causes(FAILURE_CAUSES.map(|cause| (cause.name, count(cause.total))))
+        } else {
+            Vec::new()
+        };
+        match &causes[..] {
+            [only] => (*only).to_owned(),
+            // The usual table has no room for two long names.
+            several => several.join(", ").replace("packet loss", "loss"),
+        }
+    }
+
     pub(in crate::answers) fn cell(&self, column: Column) -> String {
+        self.formatted(column, |value| column.format(value))
+    }
+
+    fn formatted(&self, column: Column, format: impl Fn(f64) -> String) -> String {
         match self.estimate(column.metric) {
             Some(estimate) if column.has_interval => {
-                format_estimate(estimate, |value| column.format(value))
+                format_estimate(with_rounded_ends(estimate), format)
             }
-            Some(estimate) => column.format(estimate.value),
+            Some(estimate) => format(estimate.value),
             None if column.metric == DETECTION.metric && self.has(Metric::Undetected) => {
                 "never".to_owned()
             }

@@ -99,7 +99,7 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
         constant_counts: Vec::new(),
         replications: records.len() as u32,
         estimates: Estimates::of(records),
-        calculated: None,
+        goals: Vec::new(),
         digest: Digest::default(),
     };
     check_expectation(&expectation(metric, bound), &summary)

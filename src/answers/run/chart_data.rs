@@ -1,7 +1,6 @@
 //! Data for charts that run records do not keep: single wrong opinions, and messages over time. It
 //! is counted per time bin, so that its size does not depend on the number of events.
 
-use std::collections::BTreeMap;
 use std::io;
 
 use hbsim_base::units::{Span, TimeRange};
@@ -19,18 +18,12 @@ pub(crate) struct ChartData {
     duration: Span,
     /// The number of wrong opinions that began in each bin, by cause.
     pub(in crate::answers) wrong_opinions: Vec<[u64; Cause::ALL.len()]>,
-    /// The durations of wrong opinions in logarithmic bins: the number and the longest in each.
-    durations: BTreeMap<i64, (u64, Span)>,
-    /// The number of wrong opinions whose end is unknown.
-    pub(in crate::answers) without_end: u64,
     /// The messages of all runs by bin and kind; zero if they were not counted per second.
     pub(in crate::answers) messages: Vec<Vec<u64>>,
 }
 
 /// The maximum number of bins.
 const MAX_BINS: u64 = 60;
-/// The number of bins for durations per factor e.
-const BINS_PER_FACTOR_E: f64 = 250.0;
 
 /// The possible lengths of a bin up to a day, in milliseconds. Longer bins are whole days.
 const BIN_WIDTHS_MS: [u64; 26] = [
@@ -51,28 +44,15 @@ impl ChartData {
             from: scenario.warmup,
             duration,
             wrong_opinions: vec![[0; Cause::ALL.len()]; bins],
-            durations: BTreeMap::new(),
-            without_end: 0,
+
             messages: vec![vec![0; scenario.topology.message_kinds().len()]; bins],
         }
     }
 
-    fn add_wrong_opinion(
-        &mut self,
-        &WrongOpinion { start, end, ending, cause, .. }: &WrongOpinion,
-    ) {
+    fn add_wrong_opinion(&mut self, &WrongOpinion { start, cause, .. }: &WrongOpinion) {
         let last = self.wrong_opinions.len() - 1;
         let bin = (start.since_start().nanos() / self.bin_width.nanos()) as usize;
         self.wrong_opinions[bin.min(last)][cause as usize] += 1;
-        if !ending.is_known() {
-            self.without_end += 1;
-            return;
-        }
-        let length = end - start;
-        let bin = (libm::log(length.nanos().max(1) as f64) * BINS_PER_FACTOR_E) as i64;
-        let (count, longest) = self.durations.entry(bin).or_insert((0, length));
-        *count += 1;
-        *longest = length.max(*longest);
     }
 
     /// Adds the messages of a run, which were counted for each second.
@@ -105,12 +85,6 @@ impl ChartData {
     /// The number of wrong opinions whose start is known.
     pub(in crate::answers) fn wrong_opinion_count(&self) -> u64 {
         self.wrong_opinions.iter().flatten().sum()
-    }
-
-    /// The known durations of wrong opinions in seconds, the shortest first, and the number of
-    /// each.
-    pub(in crate::answers) fn lengths(&self) -> Vec<(f64, u64)> {
-        self.durations.values().map(|(count, longest)| (longest.seconds(), *count)).collect()
     }
 }
 

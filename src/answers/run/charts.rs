@@ -1,14 +1,18 @@
-//! The charts of a scenario. The title of each is its finding. There is no chart of something that
-//! does not vary.
+//! The charts of a scenario. There is no chart of something that does not vary.
 
 use hbsim_base::statistics::PooledSamples;
-use hbsim_base::units::{TimeRange, counted, format_number, percent, short_duration, short_number};
+use hbsim_base::units::{TimeRange, counted, percent, short_duration, short_number};
 use hbsim_report::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
 use hbsim_sim::results::{DetectedBy, Metric};
 
+use super::RunReport;
 use super::distribution::{confidence_band, cumulative_steps, histogram};
-use super::{CAUSES, RunReport};
+use crate::answers::causes::CAUSES;
 use crate::answers::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
+use crate::answers::setup::faults_noun;
+
+/// A fault that repeats more often would shade the whole time axis.
+const MAX_SHADED_PERIODS: usize = 30;
 
 impl RunReport<'_> {
     /// The detection times, sorted. Those of undetected crashes are infinite.
@@ -26,25 +30,26 @@ impl RunReport<'_> {
             (self.value(Metric::DetectionMean)?, self.value(Metric::DetectionP50)?);
         let mark = |name: &str, at: f64| VerticalLine {
             at: round_for_chart(at),
+            until: None,
             label: format!("{name} {}", short_duration(at)),
         };
         let crashes = counted(times.len() as f64, "crash");
         let range = format!("{} to {}", short_duration(min), short_duration(max));
-        (max.is_finite() && differ(min, max)).then(|| Chart {
-            title: if self.total(Metric::Unnoticed) > 0.0 {
-                format!("The {crashes} that were detected took {range}")
-            } else {
-                format!("All {crashes} were detected after {range}")
-            },
-            summary: format!("Half of them were detected within {}.", short_duration(median)),
-            drawing: Drawing::StackedBars {
+        if max.is_infinite() || !differ(min, max) {
+            return None;
+        }
+        Some(Chart::new(
+            "detection",
+            format!("The {crashes} that were detected took {range}"),
+            format!("Half of them were detected within {}.", short_duration(median)),
+            Drawing::StackedBars {
                 x: time_axis("detection time"),
                 y: number_axis("crashes"),
                 categories: vec!["crashes".to_owned()],
                 bars: histogram(&times),
                 vertical_lines: vec![mark("mean", mean), mark("longest", max)],
             },
-        })
+        ))
     }
 
     /// The share of crashes that is detected within a time, where that says more than the
@@ -57,9 +62,7 @@ impl RunReport<'_> {
             (DetectedBy::All, "all observers"),
             (DetectedBy::Authority, "cluster"),
         ] {
-            let times: Vec<_> =
-                self.detection_times(observers).into_iter().map(|time| (time, 1)).collect();
-            let points = cumulative_steps(&times);
+            let points = cumulative_steps(&self.detection_times(observers));
 
             // With one observer, all four curves are the same, and only the first is drawn.
             if !points.is_empty() && curves.iter().all(|other| other.points != points) {
@@ -104,22 +107,24 @@ impl RunReport<'_> {
             only.name = "detected".to_owned();
         }
         let (x, y) = (time_axis("time since the crash"), share_axis("share of crashes detected"));
-        let summary = "Each curve shows the share of the crashes that were detected within a time."
-            .to_owned();
-        Some(Chart {
+        Some(Chart::new(
+            "observers",
             title,
-            summary,
-            drawing: Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
-        })
+            "Each curve shows the share of the crashes that were detected within a time.",
+            Drawing::Curves { x, y, curves, vertical_lines: Vec::new() },
+        ))
     }
 
-    /// When wrong opinions began and why, unless they are spread evenly.
+    /// When wrong opinions began, and why.
     pub(super) fn wrong_opinions_over_time(&self) -> Option<Chart> {
         let data = self.chart_data;
         // Only the first wrong opinions of a run have a time. They alone would suggest that there
         // are no later ones.
-        let all = Some(data.wrong_opinion_count() as f64)
-            .filter(|count| *count == self.total(Metric::WrongOpinions))?;
+        let all = data.wrong_opinion_count() as f64;
+        if all == 0.0 || all != self.total(Metric::WrongOpinions) {
+            return None;
+        }
+
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
         let causes: Vec<usize> = (0..CAUSES.len()).filter(occurs).collect();
         let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| StackedBar {
@@ -127,70 +132,47 @@ impl RunReport<'_> {
             until,
             heights: causes.iter().map(|cause| data.wrong_opinions[bin][*cause] as f64).collect(),
         };
-        let bars: Vec<StackedBar> = data.bins().map(bar).collect();
-        let height = |bar: &StackedBar| bar.heights.iter().sum::<f64>();
-        let peak = bars.iter().rev().max_by(|one, other| height(one).total_cmp(&height(other)))?;
-        // Twice the mean, plus three standard deviations of a Poisson distribution, plus 2 for
-        // small numbers.
-        let mean = all / bars.len() as f64;
-        if height(peak) <= 2.0 * mean + 3.0 * mean.sqrt() + 2.0 {
-            return None;
-        }
-        let (from, until) = (short_duration(peak.from), short_duration(peak.until));
-        Some(Chart {
-            title: format!(
-                "Wrong opinions come in bursts: {} begin between {from} and {until}",
-                percent(height(peak) / all)
-            ),
-            summary: format!(
-                "The bars show when {} began, by cause.",
-                counted(all, "wrong opinion")
-            ),
-            drawing: Drawing::StackedBars {
+        let noun = if self.has_other_wrong_opinions() { "wrong opinion" } else { "false positive" };
+        let bin_width = short_duration(data.bin_width.seconds());
+        Some(Chart::new(
+            "false-positives",
+            format!("When did {noun}s begin?"),
+            format!("The bars show when {} began, by cause.", counted(all, noun)),
+            Drawing::StackedBars {
                 x: time_axis("time in the run"),
-                y: number_axis(format!(
-                    "wrong opinions per {}, all runs",
-                    short_duration(data.bin_width.seconds())
-                )),
+                y: number_axis(format!("{noun}s per {bin_width}, all runs")),
                 categories: causes.iter().map(|cause| CAUSES[*cause].0.to_owned()).collect(),
-                bars,
-                vertical_lines: Vec::new(),
+                bars: data.bins().map(bar).collect(),
+                vertical_lines: self.planned_faults(),
             },
-        })
+        ))
     }
 
-    /// The distribution of the durations of wrong opinions.
-    pub(super) fn wrong_opinion_durations(&self) -> Option<Chart> {
-        // A sample has far more than its share of the long ones.
-        let lengths = Some(self.chart_data.lengths()).filter(|_| !self.is_sample())?;
-        let points = cumulative_steps(&lengths);
-        let ([min, _], [max, _]) = (*points.first()?, *points.last()?);
-        let [median, share] = *points.iter().find(|[_, share]| *share >= 0.5)?;
-        let ended = lengths.iter().map(|(_, count)| *count as f64).sum();
-        // If many never end, the others say little.
-        (differ(min, max) && ended > 10.0 * self.chart_data.without_end as f64).then(|| Chart {
-            title: format!(
-                "{} of the wrong opinions end within {}; the longest lasted {}",
-                percent(share),
-                short_duration(median),
-                short_duration(max)
-            ),
-            summary: format!(
-                "The curve shows the durations of {} wrong opinions that ended.",
-                format_number(ended)
-            ),
-            drawing: Drawing::Curves {
-                x: time_axis("duration"),
-                y: share_axis("share of wrong opinions"),
-                curves: vec![Curve {
-                    name: "ended".to_owned(),
-                    stepped: true,
-                    points,
-                    ..Curve::default()
-                }],
-                vertical_lines: Vec::new(),
-            },
-        })
+    /// The faults that all runs have at the same times. One that repeats has only one label.
+    fn planned_faults(&self) -> Vec<VerticalLine> {
+        let mut lines = Vec::new();
+        for fault in self.scenario.own_faults() {
+            let Some(timing) = fault.disturbance_timing().or(fault.failure_timing()) else {
+                continue;
+            };
+            let periods =
+                || timing.planned_periods().take_while(|one| one.start < self.scenario.duration);
+            if periods().nth(MAX_SHADED_PERIODS).is_some() {
+                continue;
+            }
+
+            let mut label = faults_noun(fault).to_owned();
+            for period in periods() {
+                // A crash for good is a moment. Its shade would hide all later faults.
+                let is_moment = fault.stops_nodes() && timing.duration().is_none();
+                lines.push(VerticalLine {
+                    at: period.start.seconds(),
+                    until: Some(if is_moment { period.start } else { period.end }.seconds()),
+                    label: std::mem::take(&mut label),
+                });
+            }
+        }
+        lines
     }
 
     /// The messages over time, if they were counted per second.
@@ -208,26 +190,25 @@ impl RunReport<'_> {
         // A constant rate needs no chart.
         let rates = || bars.iter().map(|bar| bar.heights.iter().sum::<f64>());
         let (min, max) = (rates().reduce(f64::min)?, rates().reduce(f64::max)?);
-        differ(min, max).then(|| Chart {
-            title: format!(
+        if !differ(min, max) {
+            return None;
+        }
+        let kinds = self.scenario.topology.message_kinds();
+        Some(Chart::new(
+            "messages",
+            format!(
                 "The cluster sends {} to {} messages per second",
                 short_number(min),
                 short_number(max)
             ),
-            summary: "The bars are means over all runs.".to_owned(),
-            drawing: Drawing::StackedBars {
+            "The bars are means over all runs.",
+            Drawing::StackedBars {
                 x: time_axis("time in the run"),
                 y: number_axis("messages per second"),
-                categories: self
-                    .scenario
-                    .topology
-                    .message_kinds()
-                    .iter()
-                    .map(|kind| kind.replace('_', " "))
-                    .collect(),
+                categories: kinds.iter().map(|kind| kind.replace('_', " ")).collect(),
                 bars,
-                vertical_lines: Vec::new(),
+                vertical_lines: self.planned_faults(),
             },
-        })
+        ))
     }
 }

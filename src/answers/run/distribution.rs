@@ -11,22 +11,22 @@ const RESOLUTION: f64 = 400.0;
 const QUANTILE_COUNT: u32 = 60;
 
 /// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be
-/// seen are merged, so the curve has at most about 2 × [`RESOLUTION`] points. Each value comes with
-/// the number of times that it occurs. If some values are infinite, the curve ends below 1.
-pub(in crate::answers) fn cumulative_steps(sorted: &[(f64, u64)]) -> Vec<[f64; 2]> {
-    let total: u64 = sorted.iter().map(|(_, count)| count).sum();
-    let sorted = &sorted[..sorted.partition_point(|(value, _)| value.is_finite())];
-    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else {
+/// seen are merged, so the curve has at most about 2 × [`RESOLUTION`] points.
+/// If some values are infinite, the curve ends below 1.
+pub(in crate::answers) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
+    let total = sorted.len();
+    let sorted = &sorted[..sorted.partition_point(|value| value.is_finite())];
+    let (Some(first), Some(last)) = (sorted.first(), sorted.last()) else {
         return Vec::new();
     };
     let width = (last - first) / RESOLUTION;
     let mut points = vec![[round_for_chart(*first), 0.0]];
     let mut count = 0;
     let mut values = sorted.iter().peekable();
-    while let Some((value, times)) = values.next() {
-        count += times;
+    while let Some(value) = values.next() {
+        count += 1;
         // Equal values become one step.
-        if values.peek().is_some_and(|(next, _)| next == value) {
+        if values.peek() == Some(&value) {
             continue;
         }
         let share = count as f64 / total as f64;
@@ -86,10 +86,6 @@ pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
-        super::cumulative_steps(&sorted.iter().map(|value| (*value, 1)).collect::<Vec<_>>())
-    }
 
     #[test]
     fn a_histogram_counts_each_value_once() {

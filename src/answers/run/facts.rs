@@ -1,15 +1,13 @@
 //! The main figures of a scenario: how fast, how often wrong, at what cost.
 
 use hbsim_base::units::{
-    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration,
-    short_number,
+    byte_rate, counted, format_number, how_often_at_most, percent, short_duration, short_number,
 };
 use hbsim_sim::results::{FLAP_WITHIN, Metric};
-use hbsim_sim::theory::{PredictedValue, Prediction};
 
 use super::RunReport;
-use crate::answers::charts::upper_bound;
-use crate::answers::setup::{conditions_text, message_size_text};
+use crate::answers::charts::{differ, upper_bound};
+use crate::answers::setup::{message_size_text, runs_text};
 use crate::answers::uncertainty::format_estimate;
 
 impl RunReport<'_> {
@@ -23,37 +21,31 @@ impl RunReport<'_> {
 
         // Without a false positive, a living node is only marked down between its restart and its
         // first heartbeat.
-        let has_restarts = self.total(Metric::Crashes) > 0.0 || self.has_leaves_or_joins();
+        let has_restarts =
+            self.total(Metric::Crashes) + self.total(Metric::Leaves) + self.total(Metric::Joins)
+                > 0.0;
         let reason = if self.total(Metric::FalsePositives) == 0.0 && has_restarts {
             ", until restarted nodes are marked up"
         } else {
             ""
         };
 
-        // With elections, the headline already tells of two leaders.
+        // With elections, another row tells of two leaders.
         let split_brain =
             if_any(Metric::SplitBrain).filter(|_| !scenario.topology_properties().elects_leader);
         let at_least = if self.is_sample() { "at least " } else { "" };
-        let (runs, duration) =
-            (counted(self.runs(), "run"), short_duration(scenario.duration.seconds()));
 
         let facts = [
-            ("collapse", self.collapse_fact()),
             ("detection time", Some(self.detection_fact())),
+            ("observers", self.observers_fact()),
             (
                 "already down",
                 if_any(Metric::AlreadyDead).map(|count| {
                     format!("{} of a node that was marked down before", counted(count, "crash"))
                 }),
             ),
-            ("leaves", self.membership_fact(Metric::Leaves, Metric::LeaveMean)),
-            ("joins", self.membership_fact(Metric::Joins, Metric::JoinMean)),
-            ("failover time", self.failover_fact()),
-            ("failed requests", self.failed_requests_fact()),
-            ("restarts", self.restarts_fact()),
             ("false positives", Some(self.false_positive_fact())),
             ("wrong opinions", self.wrong_opinions_fact()),
-            ("calculated", self.calculated_fact()),
             (
                 "false downtime",
                 per_run(Metric::FalseDowntime)
@@ -63,7 +55,15 @@ impl RunReport<'_> {
                 "split brain",
                 split_brain.map(|total| format!("{at_least}{}", self.time_per_fault(total))),
             ),
-            ("elections", per_run(Metric::Elections).map(|count| format!("{count} per run"))),
+            ("leader", self.leaders_fact()),
+            ("elections", self.elections_fact()),
+            ("leaves", self.leaves_fact()),
+            ("joins", self.membership_fact(Metric::Joins, Metric::JoinMean)),
+            ("restarts", self.restarts_fact()),
+            ("failover time", self.failover_fact()),
+            ("failed requests", self.failed_requests_fact()),
+            ("writes", self.writes_fact()),
+            ("collapse", self.collapse_fact()),
             (
                 "unmonitored",
                 per_run(Metric::Unmonitored)
@@ -75,7 +75,7 @@ impl RunReport<'_> {
             ("cost", self.cost_fact()),
             ("message size", message_size_text(scenario)),
             ("between regions", self.regions_fact()),
-            ("simulated", Some(format!("{runs} of {duration} {}", conditions_text(scenario)))),
+            ("simulated", Some(runs_text(scenario, self.summary.replications))),
             ("followed", self.followed_fact()),
             ("changed", self.changes()),
         ];
@@ -130,10 +130,7 @@ impl RunReport<'_> {
             Some(_) if self.records.len() == 1 => {
                 format!("{} in 1 run", format_estimate(per_run, format_number))
             }
-            Some(_) => {
-                let per_run = format_estimate(per_run, short_number);
-                format!("{} in {runs}: {per_run} per run", format_number(count))
-            }
+            Some(_) => format!("{} per run", format_estimate(per_run, short_number)),
         };
         let (at_start, count) =
             (self.total(Metric::FalsePositivesAtStart), self.recurring_false_positives());
@@ -147,23 +144,46 @@ impl RunReport<'_> {
         };
         let Some(rate) = rate else { return per_run };
         let others = if at_start > 0.0 { "the others " } else { "" };
-        let per_node = format!("{per_run}, {others}{} per node-day", short_number(rate.value));
-        // Where many occur at once, a rate for the cluster would suggest that they are evenly
-        // spread.
-        if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {
-            return per_node;
-        }
-        format!(
-            "{per_node}; in the whole cluster {}",
-            how_often(count / self.sum_over_runs(|run| run.counted_s) * 86_400.0)
-        )
+        format!("{per_run}, {others}{} per node-day", short_number(rate.value))
     }
 
-    /// Single nodes may act on their opinions, although only that of the majority counts.
+    /// When the first and the last observer know of a crash, if these times differ.
+    fn observers_fact(&self) -> Option<String> {
+        let first = self.value(Metric::DetectionFirstMean)?;
+        let all = self.value(Metric::DetectionAllMean)?;
+        if !differ(first, all) || self.scenario.topology_properties().elects_leader {
+            return None;
+        }
+        let last = match all {
+            f64::INFINITY => "some crashes never become known to all".to_owned(),
+            _ => format!("the last after {}", short_duration(all)),
+        };
+        Some(format!("the first knows after {} on average, {last}", short_duration(first)))
+    }
+
+    fn leaves_fact(&self) -> Option<String> {
+        let mut text = self.membership_fact(Metric::Leaves, Metric::LeaveMean)?;
+        let unnoticed = self.per_run(Metric::UnnoticedLeaves);
+        if unnoticed > 0.0 {
+            text += &format!("; the cluster does not notice {} of them", short_number(unnoticed));
+        }
+        Some(text)
+    }
+
+    /// How many leaves or joins a run has, and how soon the cluster knows of one.
+    fn membership_fact(&self, count: Metric, time: Metric) -> Option<String> {
+        let mut text = format!("{} per run", short_number(self.per_run(count)));
+        if let Some(time) = self.summary.estimate(time) {
+            text += &format!(", known after {}", format_estimate(time, short_duration));
+        }
+        (self.total(count) > 0.0).then_some(text)
+    }
+
+    /// Single observers may act on their opinions, even if the cluster does not.
     fn wrong_opinions_fact(&self) -> Option<String> {
-        let per_run = self.total(Metric::WrongOpinions) / self.runs();
-        (self.is_by_majority() && per_run > 0.0).then(|| {
-            format!("{} per run: a single node considers a living one dead", short_number(per_run))
+        let per_run = self.per_run(Metric::WrongOpinions);
+        (per_run > self.per_run(Metric::FalsePositives)).then(|| {
+            format!("{} per run: one observer considers a living node dead", short_number(per_run))
         })
     }
 
@@ -173,19 +193,6 @@ impl RunReport<'_> {
             "{} node-days",
             short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0)
         )
-    }
-
-    /// The rate that theory gives, where the simulation is too short to show it.
-    fn calculated_fact(&self) -> Option<String> {
-        let is_useful = self.scenario.topology_model().has_single_observer
-            && self.total(Metric::FalsePositives) < 10.0;
-        let rate = self.summary.calculated.filter(|rate| is_useful && *rate > 0.0)?;
-        let how_often = if rate < 1e-9 {
-            "less than once in a million years".to_owned()
-        } else {
-            how_often(rate)
-        };
-        Some(format!("a false positive {how_often} per node"))
     }
 
     /// How many nodes stood for all, if the tables only had a sample.
@@ -213,22 +220,13 @@ impl RunReport<'_> {
 
     fn cost_fact(&self) -> Option<String> {
         let messages = self.value(Metric::MessagesPerSecond)?;
-        let all_up = match Prediction::of(self.scenario).messages_per_s {
-            PredictedValue::Exactly(all_up)
-                if all_up > 1.05 * messages && self.total(Metric::Crashes) > 0.0 =>
-            {
-                format!(" ({} while all nodes are up)", short_number(all_up))
-            }
-            _ => String::new(),
-        };
-        let busiest = self.sum_over_runs(|run| run.traffic.busiest_node_messages as f64)
-            / self.sum_over_runs(|run| run.counted_s);
+        let busiest = self.value(Metric::BusiestNodeMessagesPerSecond)?;
         let busiest = match self.scenario.cluster().monitors {
             1 => "all through one monitor".to_owned(),
             _ => format!("busiest node {} messages/s", short_number(busiest)),
         };
         Some(format!(
-            "{} messages/s{all_up}, {}, {busiest}",
+            "{} messages/s, {}, {busiest}",
             short_number(messages),
             byte_rate(self.value(Metric::BytesPerSecond)?)
         ))

@@ -4,7 +4,8 @@ use hbsim_base::units::{format_number, format_seconds};
 use hbsim_report::{Block, ReportTable};
 use hbsim_sim::results::Metric;
 
-use super::{CAUSES, RunReport};
+use super::RunReport;
+use crate::answers::causes::CAUSES;
 use crate::answers::clients::FAILURE_CAUSES;
 use crate::answers::uncertainty::{format_estimate, limit_of_zeros};
 
@@ -83,13 +84,17 @@ impl RunReport<'_> {
             } else if value == Some(0.0) || value == above {
                 continue;
             }
+            let is_about_opinions =
+                matches!(metric, Metric::WrongOpinions | Metric::WrongOpinionMean);
+            if is_about_opinions && !self.has_other_wrong_opinions() {
+                continue;
+            }
             rows.extend(self.row(label, metric));
             match metric {
                 Metric::FalsePositives => {
                     rows.extend(self.causes(&CAUSES.map(|(cause, count, _)| (cause, count))))
                 }
-                // With a single observer, they are the false positives again.
-                Metric::WrongOpinions if value != self.value(Metric::FalsePositives) => {
+                Metric::WrongOpinions => {
                     rows.extend(self.causes(&CAUSES.map(|(cause, _, count)| (cause, count))))
                 }
                 Metric::FailedRequests => {

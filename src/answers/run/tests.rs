@@ -11,42 +11,31 @@ fn shipped(name: &str) -> &'static str {
 }
 
 #[test]
-fn the_question_decides_the_answer() {
+fn findings_come_first_then_the_detection_time_and_then_the_false_positives() {
     let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
     let overload =
         ["cluster.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
     for (scenario, changes, start) in [
         (SMALL, &[][..], "A crash is detected after "),
         (SMALL, &["faults=[]"], "No false positives."),
-        (SMALL, &["network.loss=0.2"], "A false positive occurs "),
+        (SMALL, &["network.loss=0.2"], "A crash is detected after "),
+        (SMALL, &["network.loss=0.2", "faults=[]"], "A false positive occurs "),
         (
             SMALL,
             &[monitor_crash],
             "3 of 6 crashes are not detected, because no observer is alive. ",
         ),
         (SMALL, &overload, "10 living nodes per run stay marked down"),
-        (
-            SMALL,
-            &["topology.kind=gossip", "detector.timeout=9s"],
-            "Most nodes detect a crash after ",
-        ),
+        (SMALL, &["topology.kind=gossip", "detector.timeout=9s"], "A crash is detected after "),
         (shipped("split-brain"), &[], "The two sides mark each other down for 5"),
-        (
-            shipped("split-brain"),
-            &["topology.quorum=3"],
-            "One side of the partition marks the other down",
-        ),
-        (
-            shipped("split-brain"),
-            &["topology.quorum=4"],
-            "Individual observers consider living nodes dead, but",
-        ),
-        (shipped("split-brain"), &["detector.timeout=2m"], "No observer considers a node dead"),
+        (shipped("split-brain"), &["topology.quorum=3"], "Living nodes are declared dead 2"),
+        (shipped("split-brain"), &["topology.quorum=4"], "No false positives."),
+        (shipped("split-brain"), &["detector.timeout=2m"], "No false positives."),
         (shipped("isolated-leader"), &["duration=1m"], "Two nodes lead at once for 9."),
         (
             shipped("isolated-leader"),
             &["duration=1m", "topology.check_quorum=true"],
-            "There are never two leaders.",
+            "3 false positives occurred",
         ),
     ] {
         let report = run_report(scenario, changes);
@@ -82,6 +71,19 @@ fn sentences_say_only_what_the_numbers_show() {
         ),
         (shipped("isolated-leader"), &["duration=1m"], "Two nodes lead", "always has a leader"),
         (shipped("isolated-leader"), &["duration=1m"], "false positives", "in the whole cluster"),
+        (
+            shipped("split-brain"),
+            &["topology.quorum=4"],
+            "wrong opinions 12 per run",
+            "marked down",
+        ),
+        (
+            SMALL,
+            &["topology.kind=gossip", "detector.timeout=9s"],
+            "the first knows after",
+            "wrong opinion",
+        ),
+        (SMALL, &["network.loss=0.2"], "(packet loss)", "wrong opinion"),
         (SMALL, &[long_tail], "the slowest took", "at most"),
         (SMALL, &["network.loss=0.2"], "per node, because of packet loss.", "No false"),
         (SMALL, &["faults.0.for=2s"], "leaves out 2 of 9 crashes", "were detected after"),
@@ -104,12 +106,7 @@ fn sentences_say_only_what_the_numbers_show() {
             "until restarted nodes are marked up",
             "A false positive occurs",
         ),
-        (
-            shipped("leader"),
-            &["duration=3m"],
-            "Until then, the cluster has no leader.",
-            "per crash",
-        ),
+        (shipped("leader"), &["duration=3m"], "per crash; never two at once", "of the time"),
         (
             SMALL,
             &["detector={kind='misses',margin='9s'}"],
@@ -128,8 +125,8 @@ fn sentences_say_only_what_the_numbers_show() {
         (
             shipped("split-brain"),
             &["topology.quorum=3"],
-            "n0, n1 and n2 declare n3 and n4 dead",
-            "n4 declare",
+            "10 s to 60 s (partitions)",
+            "a split brain",
         ),
     ] {
         let text = words(&run_report(scenario, changes).to_text(false));
@@ -140,7 +137,8 @@ fn sentences_say_only_what_the_numbers_show() {
 #[test]
 fn the_chart_of_an_isolated_leader_shows_two_leaders_and_one_partitioned_node() {
     let report = run_report(shipped("isolated-leader"), &["duration=1m"]);
-    let Some(Drawing::Lanes { lanes, .. }) = main_chart(&report) else { panic!("no lanes") };
+    let chart = report.charts().find(|chart| chart.name == "leaders").expect("a chart");
+    let Drawing::Lanes { lanes, .. } = &chart.drawing else { panic!("no lanes") };
     let after_5_s = lanes
         .iter()
         .flat_map(|lane| &lane.states)
@@ -154,4 +152,29 @@ fn equal_detection_times_have_no_chart() {
     let report = run_report(SMALL, &["topology.phase=aligned", "faults.0.at=30.5s"]);
     assert_eq!(report.answer, "A crash is detected after 2.02 s. No false positives.");
     assert!(main_chart(&report).is_none());
+}
+
+#[test]
+fn the_chart_of_a_partition_says_who_declares_whom_dead() {
+    let report = run_report(shipped("split-brain"), &["topology.quorum=3"]);
+    let chart = report.charts().find(|chart| chart.name == "partition").expect("a chart");
+    assert_eq!(chart.title, "n0, n1 and n2 declare n3 and n4 dead");
+}
+
+#[test]
+fn a_time_axis_shades_the_faults_that_all_runs_have_at_the_same_time() {
+    for (timing, expected) in [
+        ("at='30s'", &[[30.0, 40.0]][..]),
+        ("every='50s'", &[[50.0, 60.0], [100.0, 110.0]]),
+        ("at={between=['30s','31s']}", &[[30.0, 41.0]]),
+        ("at={between=['10s','90s']}", &[]),
+        ("mtbf='30s'", &[]),
+    ] {
+        let fault = format!("faults=[{{kind='partition',isolate='n0',for='10s',{timing}}}]");
+        let report = run_report(SMALL, &[&fault]);
+        let chart = report.charts().find(|chart| chart.name == "false-positives").expect("a chart");
+        let Drawing::StackedBars { vertical_lines, .. } = &chart.drawing else { panic!("no bars") };
+        let shaded = vertical_lines.iter().map(|line| [line.at, line.until.expect("an end")]);
+        assert_eq!(Vec::from_iter(shaded), expected, "{timing}");
+    }
 }

@@ -105,7 +105,7 @@ fn report_of_runs(
         journal,
         is_read_only: true,
         shown,
-        detail: Detail::Sections,
+        detail: Detail::Charts,
         ..Workspace::new(session)
     };
     Job::prepare(request, session)?.execute(&mut workspace)

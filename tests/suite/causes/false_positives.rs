@@ -24,7 +24,7 @@ fn answer(protocol: &str, fault: &str) -> String {
 #[test]
 fn the_answer_names_the_fault_that_has_caused_the_false_positives() {
     for (fault, cause) in [
-        ("kind = 'pause', nodes = 'n7'", "paused nodes"),
+        ("kind = 'pause', nodes = 'n7'", "pauses"),
         ("kind = 'partition', isolate = 'n7'", "partitions"),
         ("kind = 'partition', isolate = 'n0..n9'", "partitions"),
         ("kind = 'degrade', nodes = 'n7', loss = 1.0", "packet loss"),
@@ -40,14 +40,14 @@ fn the_answer_names_the_fault_that_has_caused_the_false_positives() {
 #[test]
 fn a_pause_is_the_cause_even_if_it_has_ended_before_the_verdict() {
     let pause = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '8s' }";
-    assert!(answer(GOSSIP, pause).contains("because of paused nodes"));
+    assert!(answer(GOSSIP, pause).contains("because of pauses"));
 }
 
 #[test]
 fn a_short_pause_within_a_long_one_does_not_hide_it() {
     let pauses = "{ kind = 'pause', nodes = 'n7', at = '1m', for = '40s' },
         { kind = 'pause', scope = 'io', nodes = 'n7', at = '61s', for = '100ms' }";
-    assert!(answer(&GOSSIP.replace("8s", "20s"), pauses).contains("because of paused nodes"));
+    assert!(answer(&GOSSIP.replace("8s", "20s"), pauses).contains("because of pauses"));
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_false_positive_that_lasts_from_the_warm_up_keeps_its_cause() {
     let pause = "{ kind = 'pause', nodes = 'n7', at = '5s', for = '15s' }";
     for protocol in [GOSSIP, MONITORS] {
         let answer = answer(&format!("{protocol}\nverdict.probation = '1h'"), pause);
-        assert!(answer.contains("because of paused"), "{answer}");
+        assert!(answer.contains("because of pauses"), "{answer}");
     }
 }
 

@@ -88,9 +88,9 @@ fn the_answer_says_where_the_monitors_are_and_who_decides() {
             "300 living nodes per run stay marked down",
         ),
         ("run", CUT, GOSSIP, "declared dead 6 times per run"),
-        ("run", CUT, GOSSIP, "per run: a single node considers a living one dead"),
+        ("run", CUT, GOSSIP, "per run: one observer considers a living node dead"),
         ("run", CUT, GOSSIP, "a split brain"),
-        ("run", CUT, GOSSIP, "The majority declares"),
+        ("run", CUT, GOSSIP, "if most nodes agree"),
         ("why", CUT, GOSSIP, "Most nodes agreed"),
         ("run", CUT, HALVES, "no side has a majority"),
     ] {

@@ -27,8 +27,10 @@ fn a_table_has_the_same_cells_at_any_width() {
             with_variables(&format!("{TOPOLOGIES} --all"), &[("COLUMNS", &width.to_string())]);
         let rows = Vec::from_iter(text.lines().filter(|line| line.starts_with("gossip ")));
         assert!(rows.iter().all(|row| row.chars().count() <= width), "{text}");
-        let rows = rows.iter().map(|row| words(row)).filter(|row| row[1] == "2s");
-        let tables = Vec::from_iter(rows.map(|row| row[2..].to_vec()));
+        // Only the first row of a topology has its name. A table of costs needs no timeout.
+        let results =
+            |row| words(row).into_iter().skip_while(|word| ["gossip", "2s"].contains(word));
+        let tables = Vec::from_iter(rows.into_iter().map(|row| Vec::from_iter(results(row))));
         (tables.len(), tables.concat().join(" "))
     };
     let [(many, narrow), (some, usual), (few, wide)] = [50, 80, 5000].map(cells);

@@ -376,7 +376,8 @@ fn with_a_capacity_the_answer_says_that_it_cannot_see_a_slow_collapse() {
 #[test]
 fn the_death_of_the_only_monitor_is_a_stated_limit() {
     for (monitors, is_stated) in [(1, true), (3, false)] {
-        let text = tune(&format!("first --nodes 30 --set topology.monitors={monitors}")).stdout;
+        let text =
+            tune(&format!("first --nodes 30 --set topology.monitors={monitors} --all")).stdout;
         assert_eq!(
             text.replace('\n', " ").contains("If the only monitor dies"),
             is_stated,
@@ -555,7 +556,8 @@ fn an_answer_shows_no_more_than_its_preset_knows() {
         ("jgroups", "cut off (outage) not simulated", "an outage of"),
         ("jgroups --survive 8s", "This does not cover outages", "any fault"),
         ("jgroups --survive outage=8s", "jgroups does not simulate an outage", "met"),
-        ("docker-healthcheck", "These are the limits of the model.", "A node survives"),
+        ("docker-healthcheck", "In the model, a node survives", "A node survives"),
+        ("docker-healthcheck --all", "These are the limits of the model.", "A node survives"),
         ("docker-healthcheck --survive 10s", "the model survives faults of", "survives any"),
     ] {
         let line = format!("tune {options} --nodes 2");

@@ -339,6 +339,26 @@ impl FaultTiming {
             || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
     }
 
+    /// The periods in which every run has the fault; endlessly many if it repeats. There are none
+    /// if its start varies by more than its length. A random length counts with its median.
+    pub fn planned_periods(&self) -> impl Iterator<Item = Range<Span>> {
+        let length = self.duration().map(|duration| Span::from_seconds(duration.quantile(0.5)));
+        let first = match self.start_times() {
+            StartTimes::Scheduled { first: MinMax { min, max }, .. }
+                if max - min <= self.spread + length.unwrap_or_default() =>
+            {
+                Some(min..max + length.unwrap_or(Span::LONGEST))
+            }
+            _ => None,
+        };
+        std::iter::successors(first, |last| Some(last.start + self.every?..last.end + self.every?))
+    }
+
+    /// How long it lasts, if that is always the same.
+    pub fn fixed_length(&self) -> Option<Span> {
+        if let Some(FaultDuration::Fixed(length)) = self.r#for { Some(length) } else { None }
+    }
+
     /// Whether it goes through its nodes one by one.
     pub fn is_staggered(&self) -> bool {
         self.stagger.is_some()

@@ -11,7 +11,9 @@ pub(super) type Point = [f64; 2];
 
 const FONTS: &str = "system-ui, 'Segoe UI', Roboto, Helvetica, Arial, sans-serif";
 /// The white border of a file.
-const FILE_MARGIN: f64 = 16.0;
+const FILE_MARGIN: f64 = 12.0;
+/// A file asks to be shown this many times as large as it is drawn.
+const FILE_ZOOM: f64 = 1.5;
 /// The height of a line of text, relative to the size of its font.
 const LINE_HEIGHT: f64 = 1.45;
 
@@ -95,6 +97,10 @@ impl<'a> Canvas<'a> {
         let margin = if let Destination::File { .. } = destination { FILE_MARGIN } else { 0.0 };
         let width = width - 2.0 * margin;
         Canvas { destination, width, top: 0.0, elements: String::new(), patterns: Vec::new() }
+    }
+
+    pub(super) fn is_file(&self) -> bool {
+        matches!(self.destination, Destination::File { .. })
     }
 
     /// Reserves this much of the height, and returns where it begins.
@@ -188,15 +194,6 @@ impl<'a> Canvas<'a> {
         self.elements += &format!(r#"<{} stroke="{}"/>"#, circle(at, radius), self.paint(INK));
     }
 
-    /// A horizontal or vertical arrow.
-    pub(super) fn arrow(&mut self, from: Point, to: Point, colour: Colour) {
-        const HEAD: f64 = 4.0;
-        let length = (to[0] - from[0]).abs() + (to[1] - from[1]).abs();
-        let [x, y] = [0, 1].map(|axis| HEAD * (from[axis] - to[axis]) / length);
-        let head = [[to[0] + x + y, to[1] + y + x], to, [to[0] + x - y, to[1] + y - x]];
-        self.lines([&[from, to][..], &head], Stroke::solid(colour, 1.6));
-    }
-
     /// Shows a text while the pointer is in this rectangle. It must be drawn after the marks there.
     pub(super) fn tooltip(&mut self, rect: Rect, text: &str) {
         let (path, text) = (path_around(rect), escaped(text));
@@ -233,12 +230,15 @@ impl<'a> Canvas<'a> {
             ),
         };
         let [width, height] = [self.width, self.top].map(|size| (size + 2.0 * margin).ceil());
+        let zoom = if self.is_file() { FILE_ZOOM } else { 1.0 };
         let corner = pixels(-margin);
         format!(
-            "{start} width=\"{width}\" height=\"{height}\" viewBox=\"{corner} {corner} {width} \
+            "{start} width=\"{}\" height=\"{}\" viewBox=\"{corner} {corner} {width} \
              {height}\" font-family=\"{FONTS}\" font-size=\"{}\" fill=\"none\" \
              stroke-linejoin=\"round\" paint-order=\"stroke\">{background}<defs>{definitions}</defs>\
              {}</svg>\n",
+            zoom * width,
+            zoom * height,
             Text::PLAIN.size,
             self.elements,
         )

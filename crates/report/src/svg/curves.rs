@@ -1,4 +1,4 @@
-//! Lines through points, with their intervals and upper limits.
+//! Lines through points, with their intervals.
 
 use hbsim_base::units::sort_by_number;
 
@@ -6,9 +6,9 @@ use super::canvas::{Canvas, Point, Rect, Text};
 use super::frame::{Frame, GAP, name_below, panels};
 use super::labels::{FreeSpace, shorten};
 use super::legend;
-use super::legend::{Sample, UPPER_LIMIT};
+use super::legend::Sample;
 use super::scale::Domain;
-use super::style::{Colour, Fill, Group, LineKind, Stroke};
+use super::style::{Colour, Fill, Group, LineKind, Stroke, distinct};
 use crate::chart::{Curve, Mark, NumberAxis, VerticalLine};
 
 /// A curve with more points only has a few symbols, and with many more only a few tooltips.
@@ -21,7 +21,6 @@ const MAX_LABELS: usize = 12;
 const MAX_INTERVALS: usize = 60;
 /// The diameter of the area in which a point shows its tooltip.
 const POINTER_REACH: f64 = 18.0;
-const ARROW_LENGTH: f64 = 16.0;
 const MAX_LABEL_WIDTH: f64 = 200.0;
 /// Lines are sampled at this distance. It is so short that no label fits between two samples.
 const SAMPLE_DISTANCE: f64 = 6.0;
@@ -88,20 +87,17 @@ fn domains<'a>(
     let marks = curves.iter().flat_map(|one| &one.marks);
     let bands = curves.iter().flat_map(|one| &one.curve.band);
 
-    let across = points.clone().map(|[x, _]| *x).chain(marks.clone().map(|mark| mark.x));
+    let across = points.clone().map(|[x, _]| *x);
     let across = lines.iter().map(|line| line.at).fold(Domain::of(x, across)?, Domain::including);
     let across = across.with_intervals(marks.clone().filter_map(|mark| mark.x_range).flatten());
 
-    // On a linear axis, an upper limit far above all values could flatten them like an interval.
-    let values = marks.clone().filter(|mark| !mark.is_bound || y.logarithmic).map(|mark| mark.y);
-    let heights = marks.clone().map(|mark| mark.y);
-    let up =
-        Domain::of(y, points.map(|[_, y]| *y).chain(values)).or(Domain::of(y, heights.clone()))?;
+    let heights = points.map(|[_, y]| *y);
+    let up = Domain::of(y, heights.clone())?;
     let ends =
         marks.filter_map(|mark| mark.y_range).chain(bands.map(|[_, low, high]| [*low, *high]));
-    let up = up.with_intervals(ends.flatten().chain(heights));
+    let up = up.with_intervals(ends.flatten()).starting_at_zero(heights);
 
-    Some([across.with_zero_within(0.3).padded(0.03), up.including(0.0).padded(0.08)])
+    Some([across.with_zero_within(0.3).padded(0.03), up.padded(0.08)])
 }
 
 fn draw_legend(canvas: &mut Canvas<'_>, curves: &[Styled<'_>], group_count: usize) {
@@ -113,12 +109,10 @@ fn draw_legend(canvas: &mut Canvas<'_>, curves: &[Styled<'_>], group_count: usiz
             entries.push((sample(*group), group.name));
         }
     }
-    let mut marks = curves.iter().flat_map(|one| &one.marks);
-    if marks.clone().any(|mark| mark.has_problem) {
-        entries.push((Sample::Ring, "has a note in the table"));
-    }
-    if marks.any(|mark| mark.is_bound) {
-        entries.push((Sample::Arrow([0.0, 1.0]), UPPER_LIMIT));
+    let marks = curves.iter().flat_map(|one| &one.marks);
+    let findings = distinct(marks.filter_map(|mark| mark.finding.as_deref())).join(" or ");
+    if !findings.is_empty() {
+        entries.push((Sample::Ring, &findings));
     }
     legend::draw(canvas, &entries);
 }
@@ -139,7 +133,7 @@ impl<'a> Styled<'a> {
             _ => usual,
         };
 
-        let can_show = |[across, up]: [f64; 2]| x.can_show(across) && y.can_show(up);
+        let can_show = |[across, up]: [f64; 2]| x.can_show(across) && (y.can_show(up) || up == 0.0);
         let points = curve.points.iter().copied().filter(|point| can_show(*point)).collect();
         let marks = curve.marks.iter().filter(|mark| can_show([mark.x, mark.y])).collect();
         Styled { curve, group, width, points, marks }
@@ -174,26 +168,20 @@ impl<'a> Styled<'a> {
 
     fn draw_line(&self, canvas: &mut Canvas<'_>, frame: &Frame<'_>, has_intervals: bool) {
         let (colour, mut intervals) = (self.group.colour, Vec::new());
-        for &&Mark { x, y, x_range, y_range, .. } in
-            self.marks.iter().filter(|mark| has_intervals && !mark.is_bound)
-        {
+        for &&Mark { x, y, x_range, y_range, .. } in self.marks.iter().filter(|_| has_intervals) {
             intervals.extend(x_range.map(|ends| ends.map(|x| frame.pixel([x, y]))));
             intervals.extend(y_range.map(|ends| ends.map(|y| frame.pixel([x, y]))));
         }
         canvas.lines(intervals, Stroke { colour, width: 1.2, kind: LineKind::Faint });
 
-        // An upper limit is no measured value, so the line to it is dashed.
-        let steps = self.marks.windows(2).filter(|ends| ends.iter().any(|mark| mark.is_bound));
-        let steps = steps.map(|ends| [0, 1].map(|end| frame.pixel([ends[end].x, ends[end].y])));
+        // The slope towards the zero of a logarithmic axis means nothing, so that line is dashed.
+        let is_apart = |[_, y]: &[f64; 2]| !frame.y.domain.axis.can_show(*y);
+        let steps = self.points.windows(2).filter(|ends| ends.iter().any(is_apart));
+        let steps = steps.map(|ends| [frame.pixel(ends[0]), frame.pixel(ends[1])]);
         canvas.lines(steps, Stroke::dashed(colour, 1.2));
-        let mut parts = Vec::from_iter(
-            self.marks
-                .split(|mark| mark.is_bound)
-                .map(|measured| self.corners(frame, measured.iter().map(|mark| [mark.x, mark.y]))),
-        );
-        if self.marks.is_empty() {
-            parts = vec![self.corners(frame, self.points.iter().copied())];
-        }
+
+        let parts = self.points.split(is_apart);
+        let mut parts = Vec::from_iter(parts.map(|part| self.corners(frame, part.iter().copied())));
         parts.retain(|corners| corners.len() > 1);
         canvas.lines(parts, Stroke::solid(colour, self.width));
     }
@@ -213,15 +201,8 @@ impl<'a> Styled<'a> {
             }
         }
 
-        for mark in &self.marks {
-            let at @ [x, y] = frame.pixel([mark.x, mark.y]);
-            if mark.is_bound {
-                canvas.arrow(at, [x, y + ARROW_LENGTH], colour);
-                canvas.symbol(at, symbol, 0.7 * radius, colour);
-            }
-            if mark.has_problem {
-                canvas.ring(at, radius + 4.0);
-            }
+        for mark in self.marks.iter().filter(|mark| mark.finding.is_some()) {
+            canvas.ring(frame.pixel([mark.x, mark.y]), radius + 4.0);
         }
     }
 
@@ -268,23 +249,14 @@ fn draw_labels(canvas: &mut Canvas<'_>, frame: &Frame<'_>, curves: &[&Styled<'_>
     };
     let mut space = FreeSpace { area, occupied: Vec::new() };
     for mark in curves.iter().flat_map(|one| &one.marks) {
-        let mut used = Rect::around(frame.pixel([mark.x, mark.y]), GAP, GAP);
-        used.bottom += if mark.is_bound { ARROW_LENGTH - GAP / 2.0 } else { 0.0 };
-        space.occupied.push(used);
+        space.occupied.push(Rect::around(frame.pixel([mark.x, mark.y]), GAP, GAP));
     }
 
     let mut has_labels = false;
     for one in curves {
         let style = Text { colour: one.group.colour, ..Text::LABEL };
         for mark in one.marks.iter().step_by(one.marks.len().div_ceil(MAX_LABELS).max(1)) {
-            // An upper limit that is drawn lower than it is must say so.
-            let is_beyond = mark.y > frame.y.domain.high;
-            let limit = if is_beyond {
-                format!(" <{}", frame.y.domain.axis.format(mark.y))
-            } else {
-                String::new()
-            };
-            let text = shorten(&mark.label, MAX_LABEL_WIDTH, style) + &limit;
+            let text = shorten(&mark.label, MAX_LABEL_WIDTH, style);
             if !text.is_empty() {
                 // A label across a line is better than none.
                 let (at, label) = (frame.pixel([mark.x, mark.y]), (text.trim(), style));

@@ -6,7 +6,7 @@ use super::canvas::{Anchor, Canvas, Rect, Text};
 use super::frame::{GAP, Panel, ROW_HEIGHT, horizontal_axis, name_below, panels};
 use super::labels::{shorten, widest};
 use super::legend;
-use super::legend::{Sample, UPPER_LIMIT};
+use super::legend::Sample;
 use super::scale::{Domain, Scale};
 use super::style::{Fill, Group, Stroke};
 use crate::chart::{ErrorBar, NumberAxis};
@@ -16,23 +16,18 @@ const STEP: f64 = 26.0;
 const THICKNESS: f64 = 16.0;
 /// Names that need more of the width stand above their bars.
 const MAX_SHARE_OF_NAMES: f64 = 0.35;
-const ARROW_LENGTH: f64 = 22.0;
 
 pub(super) fn draw(canvas: &mut Canvas<'_>, axis: &NumberAxis, bars: &[ErrorBar]) -> Option<()> {
-    let highs = bars.iter().filter_map(|bar| bar.high);
-    let values = bars.iter().filter_map(|bar| bar.value.or(bar.high.filter(|_| axis.logarithmic)));
-    let domain = Domain::of(axis, values).or(Domain::of(axis, highs.clone()))?;
-    let ends = highs.chain(bars.iter().filter_map(|bar| bar.low));
-    let domain = domain.with_intervals(ends).including(0.0).padded(0.06);
+    let values = bars.iter().map(|bar| bar.value);
+    let ends = bars.iter().flat_map(|bar| [bar.low, bar.high]).flatten();
+    let domain = Domain::of(axis, values.clone())?.with_intervals(ends);
+    let domain = domain.starting_at_zero(values).padded(0.06);
 
     let groups = Group::all(bars.iter().map(|bar| bar.group.as_str()));
     let mut entries = Vec::new();
     // Where each bar has the name of its group, a legend would only repeat them.
-    if groups.len() > 1 && bars.iter().any(|bar| !bar.name.starts_with(&bar.group)) {
+    if groups.len() > 1 && bars.iter().any(|bar| !bar.name.contains(&bar.group)) {
         entries.extend(groups.iter().map(|group| (Sample::Line(*group), group.name)));
-    }
-    if bars.iter().any(|bar| bar.value.is_none()) {
-        entries.push((Sample::Arrow([-1.0, 0.0]), UPPER_LIMIT));
     }
     legend::draw(canvas, &entries);
 
@@ -51,7 +46,9 @@ fn draw_panel(
     bars: &[&ErrorBar],
     groups: &[Group<'_>],
 ) {
-    let values = Vec::from_iter(bars.iter().map(|bar| value_text(bar, domain.axis)));
+    let values = Vec::from_iter(
+        bars.iter().map(|bar| domain.axis.format(round_with(bar.value, 3, f64::round))),
+    );
     let names = widest(bars.iter().map(|bar| &bar.name), Text::PLAIN) + GAP;
     let has_names_above = names > MAX_SHARE_OF_NAMES * (right - left);
     let (indent, step) = if has_names_above { (GAP, STEP + ROW_HEIGHT) } else { (names, STEP) };
@@ -87,35 +84,15 @@ fn draw_panel(
 
 fn draw_bar(canvas: &mut Canvas<'_>, scale: Scale<'_>, y: f64, bar: &ErrorBar, group: Group<'_>) {
     let (at, colour) = (|value| [scale.pixel(value), y], group.colour);
-    let Some(value) = bar.value else {
-        if let Some(limit @ [x, _]) = bar.high.map(at) {
-            canvas.line(&[[x, y - GAP], [x, y + GAP]], Stroke::solid(colour, 2.0));
-            let tip = (x - ARROW_LENGTH).max(scale.from);
-            canvas.line(&[[scale.from, y], limit], Stroke::dashed(colour, 1.2));
-            if tip < x - GAP {
-                canvas.arrow(limit, [tip, y], colour);
-            }
-        }
-        return;
-    };
 
     // A logarithmic axis has no zero at which a bar could start.
     if !scale.domain.axis.logarithmic {
-        let [left, right] = [0.0, value].map(|end| scale.pixel(end));
+        let [left, right] = [0.0, bar.value].map(|end| scale.pixel(end));
         let rect = Rect { left, right, ..Rect::around([0.0, y], 0.0, THICKNESS) };
         canvas.rect(rect, Fill::faint(colour, 0.4));
     }
     if let (Some(low), Some(high)) = (bar.low, bar.high) {
         canvas.line(&[at(low), at(high)], Stroke::solid(colour, 2.2));
     }
-    canvas.symbol(at(value), group.symbol, 4.0, colour);
-}
-
-fn value_text(bar: &ErrorBar, axis: &NumberAxis) -> String {
-    let text = |value| axis.format(round_with(value, 3, f64::round));
-    match (bar.value, bar.high) {
-        (Some(value), _) => text(value),
-        (None, Some(limit)) => format!("<{}", text(limit)),
-        (None, None) => String::new(),
-    }
+    canvas.symbol(at(bar.value), group.symbol, 4.0, colour);
 }

@@ -5,24 +5,29 @@ use hbsim_base::units::sort_by_number;
 use super::canvas::{Anchor, Canvas, Point, Rect, Text};
 use super::labels::{shorten, widest, width_of};
 use super::scale::{Domain, Scale};
-use super::style::{GRID, INK, Stroke, distinct};
+use super::style::{Fill, GRID, INK, Stroke, distinct};
 use crate::chart::{NumberAxis, VerticalLine};
 
 /// A narrower panel has too few ticks.
 const MIN_PANEL_WIDTH: f64 = 300.0;
+/// The heights of a frame. With its titles, that of a file has about the shape of a slide.
+const HEIGHT_ON_SLIDE: f64 = 190.0;
+const NARROW_HEIGHT: f64 = 220.0;
+const WIDE_HEIGHT: f64 = 280.0;
 /// The height of a line of small text, such as the ticks below a chart.
 pub(super) const ROW_HEIGHT: f64 = 18.0;
 /// The space between a text and what it belongs to.
 pub(super) const GAP: f64 = 8.0;
 /// The least distances between ticks.
 const HORIZONTAL_TICKS: f64 = 56.0;
-const VERTICAL_TICKS: f64 = 36.0;
+const VERTICAL_TICKS: f64 = 30.0;
 /// However long an axis is, more ticks would only be noise.
 const MOST_TICKS: f64 = 10.0;
 /// Labels of vertical lines that would need more rows only appear in their tooltips.
 const MAX_LABEL_ROWS: usize = 6;
 const MAX_LABEL_WIDTH: f64 = 220.0;
 const VERTICAL_LINE: Stroke = Stroke::dashed(INK, 1.2);
+const SHADE: Fill = Fill::faint(INK, 0.12);
 
 /// The horizontal extent of a panel.
 #[derive(Clone, Copy)]
@@ -114,7 +119,13 @@ impl<'a> Frame<'a> {
         [x, y]: [Domain<'a>; 2],
         lines: &[VerticalLine],
     ) -> Frame<'a> {
-        let height = if panel.right - panel.left < 2.0 * MIN_PANEL_WIDTH { 220.0 } else { 280.0 };
+        let height = if canvas.is_file() {
+            HEIGHT_ON_SLIDE
+        } else if panel.right - panel.left < 2.0 * MIN_PANEL_WIDTH {
+            NARROW_HEIGHT
+        } else {
+            WIDE_HEIGHT
+        };
         let texts = Scale { domain: y, from: height, to: 0.0 }.ticks(VERTICAL_TICKS);
         let left = panel.left + widest(texts.iter().map(|(_, text)| text), Text::MUTED) + GAP;
         let x = Scale { domain: x, from: left, to: panel.right - 2.0 * GAP };
@@ -122,6 +133,14 @@ impl<'a> Frame<'a> {
         label_lines(canvas, x, lines);
         let top = canvas.advance(height + GAP) + GAP;
         let y = Scale { domain: y, from: top + height, to: top };
+        for line in lines {
+            if let Some(until) = line.until {
+                let period =
+                    Rect { left: x.pixel(line.at), right: x.pixel(until), top, bottom: y.from };
+                canvas.rect(period, SHADE);
+            }
+        }
+
         let ticks = y.ticks(VERTICAL_TICKS);
         canvas
             .lines(ticks.iter().map(|(y, _)| [[x.from, *y], [x.to, *y]]), Stroke::solid(GRID, 1.0));
@@ -148,12 +167,13 @@ impl<'a> Frame<'a> {
 fn label_lines(canvas: &mut Canvas<'_>, x: Scale<'_>, lines: &[VerticalLine]) {
     let axis: &NumberAxis = x.domain.axis;
     let mut lines = Vec::from_iter(lines.iter().filter(|line| axis.can_show(line.at)));
+    lines.retain(|line| !line.label.is_empty());
     sort_by_number(&mut lines, |line| line.at);
 
     // Each row is used up to a pixel.
     let mut rows: Vec<f64> = Vec::new();
     let (mut starts, mut texts) = (Vec::new(), Vec::new());
-    for VerticalLine { at, label } in lines {
+    for VerticalLine { at, label, .. } in lines {
         let pixel = x.pixel(*at);
         let room = (x.to - pixel).max(pixel - x.from).min(MAX_LABEL_WIDTH);
         let text = shorten(label, room, Text::LABEL);

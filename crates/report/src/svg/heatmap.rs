@@ -15,9 +15,9 @@ const HEAT: [(Colour, Colour); 3] = [
     (Colour("heat-1"), Colour("heat-text-1")),
     (Colour("heat-2"), Colour("heat-text-2")),
 ];
-/// A cell that only has an upper limit.
+/// A cell that is zero, which a logarithmic scale has no colour for.
 const HATCHED: Fill = Fill::patterned(Colour("line"), RISING);
-const MAX_CELL_HEIGHT: f64 = 30.0;
+const MAX_CELL_HEIGHT: f64 = 36.0;
 /// The names of the rows get at most this share of the width.
 const MAX_SHARE_OF_NAMES: f64 = 0.25;
 /// A cell that is too narrow for a text of this size has none.
@@ -33,12 +33,12 @@ pub(super) fn draw(
     cells: &[HeatmapCell],
 ) -> Option<()> {
     cells.first()?;
-    let values = cells.iter().filter(|cell| !cell.is_bound).map(|cell| cell.value);
+    let values = cells.iter().map(|cell| cell.value);
     let domain = Domain::of(colour, values).map(|domain| domain.padded(0.0));
     if let Some(domain) = domain {
         draw_scale(canvas, domain);
     }
-    if cells.iter().any(|cell| cell.is_bound) {
+    if cells.iter().any(|cell| cell.value == 0.0) {
         legend::draw(canvas, &[(Sample::area(HATCHED), "none observed")]);
     }
     canvas.paragraph(&y.label, Text::MUTED);
@@ -54,7 +54,7 @@ pub(super) fn draw(
     for cell in cells {
         let rect = Rect::around(centre(cell.column, cell.row), width - 1.0, height - 1.0);
         let colour = match domain {
-            Some(domain) if !cell.is_bound => draw_heat(canvas, rect, domain.share(cell.value)),
+            Some(domain) if cell.value != 0.0 => draw_heat(canvas, rect, domain.share(cell.value)),
             _ => {
                 canvas.rect(rect, HATCHED);
                 INK

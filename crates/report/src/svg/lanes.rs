@@ -100,7 +100,7 @@ pub(super) fn draw(
 
     let names = widest(lanes.iter().map(|lane| &lane.name), Text::PLAIN);
     let left = names.min(MAX_SHARE_OF_NAMES * canvas.width) + GAP;
-    let domain = Domain { axis, low: window.start, high: window.end };
+    let domain = Domain { axis, low: window.start, high: window.end, zero_gap: 0.0 };
     let scale = Scale { domain, from: left, to: canvas.width - 2.0 * GAP };
 
     // The grid lies below the lanes, so their height must be known first.

@@ -2,7 +2,7 @@
 
 use super::canvas::{Canvas, Point, Rect, Text};
 use super::labels::{shorten, width_of};
-use super::style::{Fill, Group, MUTED, Stroke};
+use super::style::{Fill, Group, Stroke};
 
 /// More entries would push the chart out of sight. Tooltips still name the others.
 const MAX_ENTRIES: usize = 24;
@@ -12,21 +12,12 @@ const SAMPLE_WIDTH: f64 = 22.0;
 const GAP: f64 = 6.0;
 const ENTRY_DISTANCE: f64 = 14.0;
 
-/// The meaning of an arrow or a hatched cell.
-pub(super) const UPPER_LIMIT: &str = "none observed: at most this (95 %)";
-
 /// A small picture of a mark.
 #[derive(Clone, Copy)]
 pub(super) enum Sample<'a> {
     Line(Group<'a>),
     Point(Group<'a>),
-    Bar {
-        fill: Fill,
-        width: f64,
-        height: f64,
-    },
-    /// An arrow in this direction.
-    Arrow(Point),
+    Bar { fill: Fill, width: f64, height: f64 },
     Ring,
 }
 
@@ -45,10 +36,6 @@ impl Sample<'_> {
             Sample::Point(group) => canvas.symbol(at, group.symbol, 4.0, group.colour),
             Sample::Bar { fill, width, height } => {
                 canvas.rect(Rect::around(at, width, height), fill)
-            }
-            Sample::Arrow([right, down]) => {
-                let [from, to] = [-6.0, 6.0].map(|length| [x + length * right, y + length * down]);
-                canvas.arrow(from, to, MUTED);
             }
             Sample::Ring => canvas.ring(at, 6.0),
         }

@@ -33,6 +33,8 @@ const ROUND_DURATIONS: [f64; 17] = [
 /// axis is logarithmic. Otherwise one wide interval would flatten all curves.
 const INTERVAL_REACH: f64 = 0.5;
 const LOGARITHMIC_REACH: f64 = 3.0;
+/// This share of a logarithmic axis keeps its zero apart from the smallest value.
+const ZERO_GAP: f64 = 0.1;
 /// Errors of rounding up to this share must not cost an axis its last tick.
 const ROUNDING: f64 = 1e-9;
 
@@ -42,6 +44,8 @@ pub(super) struct Domain<'a> {
     pub axis: &'a NumberAxis,
     pub low: f64,
     pub high: f64,
+    /// The share of a logarithmic axis that lies between zero and `low`, if it has a zero.
+    pub zero_gap: f64,
 }
 
 impl NumberAxis {
@@ -82,7 +86,9 @@ impl<'a> Domain<'a> {
     pub(super) fn of(axis: &'a NumberAxis, values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values = values.into_iter().filter(|value| axis.can_show(*value));
         let first = values.next()?;
-        Some(values.fold(Domain { axis, low: first, high: first }, Domain::including))
+        Some(
+            values.fold(Domain { axis, low: first, high: first, zero_gap: 0.0 }, Domain::including),
+        )
     }
 
     pub(super) fn including(self, value: f64) -> Self {
@@ -106,6 +112,14 @@ impl<'a> Domain<'a> {
         ends.map(|end| end.clamp(lowest, highest)).fold(self, Domain::including)
     }
 
+    /// Begins at zero. A logarithmic axis only does if zero is among these values.
+    pub(super) fn starting_at_zero(self, mut values: impl Iterator<Item = f64>) -> Self {
+        if self.axis.logarithmic && values.any(|value| value == 0.0) {
+            return Domain { zero_gap: ZERO_GAP, ..self };
+        }
+        self.including(0.0)
+    }
+
     /// Begins at zero if the lowest value is below this share of the highest.
     pub(super) fn with_zero_within(self, share: f64) -> Self {
         if self.low <= share * self.high { self.including(0.0) } else { self }
@@ -113,10 +127,10 @@ impl<'a> Domain<'a> {
 
     /// Adds this share of its length at both ends, but does not go beyond zero or 100 %.
     pub(super) fn padded(self, share: f64) -> Self {
-        let Domain { axis, low, high } = self;
+        let Domain { axis, low, high, .. } = self;
         if axis.logarithmic {
             let factor = if low < high { libm::pow(high / low, share) } else { 2.0 };
-            return Domain { axis, low: low / factor, high: high * factor };
+            return Domain { low: low / factor, high: high * factor, ..self };
         }
         let padding = match high - low {
             0.0 if high == 0.0 => 1.0,
@@ -125,7 +139,7 @@ impl<'a> Domain<'a> {
         };
         let floor = if low >= 0.0 { 0.0 } else { f64::MIN };
         let ceiling = if axis.unit == AxisUnit::Share && high <= 1.0 { 1.0 } else { f64::MAX };
-        Domain { axis, low: (low - padding).max(floor), high: (high + padding).min(ceiling) }
+        Domain { low: (low - padding).max(floor), high: (high + padding).min(ceiling), ..self }
     }
 
     /// Where a value lies, from 0 at the low end to 1 at the high end. What lies beyond an end is
@@ -133,7 +147,9 @@ impl<'a> Domain<'a> {
     pub(super) fn share(self, value: f64) -> f64 {
         let place = |value| if self.axis.logarithmic { libm::log(value) } else { value };
         let (low, high) = (place(self.low), place(self.high));
-        if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 }
+        let share =
+            if value > self.low { ((place(value) - low) / (high - low)).min(1.0) } else { 0.0 };
+        if value > 0.0 { self.zero_gap + (1.0 - self.zero_gap) * share } else { share }
     }
 
     /// Round values, with at most about `most` steps between them.
@@ -211,6 +227,9 @@ impl Scale<'_> {
         let most = (((self.to - self.from).abs() / distance) as usize).max(2);
         let tick = |value| (self.pixel(value), self.domain.axis.format(value));
         let mut ticks = Vec::from_iter(self.domain.ticks(most).into_iter().map(tick));
+        if self.domain.zero_gap > 0.0 {
+            ticks.insert(0, tick(0.0));
+        }
         // On a very short axis, neighbours differ only in digits that are not shown.
         ticks.dedup_by(|one, other| one.1 == other.1);
         ticks

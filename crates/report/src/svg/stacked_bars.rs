@@ -24,7 +24,7 @@ pub(super) fn draw(
     let ends = bars.iter().flat_map(|bar| [bar.from, bar.until]);
     let across = Domain::of(x, ends.chain(lines.iter().map(|line| line.at)))?;
     // The axis of a histogram goes on, so that its limits can be seen.
-    let across = if lines.is_empty() {
+    let across = if lines.iter().all(|line| line.until.is_some()) {
         across.padded(0.0)
     } else {
         across.with_zero_within(0.7).padded(0.1)

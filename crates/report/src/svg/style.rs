@@ -63,20 +63,24 @@ impl<'a> Group<'a> {
     /// A group for each of the different names, in their order.
     pub(super) fn all(names: impl Iterator<Item = &'a str>) -> Vec<Group<'a>> {
         let names = distinct(names);
-        let of_topology = |name: &&str| {
+        let style_of_topology = |name: &&str| {
             let first_word = name.split([' ', ',']).next();
-            GROUP_COLOURS.iter().find(|(_, kind)| first_word == Some(kind)).map(|found| found.0)
+            GROUP_COLOURS.iter().position(|(_, kind)| first_word == Some(kind))
         };
+        let mut reserved = Vec::from_iter(names.iter().map(style_of_topology));
         // Variants of a single topology need colours to tell them apart.
-        let of_topologies =
-            names.iter().map(of_topology).collect::<Option<Vec<_>>>().filter(|colours| {
-                colours.len() == 1 || colours.iter().any(|other| *other != colours[0])
-            });
+        if reserved.len() > 1 && reserved.iter().all(|style| *style == reserved[0]) {
+            reserved[1..].fill(None);
+        }
 
+        let mut free = (0..).filter(|style| !reserved.contains(&Some(*style)));
         let mut groups = Vec::new();
         for (position, name) in names.into_iter().enumerate() {
-            let colour = of_topologies.as_ref().map_or(Colour::at(position), |all| all[position]);
-            groups.push(Group { name, colour, symbol: SYMBOLS[position % SYMBOLS.len()] });
+            let style = reserved[position].or_else(|| free.next()).expect("numbers never end");
+            // Further variants of a topology have its colour, and other symbols.
+            let variant = reserved[..position].iter().filter(|one| **one == Some(style)).count();
+            let symbol = SYMBOLS[(style + variant) % SYMBOLS.len()];
+            groups.push(Group { name, colour: Colour::at(style), symbol });
         }
         groups
     }
@@ -98,7 +102,7 @@ pub(super) fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str>
 }
 
 /// The shape of a point.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Symbol {
     Circle,
     /// `turn` rotates it by this share of the angle between two corners.

@@ -27,13 +27,17 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
     let axis = || NumberAxis { label: text.to_owned(), ..axis.clone() };
     let text = || text.to_owned();
     let each = || names.iter().flat_map(|name| values.iter().map(move |value| (name, *value)));
-    let lines = || each().map(|(name, at)| VerticalLine { at, label: name.clone() }).collect();
+    let lines = || {
+        each()
+            .map(|(name, at)| VerticalLine { at, until: Some(2.0 * at), label: name.clone() })
+            .collect()
+    };
 
     let mark = |&x: &f64| Mark {
         x,
         y: x,
         y_range: Some([x / 2.0, x * 2.0]),
-        is_bound: x == 1.0,
+        finding: Some(text()),
         label: text(),
         tooltip: text(),
         ..Mark::default()
@@ -50,7 +54,7 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
         name: name.clone(),
         group: text() + name,
         panel: text(),
-        value: Some(value).filter(|value| *value != 1.0),
+        value,
         low: Some(value / 2.0),
         high: Some(value * 2.0),
     };
@@ -82,7 +86,6 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
         row: number / values.len(),
         value,
         text: text(),
-        is_bound: value == 1.0,
         tooltip: text(),
     };
 
@@ -115,7 +118,9 @@ fn charts(text: &str, values: &[f64], count: usize, axis: &NumberAxis) -> Vec<Ch
             cells: each().enumerate().map(cell).collect(),
         },
     ];
-    drawings.map(|drawing| Chart { title: text(), summary: text(), drawing }).into()
+    drawings
+        .map(|drawing| Chart { subtitle: text(), ..Chart::new(&text(), text(), text(), drawing) })
+        .into()
 }
 
 /// A start tag, and the text after it.
@@ -236,7 +241,7 @@ fn one_wide_interval_does_not_flatten_the_curve() {
             curves: vec![curve],
             vertical_lines: Vec::new(),
         };
-        let svg = Chart { drawing, ..Chart::sentence(String::new()) }.to_svg();
+        let svg = Chart::new("", "", "", drawing).to_inline_svg(800.0, "id");
 
         let heights = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
         assert!(heights[0] - heights[1] > 100.0, "the points are at {heights:?}");
@@ -244,9 +249,36 @@ fn one_wide_interval_does_not_flatten_the_curve() {
 }
 
 #[test]
-fn a_topology_has_the_same_colour_in_every_chart() {
-    for names in [&["gossip"][..], &["pull", "gossip"], &["swim", "lease", "gossip, loss 0.1"]] {
+fn a_topology_has_the_same_colour_and_symbol_in_every_chart() {
+    for names in [
+        &["gossip"][..],
+        &["pull", "gossip"],
+        &["ring", "gossip"],
+        &["swim", "lease", "gossip, loss 0.1"],
+    ] {
         let groups = super::style::Group::all(names.iter().copied());
         assert_eq!(groups.last().expect("gossip").colour.0, "colour-2", "{names:?}");
+        let triangle = super::style::Symbol::Polygon { corners: 3, turn: 0.0 };
+        assert_eq!(groups.last().expect("gossip").symbol, triangle, "{names:?}");
+    }
+}
+
+#[test]
+fn an_axis_is_logarithmic_only_if_needed_and_zero_is_below_all_other_values() {
+    for (values, is_logarithmic) in [
+        ([0.0, 25.0, 50.0, 75.0, 100.0], false),
+        ([0.0, 1.0, 30.0, 60.0, 90.0], false),
+        ([0.0, 0.05, 1.0, 40.0, 1700.0], true),
+    ] {
+        let y = NumberAxis::default().fitted_to(values.into_iter());
+        assert_eq!(y.logarithmic, is_logarithmic, "{values:?}");
+
+        let points = Vec::from_iter(values.map(|value| [value; 2]));
+        let curves = vec![Curve { points, band: vec![[0.0, 0.0, 3.0]], ..Curve::default() }];
+        let drawing =
+            Drawing::Curves { x: NumberAxis::default(), y, curves, vertical_lines: Vec::new() };
+        let svg = Chart::new("", "", "", drawing).to_svg();
+        let from_top = Vec::from_iter(elements(&svg).filter_map(|point| point.number("cy")));
+        assert!(from_top.len() == 5 && from_top.is_sorted_by(|a, b| a > b), "{from_top:?}");
     }
 }

@@ -455,19 +455,6 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
 }
 
 impl Scenario {
-    /// The same scenario with the default numbers of the system.
-    pub fn with_default_parameters(&self) -> Result<Scenario, Error> {
-        let mut changed = self
-            .parameters
-            .iter()
-            .filter(|one| one.changed_value().is_some() && one.words.is_empty());
-        self.changed(|document| {
-            changed.try_for_each(|Parameter { name, default, .. }| {
-                document.set(&format!("{name}={default}"))
-            })
-        })
-    }
-
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
     pub fn changed_parameters(&self) -> Vec<String> {
         let change = |parameter: &Parameter| {

@@ -41,6 +41,8 @@ struct Answer<'a> {
     data: Box<RawValue>,
     html: Option<String>,
     csv: Option<String>,
+    /// Advice can be copied into a pull request.
+    markdown: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -87,7 +89,8 @@ fn answer(request: &Request, with_files: bool) -> Result<String, Error> {
     let report = &session.answer(request)?;
     let (html, csv) = with_files.then(|| (report.to_html(), report.to_csv(false))).unzip();
     let data = RawValue::from_string(report.to_json()).expect("a report writes valid JSON");
-    Ok(to_json(&Answer { report, data, html, csv }))
+    let markdown = matches!(request, Request::Tune { .. }).then(|| report.to_markdown(false));
+    Ok(to_json(&Answer { report, data, html, csv, markdown }))
 }
 
 fn to_json(value: &impl Serialize) -> String {

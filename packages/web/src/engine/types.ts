@@ -95,6 +95,7 @@ export interface Answer<Data = unknown> {
   data: Data;
   html: string | null;
   csv: string | null;
+  markdown: string | null;
 }
 
 /** What the engine can be asked. */

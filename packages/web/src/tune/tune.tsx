@@ -12,7 +12,6 @@ import { useTitle } from "../parts/screen";
 import { Failures, Result, usePermission } from "../parts/status";
 import { formatDuration } from "../parts/words";
 import { LogFields } from "./logs";
-import { markdown } from "./markdown";
 import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
 import { TradeOff } from "./trade-off";
 
@@ -68,7 +67,7 @@ export function Tune({ link, change }: LinkProps) {
         <Failures of={[builtIn, measured, described]} />
         {!isKnown && question}
         <Result asked={tuned}>
-          {({ report, data }) => (
+          {({ report, data, markdown }) => (
             <>
               <Headline report={report} />
               <NearestGoal change={change} tuning={data} />
@@ -78,7 +77,7 @@ export function Tune({ link, change }: LinkProps) {
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
                 </a>
-                <CopyButton label="Copy as Markdown" text={markdown(report)} />
+                <CopyButton label="Copy as Markdown" text={markdown ?? ""} />
               </div>
               <p class="note">
                 The replay has the crashes of the preset. Some systems notice those sooner than a dead machine.

@@ -1,0 +1,107 @@
+//! How long the false positives lasted, and what caused them.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use hbsim_base::units::{percent, short_duration};
+use hbsim_report::chart::{Chart, Drawing, ErrorBar};
+use hbsim_sim::results::{Cause, DurationClass, Metric};
+use hbsim_sim::scenario::ParameterRole;
+
+use super::RunReport;
+use crate::answers::causes::CAUSES;
+use crate::answers::charts::{round_for_chart, share_axis};
+
+/// More bars would not fit on one screen with the table.
+const MAX_BARS: usize = 6;
+/// A timeout that grows by at most this share is only slightly longer.
+const SLIGHTLY: f64 = 0.1;
+
+impl RunReport<'_> {
+    /// The false positives of all runs, the shortest first.
+    fn false_positives_by_duration(&self) -> Vec<((DurationClass, Cause), u64)> {
+        let mut counts = BTreeMap::new();
+        for run in self.records {
+            for (class, count) in &run.outcome.false_positives_by_duration {
+                *counts.entry(*class).or_default() += count;
+            }
+        }
+        Vec::from_iter(counts)
+    }
+
+    /// A bar for each duration and cause, if there are false positives. The rarest share a bar.
+    pub(super) fn durations_chart(&self) -> Option<Chart> {
+        let mut counts = self.false_positives_by_duration();
+        let all: f64 = counts.iter().map(|(_, count)| *count as f64).sum();
+        let mut others = 0;
+        if counts.len() > MAX_BARS {
+            counts.sort_by_key(|(_, count)| Reverse(*count));
+            others = counts.drain(MAX_BARS - 1..).map(|(_, count)| count).sum();
+            counts.sort();
+        }
+
+        let bar = |name: String, group: &str, count: u64| ErrorBar {
+            name,
+            group: group.to_owned(),
+            value: round_for_chart(count as f64 / all),
+            ..ErrorBar::default()
+        };
+        let mut bars = Vec::new();
+        for ((duration, cause), count) in counts {
+            let (cause, ..) = CAUSES[cause as usize];
+            bars.push(bar(format!("{} ({cause})", duration_text(duration)), cause, count));
+        }
+        if others > 0 {
+            bars.push(bar("all others".to_owned(), "others", others));
+        }
+
+        let largest = bars.iter().max_by(|one, other| one.value.total_cmp(&other.value))?;
+        Some(Chart::new(
+            "durations",
+            "How long were living nodes marked down, and why?",
+            format!("The largest bar is {}, with {}.", largest.name, percent(largest.value)),
+            Drawing::ErrorBars { x: share_axis("share of the false positives, by duration"), bars },
+        ))
+    }
+
+    /// Says so if the heartbeat that would have prevented most false positives only just came late.
+    pub(super) fn longer_timeout_hint(&self) -> Option<String> {
+        let scenario = self.scenario;
+        let brief = DurationClass::UpTo(scenario.timeout().shortest()?.scaled(SLIGHTLY));
+        let mut near_misses = 0.0;
+        for ((duration, cause), count) in self.false_positives_by_duration() {
+            // After its own pause, an observer corrects itself at once, however late it is.
+            if duration <= brief && cause != Cause::ObserverPause {
+                near_misses += count as f64;
+            }
+        }
+        // A student is to find that without help, and an own protocol has its own keys.
+        if 2.0 * near_misses <= self.total(Metric::FalsePositives)
+            || scenario.is_exercise()
+            || scenario.topology.own_timeout().is_some()
+        {
+            return None;
+        }
+
+        let of_system =
+            scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
+        let key = of_system.map_or(scenario.timeout_key().0, |parameter| &parameter.name);
+        Some(format!(
+            "Most were very brief, so a slightly longer timeout may avoid them.\n\
+             Raise {key}, or try other values with:\n{}",
+            self.sweep_command
+        ))
+    }
+}
+
+/// `10 ms to 100 ms`
+fn duration_text(class: DurationClass) -> String {
+    let shorter =
+        DurationClass::LIMITS.into_iter().rfind(|limit| DurationClass::UpTo(*limit) < class);
+    let from = shorter.map_or("up".to_owned(), |limit| short_duration(limit.seconds()));
+    match class {
+        DurationClass::UpTo(limit) => format!("{from} to {}", short_duration(limit.seconds())),
+        DurationClass::Longer => format!("over {from}"),
+        DurationClass::NotCorrected => "not corrected".to_owned(),
+    }
+}

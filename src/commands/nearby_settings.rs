@@ -1,0 +1,156 @@
+//! What `hbsim sweep` tries if nothing is swept: round intervals and timeouts around those of the
+//! file.
+
+use hbsim_base::config::Assignment;
+use hbsim_base::config::formula::{FormulaValue, PathLookup};
+use hbsim_base::error::Error;
+use hbsim_base::units::{MinMax, Span, precise_number};
+use hbsim_sim::model::{DetectorKind, in_one_unit};
+use hbsim_sim::scenario::{Scenario, Timeout, full_path, keys_with_formulas};
+
+use super::ScenarioInput;
+use crate::analysis::settings::Settings;
+use crate::analysis::settings::axis::{Axis, leading_digits};
+
+const HALF_AND_DOUBLE: [f64; 3] = [0.5, 1.0, 2.0];
+/// One timeout is only slightly longer, which is enough if a heartbeat races the deadline.
+const TIMEOUT_FACTORS: [f64; 4] = [0.8, 1.0, 1.15, 2.0];
+/// The same for a timeout that is a formula.
+const FORMULA_MARGINS: [&str; 3] = ["", "+interval/2", "+2*interval"];
+/// The first three digits of the values that people would try.
+const ROUND_DIGITS: [u32; 12] = [100, 120, 150, 200, 250, 300, 350, 400, 500, 600, 700, 800];
+
+const TIMEOUT: &str = "detector.timeout";
+
+/// The values of one key, as they are written in an option.
+#[derive(Default)]
+struct Choices {
+    key: String,
+    own: String,
+    /// In ascending order, with the file's own value.
+    all: Vec<String>,
+}
+
+/// The options `--sweep` for a scenario. They leave out values that cannot work, and replace the
+/// options `--set` for the same keys.
+pub(super) fn nearby_settings(input: &mut ScenarioInput) -> Result<Vec<Assignment>, Error> {
+    let document = input.document()?;
+    let settings = Settings::of(document.clone(), input.input_files())?;
+    let mut intervals = Choices::around(&settings.intervals, &HALF_AND_DOUBLE);
+    let mut timeouts = timeout_choices(&settings);
+
+    // A formula is a rule that the user wants to keep.
+    let formulas = keys_with_formulas(&document);
+    if formulas.contains(&intervals.key) {
+        intervals.all.clear();
+    }
+    if formulas.contains(&timeouts.key) {
+        timeouts.own = document.text_at(&timeouts.key).unwrap_or_default().replace(' ', "");
+        timeouts.all = FORMULA_MARGINS.map(|margin| format!("{}{margin}", timeouts.own)).into();
+    }
+
+    let works =
+        |changed: ScenarioInput| changed.read().is_ok_and(|one| one.timeout_warnings().is_empty());
+    timeouts.all.retain(|one| *one == timeouts.own || works(input.clone().set(&timeouts.key, one)));
+    intervals.all.retain(|interval| {
+        let changed = input.clone().set(&intervals.key, interval);
+        let works_with = |timeout| works(changed.clone().set(&timeouts.key, timeout));
+        *interval == intervals.own || works(changed.clone()) && timeouts.all.iter().all(works_with)
+    });
+
+    let mut axes = Vec::new();
+    for Choices { key, all, .. } in
+        [intervals, timeouts].into_iter().filter(|one| one.all.len() > 1)
+    {
+        input.set.retain(|set| full_path(&document, &set.key).as_ref() != Ok(&key));
+
+        let short = key.rsplit('.').next().unwrap_or(&key);
+        let is_clear = settings.current.parameters.is_empty()
+            && full_path(&document, short).as_ref() == Ok(&key);
+        let values = all.join(",");
+        let values = if values.starts_with('[') { format!("[{values}]") } else { values };
+        axes.push(Assignment::new(if is_clear { short } else { &key }, values));
+    }
+    Ok(axes)
+}
+
+fn timeout_choices(settings: &Settings) -> Choices {
+    let scenario = &settings.current;
+    let mut axis = settings.timeouts.clone();
+    if let Some(timeout) = misses_as_timeout(scenario) {
+        axis = Axis::of_durations(TIMEOUT, Some(timeout));
+    } else if axis.key == "detector.margin" && scenario.detector.kind.kind() == "misses" {
+        axis = Axis::new("detector.misses", None, 1.0);
+    } else if scenario.detector.kind.kind() == "phi" && scenario.parameters.is_empty() {
+        axis = Axis::new("detector.threshold", None, 1.0);
+    } else if axis.key == "topology.election_timeout"
+        && let Timeout::Between(MinMax { min, max }) = scenario.timeout()
+    {
+        let range =
+            |factor: f64| format!("{:?}", [min, max].map(|end| duration_text(end.scaled(factor))));
+        return Choices { key: axis.key, own: range(1.0), all: HALF_AND_DOUBLE.map(range).into() };
+    }
+
+    // Only the scenario with all defaults has the value of a key that the file leaves out.
+    let steps = Vec::from_iter(axis.key.split('.').map(str::to_owned));
+    let stated = match toml::Value::try_from(scenario).ok().and_then(|all| all.lookup(&steps)) {
+        Some(FormulaValue::Number(number)) => Some(number),
+        Some(FormulaValue::Duration(nanos)) => Some(Span::from_nanos(nanos as u64).seconds()),
+        _ => None,
+    };
+    Choices::around(&Axis { current: axis.current.or(stated), ..axis }, &TIMEOUT_FACTORS)
+}
+
+/// The fixed timeout that does exactly what the detector does, if that counts missed heartbeats.
+fn misses_as_timeout(scenario: &Scenario) -> Option<Span> {
+    let DetectorKind::Misses(detector) = &scenario.detector.kind else { return None };
+    let timing = scenario.heartbeat_timing();
+    // The reports of a hierarchy have an interval of their own, and so another timeout.
+    let is_plain = !detector.counts_ticks()
+        && timing.probe_timeout.is_none()
+        && timing.announced.is_none()
+        && scenario.cluster().globals == 0
+        && scenario.parameters.is_empty()
+        && !matches!(scenario.timeout(), Timeout::Between(_));
+    is_plain.then(|| timing.interval.times(detector.misses.into()) + detector.margin)
+}
+
+/// The resolved texts by which a sweep recognises the setting of the file. A file with a sweep of
+/// its own has none.
+pub(super) fn own_setting(input: &ScenarioInput) -> Vec<String> {
+    let Ok(scenario) = input.read() else { return Vec::new() };
+    let mut texts = Vec::from_iter(scenario.to_resolved_toml());
+    if let Some(timeout) = misses_as_timeout(&scenario) {
+        texts.extend(input.clone().set(TIMEOUT, timeout).resolved().map(|same| same.text));
+    }
+    texts
+}
+
+impl Choices {
+    /// The round values that are nearest to these multiples of the current one.
+    fn around(axis: &Axis, factors: &[f64]) -> Choices {
+        let Some(current) = axis.current else { return Choices::default() };
+        let text = |value: f64| match axis.unit {
+            Some(_) => duration_text(Span::from_seconds(value)),
+            None => precise_number(value),
+        };
+
+        let mut all = Vec::new();
+        for target in factors.iter().map(|factor| factor * current) {
+            let candidates = axis.values.iter().copied().filter(|value| {
+                value.total_cmp(&current) == target.total_cmp(&current)
+                    && ROUND_DIGITS.contains(&leading_digits(*value))
+            });
+            let nearest =
+                candidates.min_by(|a, b| (a - target).abs().total_cmp(&(b - target).abs()));
+            all.push(text(nearest.unwrap_or(current)));
+        }
+        all.dedup();
+        Choices { key: axis.key.clone(), own: text(current), all }
+    }
+}
+
+/// `500ms`, or `90s`.
+fn duration_text(duration: Span) -> String {
+    if duration < Span::SECOND { duration.to_string() } else { in_one_unit(duration) }
+}

@@ -1,0 +1,57 @@
+//! `compare` finds small differences, and seldom claims one that does not exist.
+
+use hbsim::{Request, ScenarioInput, Session};
+
+const SMALL: &str = "duration = '2m'\ncluster.nodes = 20
+    topology = { kind = 'centralized', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '2500ms' }
+    faults = [{ kind = 'crash', nodes = 'random:2', at = { between = ['100s', '110s'] } }]";
+
+fn compare(first: ScenarioInput, other: ScenarioInput) -> String {
+    let scenarios = vec![first.set("name", "a"), other.set("name", "b")];
+    let request = Request::Compare { scenarios, sources: Vec::new() };
+    Session::new().threads(1).answer(&request).expect("they are valid").answer
+}
+
+#[test]
+fn the_answer_says_how_the_second_scenario_differs_from_the_first() {
+    let readme = ScenarioInput::built_in("which-topology").expect("the README's file");
+    for (key, value, start) in [
+        ("timeout", "5500ms", "b has 8.5 % (2–14) fewer false positives than a."),
+        ("timeout", "3s", "b has 3.2 ("),
+        ("timeout", "5s", "The runs show no difference in false positives or detection times"),
+        ("replications", "4", "Comparing the false positives and detection times of b and a needs"),
+    ] {
+        let answer = compare(readme.clone(), readme.clone().set(key, value));
+        assert!(answer.starts_with(start), "{answer}");
+    }
+}
+
+#[test]
+#[ignore = "long: run by .ci/all"]
+#[expect(clippy::print_stdout, reason = "the counts are worth knowing if the test passes, too")]
+fn designs_with_equal_truth_differ_for_at_most_one_seed_in_twenty() {
+    const SEEDS: u32 = 400;
+    let loss = "{kind='degrade',nodes='all',at='0s',loss=0.05}";
+    let monitor = "{kind='pause',nodes='m0',mtbf='1m',for={kind='exponential',mean='1s'}}";
+    // A node is cut off equally often in both, but in the second together with all others.
+    let singly = "{kind='partition',isolate='each',mtbf='8m',for='4s'}";
+    let together = "{kind='partition',isolate='all',mtbf='8m',for='4s'}";
+
+    for (first, other) in [(loss, loss), (monitor, monitor), (singly, together), (together, singly)]
+    {
+        for runs in [5, 20] {
+            let design = |fault, seed| {
+                let scenario = ScenarioInput::new("small", SMALL).set("replications", runs);
+                scenario.set("faults.1", fault).set("seed", seed)
+            };
+            // With the same seed, equal designs would have the same runs.
+            let offset = if first == other { SEEDS } else { 0 };
+            let answers =
+                (0..SEEDS).map(|seed| compare(design(first, seed), design(other, seed + offset)));
+            let claims = answers.filter(|answer| answer.contains("than a")).count() as u32;
+            println!("{first} and {other}, {runs} runs: {claims} claims");
+            assert!(claims <= SEEDS / 20);
+        }
+    }
+}
