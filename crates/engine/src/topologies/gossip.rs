@@ -188,7 +188,7 @@ impl Topology for Gossip {
         context: &mut impl Context<Self>,
         member: NodeId,
     ) {
-        self.set_away(state, member, true);
+        self.set_away(state, member);
         context.subject_left(member, Time::ZERO);
     }
 

@@ -92,9 +92,18 @@ impl Counters {
         self.set(member, self.get(member) | LEFT);
     }
 
-    #[inline]
-    pub(super) fn has_left(&self, member: usize) -> bool {
-        self.get(member) & LEFT != 0
+    /// The entries of the members that have left.
+    pub(super) fn left(&self) -> EntrySet {
+        let mut left = EntrySet::none_of(self.members());
+        let blocks = self.words[..self.members()].chunks(ENTRIES_PER_WORD);
+        for (bits, block) in left.words_mut().iter_mut().zip(blocks) {
+            let mut flags = [0; ENTRIES_PER_WORD];
+            for (flag, counter) in flags.iter_mut().zip(block) {
+                *flag = u8::from(u32::from(*counter) & LEFT != 0);
+            }
+            *bits = as_bits(&flags);
+        }
+        left
     }
 
     /// Takes over all counters that are higher in their table. Returns the entries of these.

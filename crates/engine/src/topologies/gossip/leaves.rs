@@ -16,24 +16,26 @@ impl Gossip {
         risen: &EntrySet,
         sent: Time,
     ) -> EntrySet {
-        let mut alive = risen.clone();
-        for entry in risen.iter() {
+        // Nearly all counters rise in each round, so only the few members that are away are visited.
+        let alive = risen.without(&state.counters.left());
+        if self.avoid == ExcludedPartners::Nobody {
+            let followed = context.followed();
+            let is_back = |member| followed.entry_of(member).is_some_and(|entry| alive.contains(entry));
+            state.partners.include_again(is_back);
+        }
+        for entry in risen.without(&alive).iter() {
             let member = context.followed().member_at(entry);
-            let has_left = state.counters.has_left(entry);
-            self.set_away(state, member, has_left);
-            if has_left {
-                alive.remove(entry);
-                context.subject_left(member, sent);
-            }
+            self.set_away(state, member);
+            context.subject_left(member, sent);
         }
         alive
     }
 
     /// Members that are away as planned are no partners. If all dead ones are avoided, their
     /// verdicts see to that.
-    pub(super) fn set_away(&self, state: &mut Member, member: NodeId, is_away: bool) {
+    pub(super) fn set_away(&self, state: &mut Member, member: NodeId) {
         if self.avoid == ExcludedPartners::Nobody {
-            state.partners.set_excluded(member, is_away);
+            state.partners.set_excluded(member, true);
         }
     }
 }

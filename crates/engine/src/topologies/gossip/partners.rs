@@ -36,6 +36,10 @@ impl Partners {
         }
     }
 
+    pub(super) fn include_again(&mut self, is_back: impl Fn(NodeId) -> bool) {
+        self.excluded.retain(|member| !is_back(NodeId(*member)));
+    }
+
     /// Chooses `fanout` different members at random, or fewer if too many are excluded.
     #[inline]
     pub(super) fn select(&mut self, fanout: u32, members: u32, below: impl FnMut(u32) -> u32) {
