@@ -61,6 +61,8 @@ pub struct History {
     /// The last change of the timeout, the start of monitoring, or the end of a silence that
     /// emptied the window.
     last_change: Time,
+    /// When the window will be empty, unless a further heartbeat arrives.
+    empty_at: Time,
     latencies: LatencyWindow,
 }
 
@@ -110,6 +112,7 @@ impl Detector for Percentile {
             last: now,
             timeout: self.timeout,
             last_change: now,
+empty_at: Time::NEVER,
             latencies: LatencyWindow::default(),
         }
     }
@@ -120,15 +123,22 @@ impl Detector for Percentile {
             return;
         }
         let now = arrival.arrived;
-        let was_empty = history.latencies.len() == 0;
-        history.latencies.forget_until(now, self.window);
-        if history.latencies.len() == 0 && !was_empty {
+        if history.empty_at <= now {
             history.last_change = now;
         }
-        history
-            .latencies
-            .push(now, (now.max(arrival.exchange_started) - arrival.exchange_started).nanos());
-        if now < history.last_change.saturating_add(self.hold) {
+        history.empty_at = now.saturating_add(self.window);
+
+        // Most latencies would leave the window again before the timeout may change.
+        let end_of_hold = history.last_change.saturating_add(self.hold);
+        if history.empty_at <= end_of_hold {
+            history.latencies = LatencyWindow::default();
+            return;
+        }
+
+        let latency = now.max(arrival.exchange_started) - arrival.exchange_started;
+        history.latencies.forget_until(now, self.window);
+        history.latencies.push(now, latency.nanos());
+        if now < end_of_hold {
             return;
         }
         let (slow, median) =
