@@ -38,6 +38,11 @@ const SHORTEST_STEP: Span = Span::from_millis(5);
 /// The members as their clients see them.
 struct Servers {
     all: Vec<Server>,
+    /// The numbers of those that need attention, in ascending order. All others are in service and
+    /// serve each request at once, so the steps pass them by.
+    busy: Vec<usize>,
+    /// What each node in service gets per second, by the number of retries before.
+    for_each: Vec<f64>,
     limits: Limits,
     links: Links,
     /// The requests of all clients per second.
@@ -97,7 +102,9 @@ impl Clients {
 impl Backlogs for Servers {
     fn work(&mut self, history: &History, node: NodeId, now: Time) -> Work {
         self.advance(history, now);
-        self.all[node.index()].work_after((now - self.now).seconds(), self.limits)
+        let server = &mut self.all[node.index()];
+        server.receive(&self.for_each, self.in_service);
+        server.work_after((now - self.now).seconds(), self.limits)
     }
 }
 
@@ -107,6 +114,8 @@ impl Servers {
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
         let mut servers = Servers {
             all: vec![Server::new(attempts); clients.members as usize],
+            busy: Vec::new(),
+            for_each: vec![0.0; attempts],
             limits: Limits {
                 capacity: clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second()),
                 backlog: clients.backlog.map_or(0.0, f64::from),
@@ -159,6 +168,7 @@ impl Servers {
             {
                 self.pending_verdicts.pop_front();
                 self.all[node.index()].set_removed(is_dead);
+                self.attend_to(node);
             }
             self.distribute_requests();
         }
@@ -174,6 +184,7 @@ impl Servers {
         for batch in server.set_statuses(statuses, self.links.shares(history, statuses).failing) {
             self.fail(node.index(), &batch);
         }
+        self.attend_to(*node);
         if let Some(delay) = self.removal_delay {
             self.pending_verdicts.push_back((
                 *time + delay,
@@ -183,29 +194,47 @@ impl Servers {
         }
     }
 
+    fn attend_to(&mut self, node: NodeId) {
+        if let Err(position) = self.busy.binary_search(&node.index()) {
+            self.busy.insert(position, node.index());
+        }
+    }
+
     /// Each node in service gets the same share of the new requests, and of the retries after a
     /// failure at another node.
     fn distribute_requests(&mut self) {
-        let in_service = self.all.iter().filter(|server| server.is_in_service()).count();
-        let mut for_each = vec![0.0; self.all[0].arriving.len()];
-        for_each[0] = self.rate / in_service.max(1) as f64;
-        for server in &self.all {
-            let others = server.others_among(in_service).max(1) as f64;
-            for_each
-                .iter_mut()
-                .zip(&server.retried)
-                .for_each(|(rate, retried)| *rate += retried / others);
+        self.busy.retain(|number| !self.all[*number].is_at_ease());
+        let busy = self.busy.iter().map(|number| &self.all[*number]);
+        self.in_service =
+            self.all.len() - busy.clone().filter(|server| !server.is_in_service()).count();
+
+        self.for_each.fill(0.0);
+        self.for_each[0] = self.rate / self.in_service.max(1) as f64;
+        for server in busy {
+            let others = server.others_among(self.in_service).max(1) as f64;
+            for (rate, retried) in self.for_each.iter_mut().zip(&server.retried) {
+                *rate += retried / others;
+            }
         }
-        self.all.iter_mut().for_each(|server| server.receive(&for_each, in_service));
-        self.in_service = in_service;
-        self.is_calm = in_service > 0 && self.all.iter().all(|server| server.is_calm(self.limits));
-        let strained = self.all.iter().filter(|server| server.is_strained(self.limits)).count();
+        if self.for_each.iter().sum::<f64>() > self.limits.capacity {
+            self.busy = Vec::from_iter(0..self.all.len());
+        }
+
+        self.is_calm = self.in_service > 0;
+        let mut strained = 0;
+        for number in &self.busy {
+            let server = &mut self.all[*number];
+            server.receive(&self.for_each, self.in_service);
+            self.is_calm &= server.is_calm(self.limits);
+            strained += usize::from(server.is_strained(self.limits));
+        }
         self.collapse.note_strain(strained, self.all.len(), self.now);
     }
 
     /// Requests arrive and are served for some seconds, in which nothing else changes.
     fn flow(&mut self, seconds: f64, step: u64) {
-        for number in 0..self.all.len() {
+        for position in 0..self.busy.len() {
+            let number = self.busy[position];
             let server = &mut self.all[number];
             let refused = server.flow(seconds, step, self.limits);
             let lost = server.lost_on_the_way(seconds, step);
@@ -221,7 +250,8 @@ impl Servers {
     }
 
     fn end_step(&mut self, step: u64) {
-        for number in 0..self.all.len() {
+        for position in 0..self.busy.len() {
+            let number = self.busy[position];
             let too_old = step
                 .checked_sub(self.steps_of_patience)
                 .and_then(|step| self.all[number].time_out(step));

@@ -176,6 +176,13 @@ impl Server {
         if self.trouble.is_none() { limits.capacity } else { 0.0 }
     }
 
+    /// Whether nothing happens at it, as long as its share of the requests is within its capacity.
+    pub(super) fn is_at_ease(&self) -> bool {
+        let is_healthy = self.is_in_service() && self.trouble.is_none() && self.lost_share == 0.0;
+        let is_empty = self.backlog == 0.0 && self.waiting.is_empty();
+        is_healthy && is_empty && total(&self.to_retry) + total(&self.retried) == 0.0
+    }
+
     /// Whether its backlog stays empty, and no attempt fails.
     pub(super) fn is_calm(&self, limits: Limits) -> bool {
         let has_failures = total(&self.lost) + total(&self.to_retry) + total(&self.retried) > 0.0;
