@@ -661,7 +661,6 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
         ("paused-lease-holder", "topology.poll_every=['2s','1s']", "write the shorter one first"),
         ("etcd-raft", "clients.fencing_tokens=true", "delete fencing_tokens"),
         ("patroni", "clients.fencing_tokens=true", "write async_replication = false"),
-        ("benches/large.toml", "clients.rate=1/s", "set topology.follow to \"all\""),
     ] {
         let output = hbsim(&["check", scenario, "--set", change]);
         assert!(

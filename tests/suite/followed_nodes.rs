@@ -97,6 +97,7 @@ fn only_large_clusters_are_sampled_and_the_output_says_so() {
     for (command, expected) in [
         ("run --nodes 1001", Some("of 1001 nodes per run")),
         ("run --nodes 1000", None),
+        ("run --nodes 1001 --set clients.rate=1/s", None),
         ("run --nodes 1001 --set topology.follow=all", None),
     ] {
         let text = hbsim_ok(
@@ -178,4 +179,10 @@ fn a_limit_for_verdicts_needs_all_nodes() {
         "{}",
         output.stderr
     );
+}
+
+#[test]
+fn clients_are_refused_only_if_a_sample_was_asked_for() {
+    let output = hbsim(&["check", "gossip", "--set", "follow=sample", "--set", "clients.rate=1/s"]);
+    assert!(output.stderr.contains("set topology.follow to \"all\""), "{}", output.stderr);
 }

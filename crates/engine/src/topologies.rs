@@ -54,6 +54,8 @@ pub struct TopologyReadContext<'a> {
     /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has
     /// no messages for it.
     pub has_leaves: bool,
+    /// Whether clients, actions or a limit depend on the verdicts about all members.
+    pub needs_all_verdicts: bool,
     /// Which part of a member handles heartbeats.
     pub heartbeats_by: NodePart,
     /// How fast each node handles messages.
@@ -73,6 +75,7 @@ impl TopologyReadContext<'_> {
             members,
             regions: &[],
             has_leaves: false,
+            needs_all_verdicts: false,
             heartbeats_by: NodePart::Process,
             capacity: None,
             timeout: None,

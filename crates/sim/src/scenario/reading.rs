@@ -174,6 +174,9 @@ fn read_topology(
     table.added_kinds = document.added_kinds.iter().map(|kind| kind.name).collect();
     let context = TopologyReadContext {
         has_leaves: has_leaves(document),
+        needs_all_verdicts: ["clients", "actions", "verdict.limit"]
+            .iter()
+            .any(|key| document.at(key).is_some()),
         timeout: document.text_at("detector.timeout").and_then(|text| text.parse().ok()),
         protocol: own_protocol(document),
         ..members.map_or(TopologyReadContext::of(None), ClusterConfig::for_topology)

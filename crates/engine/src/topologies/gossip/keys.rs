@@ -36,9 +36,9 @@ hbsim_base::table! {
         pub(super) verdict_by: VerdictBy = default(VerdictBy::Majority),
         /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a
         /// sample of the others.
-        pub(super) follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise \
-            `\"sample\"`")
-            => follow.unwrap_or(Follow::default_for(context.members)),
+        pub(super) follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, and with \
+            clients, actions or a `limit`; otherwise `\"sample\"`")
+            => follow.unwrap_or(Follow::default_for(context)),
         #[serde(skip)]
         pub(super) members: u32 => context.members?,
         #[serde(skip)]
@@ -82,8 +82,8 @@ pub(super) enum Follow {
 }
 
 impl Follow {
-    fn default_for(members: Option<u32>) -> Follow {
-        if members > Some(1000) { Follow::Sample } else { Follow::All }
+    fn default_for(context: &TopologyReadContext<'_>) -> Follow {
+        if context.members > Some(1000) && !context.needs_all_verdicts { Follow::Sample } else { Follow::All }
     }
 }
 
