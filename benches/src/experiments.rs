@@ -1,4 +1,4 @@
-//! Experiments: the sweep and the comparison for which users wait longest.
+//! Experiments: the commands for which users wait longest.
 
 use std::process::Command;
 
@@ -7,8 +7,25 @@ use crate::programs::{build_hbsim, folder};
 use crate::{Effort, Failure};
 
 /// The arguments of hbsim, and the number of nodes. `which-topology` is the cluster of the README.
-const EXPERIMENTS: [(&str, u32); 2] =
-    [("sweep sweep.toml", 1_000), ("compare which-topology --topologies", 2_000)];
+const EXPERIMENTS: [(&str, u32); 9] = [
+    ("sweep sweep.toml", 1_000),
+    ("compare which-topology --topologies", 2_000),
+    // These are the waits for the first table with all four.
+    ("compare which-topology --topologies --replications 1", 2_000),
+    ("compare which-topology --topologies --replications 1", 5_000),
+    ("compare which-topology --topologies --replications 1", 10_000),
+    // A plain run, and three settings that once made it more than thirty times as slow.
+    ("run cliffs.toml", 2_000),
+    (
+        "run cliffs.toml --set faults.3={kind='leave',nodes='all',at='30s',stagger='250ms',for='10s'}",
+        2_000,
+    ),
+    ("run cliffs.toml --set detector=percentile", 2_000),
+    (
+        "run cliffs.toml --set topology=centralized --set clients={rate='10000/s',capacity='10/s',backlog=100}",
+        2_000,
+    ),
+];
 const QUICK_NODES: u32 = 50;
 
 pub fn compare(effort: Effort) -> Result<(), Failure> {
