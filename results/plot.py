@@ -35,7 +35,7 @@ pyplot.rcParams.update(
 
 
 def draw_curves() -> None:
-    curves = pd.read_csv(RESULTS / "topologies/curves.csv")
+    curves = pd.read_csv(RESULTS / "topology-curves/summary.csv")
     figure, axes = pyplot.subplots(figsize=(7, 4))
     for topology, points in curves.groupby("topology", sort=False):
         axes.plot(points.detection_s_p50, points.false_positives_per_run, label=topology, **STYLES[str(topology)])
@@ -47,7 +47,7 @@ def draw_curves() -> None:
 
 
 def draw_columns() -> None:
-    rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="topology").query("setting == '1x'")
+    rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="topology")
     columns = {
         "false positives per run": rows.false_positives_per_run,
         "messages per second": rows.messages_per_s,

@@ -33,6 +33,7 @@ mod sweep;
 mod trace;
 mod tune;
 mod why;
+mod window;
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook};

@@ -26,7 +26,8 @@ mod request;
 mod run;
 mod session;
 mod simulation;
-mod steps;
+mod so_far;
+mod stopwatch;
 mod sweep;
 mod topologies;
 mod trace;
@@ -50,6 +51,7 @@ pub(crate) use run::timeline;
 
 pub use session::Session;
 pub use simulation::Simulation;
+pub(crate) use so_far::AnswerSoFar;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 pub use tune::{DetectionGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use workspace::{Detail, Workspace};
@@ -74,7 +76,7 @@ impl Session {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
-            Request::Check { scenario } => check(scenario, self)?.into_report(),
+            Request::Check { scenario } => check(scenario, self, None)?.into_report(),
             Request::Measure { ping, gc, base } => measure::measure(ping, gc, base.as_ref()),
             Request::Replay { scenario, window } => replay::replay(scenario, *window, self),
             Request::Describe { scenario, axes } => describe::describe(scenario, axes, self),

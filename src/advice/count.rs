@@ -17,7 +17,6 @@ const LONG_DURATIONS: [&str; 10] = ["1h", "3h", "6h", "12h", "1d", "3d", "7d", "
 /// The runs of one timeout stay within these limits. Without the fast path, so many messages take
 /// about a minute of processor time.
 const MOST_MESSAGES: f64 = 1e8;
-const MOST_SECONDS: f64 = 30.0;
 const MOST_BYTES: f64 = 5e8;
 
 /// What plain runs of a setting have counted.
@@ -84,8 +83,9 @@ impl LongerCount {
         for text in LONG_DURATIONS {
             let longer = text.parse().expect("a duration");
             let cost = RunCost::of(&Scenario { duration: longer, ..scenario.clone() });
-            let is_affordable = cost.messages * f64::from(runs) < MOST_MESSAGES
-                && cost.seconds(runs, 1) < MOST_SECONDS
+            // One message of gossip brings the heartbeats of many nodes.
+            let heartbeats = cost.pairs * longer.seconds() / setting.interval().seconds();
+            let is_affordable = cost.messages.max(heartbeats) * f64::from(runs) < MOST_MESSAGES
                 && cost.memory_bytes < MOST_BYTES;
             if longer > scenario.duration && is_affordable {
                 duration = Assignment::new("duration", text);

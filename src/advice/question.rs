@@ -3,6 +3,7 @@
 use hbsim_base::config::{Assignment, Document, InputFiles};
 use hbsim_base::error::Error;
 use hbsim_base::units::{short_duration, short_number};
+use hbsim_sim::cell::CellResult;
 use hbsim_sim::scenario::{Scenario, full_path, main_key};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -17,15 +18,13 @@ use super::review::{Reviewer, Steps};
 use super::trials::{Effort, Trials};
 use super::workers::Workers;
 use crate::analysis::settings::Settings;
-use crate::analysis::topologies::Simulator;
 
 /// The chart of the trade-off has these multiples of the timeout. People rarely change it by more.
 const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 /// The timeouts of the presets cover up to 600 heartbeats.
 const MANY_HEARTBEATS: f64 = 1000.0;
-/// Beyond them, tables that need more seconds of processor time than this are refused. That is a
-/// minute on two cores.
-const PATIENCE_S: f64 = 120.0;
+/// Beyond them, tables that need more messages than this are refused, because they take minutes.
+const MOST_MESSAGES: f64 = 5e8;
 
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
@@ -92,12 +91,12 @@ impl Question {
         &self.settings.current
     }
 
-    /// Chooses a setting, and counts its false positives in so many plain runs. `command_for` writes
+    /// Chooses a setting, and counts its false positives in `plain_runs`. `command_for` writes
     /// the command that counts for longer.
-    pub(crate) fn answer(
+    pub(crate) fn answer<S: Steps>(
         &self,
-        steps: &mut (impl Steps + Simulator),
-        runs: u32,
+        steps: &mut S,
+        plain_runs: impl FnOnce(&mut S, &Scenario) -> Result<CellResult, Error>,
         command_for: impl FnOnce(LongerCount) -> String,
     ) -> Result<Advice, Error> {
         let mut reviewer = Reviewer::new(&self.settings, &self.goals, steps);
@@ -108,7 +107,7 @@ impl Question {
         let cascade = steps.step(&scenario, |workers| {
             CascadeRisk::find(&scenario, chosen.detection.value, workers)
         })?;
-        let count = Count::of(&steps.runs(Scenario { replications: runs, ..scenario.clone() })?);
+        let count = Count::of(&plain_runs(steps, &scenario)?);
         let sweep =
             command_for(LongerCount::of(&self.settings, &chosen.setting, &scenario, &count));
 
@@ -177,7 +176,7 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     let fault = goals.longest_fault().unwrap_or_default().seconds();
     let wait = scale.longest_timeout.max(fault);
     let heartbeats = wait / scale.gap;
-    if heartbeats < MANY_HEARTBEATS || Trials::cost_of_table(scenario, wait) < PATIENCE_S {
+    if heartbeats < MANY_HEARTBEATS || Trials::messages_of_table(scenario, wait) < MOST_MESSAGES {
         return Ok(());
     }
 

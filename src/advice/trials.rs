@@ -113,11 +113,11 @@ impl<'a> Trials<'a> {
         REACTIONS_IN_LONGEST_FAULT * self.reaction
     }
 
-    /// A rough estimate of the processor time for a table of faults, if a cluster needs so many
+    /// A rough estimate of the messages for a table of faults, if a cluster needs so many
     /// seconds to react to one.
-    pub(super) fn cost_of_table(scenario: &Scenario, reaction: f64) -> f64 {
+    pub(super) fn messages_of_table(scenario: &Scenario, reaction: f64) -> f64 {
         let duration = Span::from_seconds(REACTIONS_IN_LONGEST_FAULT * reaction);
-        let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).seconds(1, 1);
+        let of_run = RunCost::of(&Scenario { duration, ..scenario.clone() }).messages;
         of_run * Effort::FULL.trials as f64 * BATCHES_IN_TABLE
     }
 

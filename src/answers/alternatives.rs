@@ -33,8 +33,8 @@ pub(crate) use tables::MAX_ROWS;
 pub(crate) struct Alternative {
     /// Its value of each key; empty for a key that does not apply.
     pub(super) labels: Vec<String>,
-    /// Why it could not be simulated.
-    impossible: Option<String>,
+    /// Why it was not simulated.
+    why_no_result: Option<String>,
     topology: &'static str,
     /// The silence that its detector tolerates, unless the detector learns that.
     timeout: Option<Span>,
@@ -71,7 +71,7 @@ impl Alternative {
         let measured = scenario.duration - scenario.warmup;
         Alternative {
             labels,
-            impossible: None,
+            why_no_result: None,
             topology: scenario.topology.kind(),
             timeout: scenario.timeout().shortest(),
             is_by_majority: scenario.topology_properties().authority == Authority::Majority,
@@ -92,9 +92,9 @@ impl Alternative {
         }
     }
 
-    /// A combination whose values contradict each other.
-    pub(crate) fn impossible(labels: Vec<String>, reason: &str) -> Alternative {
-        Alternative { labels, impossible: Some(reason.to_owned()), ..Alternative::default() }
+    /// A row that only has a note, such as why its values contradict each other.
+    pub(crate) fn without_result(labels: Vec<String>, note: String) -> Alternative {
+        Alternative { labels, why_no_result: Some(note), ..Alternative::default() }
     }
 
     /// A sweep keeps thousands of alternatives. Those that no table has only need what charts draw.
@@ -212,7 +212,7 @@ impl Alternatives<'_> {
     /// What was simulated: `200 nodes, 20 runs of 30 min each, with pauses.`
     pub(super) fn setup_sentence(&self) -> String {
         let range = |value: fn(&Alternative) -> f64, format: fn(f64) -> String| {
-            let values = self.all.iter().filter(|one| one.impossible.is_none()).map(value);
+            let values = self.all.iter().filter(|one| one.why_no_result.is_none()).map(value);
             let low = values.clone().filter(|value| *value > 0.0).reduce(f64::min).unwrap_or(0.0);
             range_text([format(low), format(values.fold(0.0, f64::max))])
         };

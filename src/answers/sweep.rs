@@ -133,6 +133,12 @@ impl CellColumns {
         self.swept.iter().map(|column| column.name.clone()).collect()
     }
 
+    /// `interval=1s timeout=3s`
+    pub(crate) fn setting_text(&self, labels: &[String]) -> String {
+        let values = self.keys.iter().zip(labels).filter(|(_, label)| !label.is_empty());
+        Vec::from_iter(values.map(|(key, label)| format!("{}={label}", short_name(key)))).join(" ")
+    }
+
     /// The cells of a row.
     pub(crate) fn cells(&self, labels: &[String]) -> Vec<String> {
         let swept = self.swept.iter().map(|column| match column.in_seconds {

@@ -240,7 +240,8 @@ fn a_row_is_marked_for_what_was_observed_and_for_nothing_else() {
         let marks = notes.map(|notes| Vec::from_iter(table.rows.iter().map(|row| &*row[notes])));
         assert_eq!(marks, mark.map(|mark| vec!["", mark]), "{change}");
         let start = mark.map_or("Comparing".to_owned(), |mark| format!("In 1 scenario ({mark}), "));
-        assert!(report.answer.starts_with(&start), "{}", report.answer);
+        assert!(report.answer.contains(&start), "{}", report.answer);
+        assert_eq!(report.answer.starts_with("In 1 scenario"), mark.is_some());
     }
 }
 

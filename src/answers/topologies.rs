@@ -1,30 +1,27 @@
-//! What a comparison of topologies says. It is shown like a sweep of topology and timeout.
+//! What a comparison of topologies says: one scorecard, with a column for each.
 
 use hbsim_base::config::Assignment;
-use hbsim_base::statistics::Bounds;
-use hbsim_base::units::{format_number, percent, precise_number, short_duration, sort_by_number};
-use hbsim_report::{Block, DataColumn, DataTable, Presence, Report, ReportTable, Section};
+use hbsim_base::units::{percent, precise_number, short_duration};
+use hbsim_report::{Block, DataColumn, DataTable, Presence, Report, Section};
 use hbsim_sim::cell::CellResult;
-use hbsim_sim::model::NodeRole;
 use hbsim_sim::results::{Digest, Metric};
 
-use super::alternatives::columns::{COSTS, MEDIAN};
+use super::alternatives::columns::COSTS;
 use super::alternatives::{Alternative, Alternatives, Key};
 use super::setup::places_text;
 use super::{Summary, caveats, conditions_notes};
-use crate::analysis::topologies::{ComparedSetting, Fit, TopologyComparison};
+use crate::analysis::topologies::ComparedTopology;
 
-/// The name of the row with the scenario itself.
-const OWN_ROW: &str = "yours";
-/// If the interval of the median is wider than this share of it, its noise moves the timeouts.
-const STEADY_MEDIAN: f64 = 0.1;
+/// With detection times that differ by more than this share, false positives cannot be compared.
+const TOLERANCE: f64 = 0.1;
 /// They follow the core columns.
 const FURTHER_COLUMNS: [&str; 5] =
     ["unmatched", "extra_nodes", "worst_node", "undetected_share_without_worst_node", "command"];
 
 /// The answer to a comparison of topologies.
 pub(crate) struct TopologiesReport<'a> {
-    pub comparison: &'a TopologyComparison,
+    /// At least one. The first is the scenario itself, unless that has no finished run yet.
+    pub rows: &'a [ComparedTopology<'a>],
     pub has_added_crash: bool,
     /// The metrics that the user has asked for.
     pub shown: &'a [Metric],
@@ -34,219 +31,170 @@ pub(crate) struct TopologiesReport<'a> {
 
 impl TopologiesReport<'_> {
     pub(crate) fn report(&self) -> Report {
-        let TopologyComparison { rows, further, .. } = self.comparison;
-        let (own, shown) = (&rows[0].result.scenario, alternatives(rows, self.shown));
-
-        let mut answer = self.sentences(&shown);
-        let notes = answer.split_off(answer.len().min(2));
-        answer.extend(shown.too_short_sentence());
-        answer.extend(shown.finding_sentences());
+        let summaries = Vec::from_iter(
+            self.rows.iter().map(|row| Summary::of(&row.result.scenario, &row.result.records)),
+        );
+        let mut all = Vec::new();
         let mut places = Vec::new();
-        for row in self.first_rows() {
-            places.extend(
-                places_text(&row.result.scenario)
-                    .map(|places| format!("With {}, {places}.", name(row))),
-            );
+        let mut commands = String::new();
+        let mut digest = Digest::default();
+        for (ComparedTopology { variant, changes, result, .. }, summary) in
+            self.rows.iter().zip(&summaries)
+        {
+            let name = variant.name;
+            let mut one = Alternative::new(vec![name.to_owned()], &result.scenario, summary);
+            one.is_own = variant.is_own();
+            all.push(one);
+            places
+                .extend(places_text(&result.scenario).map(|text| format!("With {name}, {text}.")));
+            commands += &((self.command_for)(changes).replace(" --set ", " \\\n  --set ") + "\n");
+            digest.add_digest(summary.digest);
         }
-        // The scenario is drawn last, because its topology has a point at the same place.
-        let mut curves = alternatives(rows.iter().chain(further), &[]);
-        curves.all.rotate_left(1);
+        let keys = vec![Key::new("topology", 0, &all)];
+        let topologies = Alternatives { noun: "design", keys, all, chosen: self.shown };
 
-        let mut overview =
-            if self.shown.is_empty() { self.tables(&shown) } else { vec![shown.main_table()] };
-        overview.push(shown.notes(&shown.mistake_columns(), notes));
+        let own = &self.rows[0].result.scenario;
+        let mut overview = self.scorecard(&topologies);
         overview.extend(conditions_notes(own));
-        let mut charts = Vec::from_iter(curves.trade_off(MEDIAN).filter(|_| self.shown.is_empty()));
-        charts.extend(shown.bar_charts());
+        // At the same detection time, topologies differ most in their load.
+        let mut charts = topologies.bar_charts();
+        charts.sort_by_key(|chart| (chart.name != "busiest-node", chart.name != "messages"));
         overview.extend(charts.into_iter().map(Block::Chart));
 
-        let commands = rows
-            .iter()
-            .map(|row| (self.command_for)(&row.changes).replace(" --set ", " \\\n  --set ") + "\n");
-        let mut details = vec![shown.details(), caveats(own, places)];
-        details.push(Section::new(
-            "The commands that repeat the rows",
-            [Block::Code(commands.collect())],
-        ));
-
-        let mut digest = Digest::default();
-        rows.iter()
-            .flat_map(|row| &row.result.records)
-            .for_each(|run| digest.add_digest(run.digest));
+        let mut report = topologies.report(self.sentences(&summaries), Vec::new());
+        report.details.push(caveats(own, places));
+        report
+            .details
+            .push(Section::new("The commands that repeat the columns", [Block::Code(commands)]));
         Report {
             title: own.name.clone(),
             question: "Which topology?".to_owned(),
-            answer: answer.join(" "),
-            setup: shown.setup_sentence(),
             overview,
-            chosen_charts: self.shown.len(),
-            details,
             footer: vec![format!("digest {digest}")],
-            data: self.data_table(rows),
-            remarks: shown.remarks(),
-            ..Report::default()
+            data: self.data_table(&summaries),
+            ..report
         }
-        .with_subtitle(&shown.setup_sentence())
+        .with_subtitle(&topologies.setup_sentence())
     }
 
-    /// What was compared, and then what limits the comparison. The first two are the answer.
-    fn sentences(&self, shown: &Alternatives<'_>) -> Vec<String> {
-        let time = short_duration(self.comparison.median);
-        let start = if self.has_added_crash { "A crash was added, and each" } else { "Each" };
-        let mut sentences = vec![format!(
-            "{start} topology aims at your median detection time of {time}, and at twice that."
-        )];
+    fn common_time(&self, summaries: &[Summary]) -> Option<f64> {
+        detection_time(&summaries[0]).filter(|_| self.rows[0].variant.is_own())
+    }
 
-        if !shown.has_any(Metric::FalsePositives) {
-            let needs_faults = "No row has a false positive: the scenario needs more faults to tell \
+    /// What was compared, and what limits the comparison.
+    fn sentences(&self, summaries: &[Summary]) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if self.has_added_crash {
+            sentences.push("A crash was added to each run.".to_owned());
+        }
+        sentences.push(match self.common_time(summaries).map(short_duration) {
+            Some(time) => format!("Each topology aims at your mean detection time of {time}."),
+            None => {
+                "Your setting has no detection time in these runs, so the others may not match it."
+                    .into()
+            }
+        });
+
+        for (row, summary) in self.rows.iter().zip(summaries) {
+            let name = row.variant.name;
+            if let Some(how) = mismatch(summary, self.common_time(summaries)) {
+                sentences.push(format!(
+                    "But {name} is more than {} {how}, so compare it with care.",
+                    percent(TOLERANCE)
+                ));
+            }
+            if !row.variant.is_own() && !row.result.scenario.timeout_warnings().is_empty() {
+                sentences.push(format!(
+                    "For that, {name} needs a timeout that is too short for its heartbeats."
+                ));
+            }
+            if row.variant.needs_tcp {
+                sentences
+                    .push(format!("The messages of {name} are too large for UDP, so it uses TCP."));
+            }
+        }
+        if summaries.iter().all(|one| one.estimates.total(Metric::FalsePositives) == 0.0) {
+            let needs_faults = "None has a false positive: the scenario needs more faults to tell \
                 topologies apart, such as pauses or packet loss.";
             sentences.push(needs_faults.to_owned());
-        }
-        let too_large = self.first_rows().filter(|row| row.result.records.is_empty());
-        sentences.extend(
-            too_large.map(|row| format!("The messages of {} are too large for UDP.", name(row))),
-        );
-        if self.comparison.rows.iter().any(|row| row.fit == Fit::Nearest) {
-            sentences.push("In rows with \"nearest\", no timeout gave that time.".to_owned());
-        }
-        let median = Bounds::from(shown.all[0].estimate(MEDIAN.metric));
-        if median.high - median.low > STEADY_MEDIAN * median.value {
-            sentences.push(
-                "Your median is uncertain, and so are the timeouts: use more --replications."
-                    .to_owned(),
-            );
         }
         sentences
     }
 
-    /// The scenario, and each topology at its detection time.
-    fn first_rows(&self) -> impl Iterator<Item = &ComparedSetting> {
-        self.comparison.rows.iter().filter(|row| row.factor.is_none_or(|factor| factor == 1.0))
-    }
-
-    /// How often each topology is wrong, and what it costs. The cost hardly depends on the timeout.
-    fn tables(&self, shown: &Alternatives<'_>) -> Vec<Block> {
-        let rows = &self.comparison.rows;
-        let mut quality = shown.table();
-        let medians = rows
-            .iter()
-            .zip(&shown.all)
-            .map(|(row, one)| format!("{} {}", fit_word(row.fit), one.cell(MEDIAN)));
-        quality.add_column("#median\ndetection time", medians);
-        shown.add(&mut quality, &shown.mistake_columns());
-        shown.add(&mut quality, &shown.client_columns());
-        shown.add_notes(&mut quality);
-
-        let names = self.first_rows().map(|row| vec![name(row).to_owned()]).collect();
-        let mut costs = ReportTable { key_columns: 1, ..ReportTable::new(&["topology"], names) };
-        shown.add(&mut costs, &COSTS);
-        costs.add_column("#extra\nnodes", rows.iter().map(extra_nodes));
-        costs.columns.last_mut().expect("a column").starts_part = true;
-        let dead_nodes = rows.iter().map(|row| match &row.worst_dead_node {
-            Some(dead) if dead.undetected > 0.0 => {
-                format!("{}: {}", role_name(dead.role), percent(dead.undetected))
-            }
-            Some(_) => "none".to_owned(),
-            None => String::new(),
+    /// The table and its notes. It has more metrics than topologies, so the metrics are its rows.
+    fn scorecard(&self, topologies: &Alternatives<'_>) -> Vec<Block> {
+        let mut columns = topologies.main_columns();
+        if self.shown.is_empty() {
+            columns.retain(|column| !COSTS.contains(column));
+            columns.extend(COSTS);
+        }
+        let mut table = topologies.table_of(&columns);
+        let mut add = |name, cell: fn(&ComparedTopology<'_>) -> Option<String>| {
+            table.add_column(name, self.rows.iter().map(|row| cell(row).unwrap_or_default()));
+        };
+        if self.shown.is_empty() {
+            add("extra nodes", |row| Some(extra_nodes(row)));
+            add("worst node to lose", |row| {
+                let dead = row.worst_node.as_ref()?;
+                Some(if dead.undetected > 0.0 { dead.role.clone() } else { "none".to_owned() })
+            });
+            add("  crashes missed", |row| Some(percent(row.worst_node.as_ref()?.undetected)));
+        }
+        add("timeout", |row| {
+            Some(short_duration(row.result.scenario.timeout().shortest()?.seconds()))
         });
-        costs.add_column("#undetected\ncrashes if\none node dies", dead_nodes);
-        vec![Block::Table(quality), Block::Table(costs)]
+
+        let mut notes = Vec::new();
+        for one in topologies.all.iter().filter(|one| !one.notes().is_empty()) {
+            notes.push(format!("Note on {}: {}.", one.labels[0], one.notes()));
+        }
+        vec![Block::Table(table.transposed()), topologies.notes(&columns, notes)]
     }
 
     /// The runs of each row, with its cell in the column `setting`.
     pub(crate) fn settings(&self) -> impl Iterator<Item = (Vec<String>, &CellResult)> {
-        self.comparison.rows.iter().map(|row| (vec![setting_cell(row)], &row.result))
+        self.rows.iter().map(|row| (vec![setting_cell(row)], &row.result))
     }
 
-    /// `curves.csv`: each topology at all detection times.
-    pub(crate) fn curves_table(&self) -> DataTable {
-        let mut points =
-            Vec::from_iter(self.comparison.rows[1..].iter().chain(&self.comparison.further));
-        sort_by_number(&mut points, |point| point.factor.unwrap_or_default());
-        self.data_table(points)
-    }
-
-    fn data_table<'r>(&self, rows: impl IntoIterator<Item = &'r ComparedSetting>) -> DataTable {
+    fn data_table(&self, summaries: &[Summary]) -> DataTable {
         let mut table = Summary::empty_table(&["setting".to_owned()], self.shown);
         let core = table.columns.partition_point(|column| column.presence == Presence::Always);
-        table.columns.splice(
-            core..core,
-            FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always)),
-        );
-        for row in rows {
-            let dead = row.worst_dead_node.as_ref();
-            let node = dead
-                .filter(|dead| dead.undetected > 0.0)
-                .map_or(String::new(), |dead| dead.node.clone());
-            let undetected = dead.map_or(String::new(), |dead| precise_number(dead.undetected));
+        let further = FURTHER_COLUMNS.map(|name| DataColumn::new(name, Presence::Always));
+        table.columns.splice(core..core, further);
+
+        for (row, summary) in self.rows.iter().zip(summaries) {
+            let dead = row.worst_node.as_ref();
+            let further = [
+                mismatch(summary, self.common_time(summaries)).map(str::to_owned),
+                Some(extra_nodes(row)),
+                dead.filter(|dead| dead.undetected > 0.0).map(|dead| dead.node.clone()),
+                dead.map(|dead| precise_number(dead.undetected)),
+                Some((self.command_for)(&row.changes)),
+            ];
             let mut cells = vec![setting_cell(row)];
-            cells.extend(Summary::of(&row.result.scenario, &row.result.records).cells());
-            cells.splice(
-                core..core,
-                [
-                    fit_word(row.fit).to_owned(),
-                    extra_nodes(row),
-                    node,
-                    undetected,
-                    (self.command_for)(&row.changes),
-                ],
-            );
+            cells.extend(summary.cells());
+            cells.splice(core..core, further.map(Option::unwrap_or_default));
             table.push(cells);
         }
         table
     }
 }
 
-fn alternatives<'a>(
-    rows: impl IntoIterator<Item = &'a ComparedSetting>,
-    chosen: &'a [Metric],
-) -> Alternatives<'a> {
-    let mut all = Vec::new();
-    for row in rows {
-        let CellResult { scenario, records } = &row.result;
-        let timeout = scenario.timeout().shortest().map_or("learned".to_owned(), |timeout| {
-            format!("{}s", format_number(timeout.seconds()))
-        });
-        all.push(Alternative::new(
-            vec![name(row).to_owned(), timeout],
-            scenario,
-            &Summary::of(scenario, records),
-        ));
-    }
-    // The timeout of the scenario itself may be no number.
-    Alternatives {
-        noun: "setting",
-        keys: vec![Key::new("topology", 0, &all), Key::new("timeout", 1, &all[1..])],
-        all,
-        chosen,
-    }
+fn detection_time(summary: &Summary) -> Option<f64> {
+    summary.estimates.value(Metric::DetectedMean)
 }
 
-fn name(row: &ComparedSetting) -> &'static str {
-    if row.factor.is_some() { row.result.scenario.topology.kind() } else { OWN_ROW }
+/// How a topology misses the common detection time, if it does.
+fn mismatch(summary: &Summary, common_time: Option<f64>) -> Option<&'static str> {
+    let ratio = detection_time(summary)? / common_time?;
+    ((ratio - 1.0).abs() > TOLERANCE).then_some(if ratio > 1.0 { "slower" } else { "faster" })
 }
 
-fn setting_cell(row: &ComparedSetting) -> String {
-    row.factor.map_or(OWN_ROW.to_owned(), |factor| format!("{factor}x"))
-}
-
-fn fit_word(fit: Fit) -> &'static str {
-    match fit {
-        Fit::Matched => "",
-        Fit::Nearest => "nearest",
-    }
-}
-
-fn role_name(role: NodeRole) -> &'static str {
-    match role {
-        NodeRole::Member => "member",
-        NodeRole::Monitor => "monitor",
-        NodeRole::Coordinator => "coordinator",
-        NodeRole::Global => "global monitor",
-    }
+fn setting_cell(row: &ComparedTopology<'_>) -> String {
+    if row.variant.is_own() { "yours" } else { "matched" }.to_owned()
 }
 
 /// Monitors and coordinators, which need machines of their own.
-fn extra_nodes(row: &ComparedSetting) -> String {
+fn extra_nodes(row: &ComparedTopology<'_>) -> String {
     row.result.scenario.cluster().non_members().to_string()
 }

@@ -23,7 +23,7 @@ pub(super) struct CompareArguments {
     /// [default: centralized,pull,gossip,hierarchical]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
     topologies: Option<Vec<String>>,
-    /// Print the estimated time and memory, without simulating anything
+    /// Only estimate time and memory, from a short piece of a run
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -43,14 +43,7 @@ pub(super) fn compare(arguments: &CompareArguments, session: &Session) -> Result
         return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
     };
     let scenario = read_scenario(source, overrides.read()?)?;
-    let job = Job::prepare(
-        Request::CompareTopologies {
-            scenario,
-            topologies,
-            curves: !options.output.report.is_empty(),
-        },
-        session,
-    )?;
+    let job = Job::prepare(Request::CompareTopologies { scenario, topologies }, session)?;
     if *dry_run { options.dry_run(&job, session) } else { options.execute(&job, session) }
 }
 

@@ -7,20 +7,25 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
-use hbsim_base::error::{Error, printable};
+use hbsim_base::error::{Error, ErrorKind, printable};
 use hbsim_base::files::{OutputFile, Replaces, shown};
-use hbsim_report::{DataFormat, HTML_SIGNATURE, Report, SVG_SIGNATURE};
+use hbsim_base::units::counted;
+use hbsim_report::{
+    Block, DataColumn, DataFormat, HTML_SIGNATURE, Presence, Report, SVG_SIGNATURE,
+};
 use hbsim_sim::results::Metric;
-use hbsim_sim::runner::Shard;
+use hbsim_sim::runner::{Journal, Shard};
 
 use super::inputs::paths_of;
 use super::printing::{
-    OutputFormat, Status, print, print_cost, print_report, print_to_stderr, print_warnings, stdout,
+    OutputFormat, Status, print, print_cost, print_report, print_to_stderr, print_warnings, screen,
+    stdout,
 };
+use super::progress::clock;
 use super::session::{Resources, with_progress};
 use super::storage::is_single_table;
 use crate::cli::storage::Store;
-use crate::commands::{CHART_NAMES, Detail, Job, Request, Session, Workspace};
+use crate::commands::{AnswerSoFar, CHART_NAMES, Detail, Job, Request, Session, Workspace};
 
 /// What to use instead of a file that cannot be replaced.
 pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
@@ -180,7 +185,7 @@ impl ShownMetrics {
 impl ExperimentOptions {
     /// Prints what a job would cost.
     pub(super) fn dry_run(&self, job: &Job, session: &Session) -> Result<Status, Error> {
-        print_cost(job.cost(&self.resources.apply_to(session), self.output.out.is_none())?)
+        print_cost(job.cost(&self.resources.apply_to(session), self.output.out.is_none(), clock)?)
     }
 
     /// Simulates a job, stores its results and prints its report.
@@ -196,14 +201,20 @@ impl ExperimentOptions {
         mut inputs: Vec<PathBuf>,
         add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
-        self.output.chart.check(&self.output.report, &self.output.shown.read()?)?;
+        let shown = self.output.shown.read()?;
+        self.output.chart.check(&self.output.report, &shown)?;
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
 
+        let detail = if self.output.all { Detail::Sections } else { Detail::Overview };
+        let so_far = |journal: &Journal| job.answer_so_far(journal, &shown, detail, session);
+        let mut finished_runs = Journal::in_memory();
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing
         // behind.
-        let (report, files, mut workspace) =
-            with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
+        let result = with_progress(
+            self.resources.apply_to(session),
+            self.output.quiet,
+            |session, display| {
                 let (store, mut workspace) = (self.store(job), self.workspace(session)?);
 
                 // All outputs are opened first, so that a wrong path is found before the long wait.
@@ -215,7 +226,9 @@ impl ExperimentOptions {
                 }
 
                 add_runs(&mut workspace)?;
-                let report = job.execute(&mut workspace)?;
+                finished_runs = workspace.journal.reader();
+                let report = display
+                    .with_table(|| so_far(&finished_runs), || job.execute(&mut workspace))?;
 
                 if let Some(table) = table {
                     let format = workspace.csv;
@@ -226,7 +239,15 @@ impl ExperimentOptions {
                     store.finish(&mut workspace)?;
                 }
                 Ok::<_, Error>((report, files, workspace))
-            })?;
+            },
+        );
+        if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Interrupted)
+            && let Some(answer) = so_far(&finished_runs)
+        {
+            // The terminal may be gone, and that must not change the exit code.
+            _ = self.output.print_interrupted(answer);
+        }
+        let (report, files, mut workspace) = result?;
 
         // The result is printed even if a report could not be written.
         let written = files.into_iter().try_for_each(|(file, format)| {
@@ -248,7 +269,7 @@ impl ExperimentOptions {
         if self.output.out.as_deref().is_some_and(is_single_table) {
             return Err(needs_folder("--shard"));
         }
-        with_progress(self.resources.apply_to(session), self.output.quiet, |session| {
+        with_progress(self.resources.apply_to(session), self.output.quiet, |session, _| {
             let mut workspace = self.workspace(session)?;
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
             job.as_sweep()?.simulate_shard(shard, &mut workspace)?;
@@ -335,6 +356,33 @@ impl OutputOptions {
             false => (Replaces::Nothing, "use another name, or --replace"),
         };
         Ok(Some(OutputFile::create(path, replaces, help)?))
+    }
+
+    /// Prints the answer so far, and marks it so that nobody takes it for the whole.
+    fn print_interrupted(&self, so_far: AnswerSoFar) -> Result<(), Error> {
+        let mark = format!(
+            "Interrupted after {}; --replications {} repeats these numbers. {}",
+            counted(so_far.runs.into(), "run"),
+            so_far.runs,
+            so_far.missing()
+        );
+        let mut report = so_far.report;
+        report.grade.insert(0, Block::Paragraph(mark.trim_end().to_owned()));
+        report.data.columns.push(DataColumn::new("interrupted", Presence::Always));
+        for row in &mut report.data.rows {
+            row.push(true.to_string());
+        }
+
+        print(match self.format {
+            OutputFormat::Table => report.on_screen(screen(), self.all),
+            OutputFormat::Markdown => report.to_markdown(self.all),
+            OutputFormat::Json => report.to_json(),
+            OutputFormat::Csv => report.to_csv(self.all_columns),
+        })?;
+        if matches!(self.format, OutputFormat::Json | OutputFormat::Csv) {
+            print_to_stderr(mark.trim_end());
+        }
+        Ok(())
     }
 
     fn print(

@@ -29,7 +29,7 @@ pub(super) fn explain(arguments: &ExplainArguments, session: &Session) -> Result
     let request =
         Request::Explain { scenario: arguments.scenario.read()?, simulate: arguments.run };
     let report =
-        with_progress(arguments.resources.apply_to(session), arguments.quiet, |session| {
+        with_progress(arguments.resources.apply_to(session), arguments.quiet, |session, _| {
             session.answer(&request)
         })?;
     arguments.format.print(&report, arguments.quiet)

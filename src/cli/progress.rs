@@ -1,19 +1,31 @@
-//! Shows the progress of long simulations.
+//! Shows the progress of long simulations, and their table so far.
+
+#![allow(clippy::disallowed_types, reason = "only announced times depend on the clock")]
 
 use std::env;
-use std::io::{self, Write};
-use std::sync::Once;
+use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{LazyLock, Once, OnceLock};
+use std::thread;
+use std::time::{Duration, Instant};
 
-use hbsim_base::units::rough_duration;
+use hbsim_base::units::{counted, rough_duration};
+use hbsim_report::{Block, Report};
 use hbsim_sim::runner::Progress;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use super::printing::print_to_stderr;
+use super::window::Window;
+use crate::commands::AnswerSoFar;
 
 /// The bar appears after this time, so that short simulations show none.
-const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
+const SHOW_BAR_AFTER: Duration = Duration::from_secs(1);
+const DRAWINGS_PER_S: u8 = 10;
+/// The table is renewed this often, unless that would take more than one part in `TABLE_SHARE` of a
+/// core's time.
+const RENEW_TABLE_AFTER: Duration = Duration::from_millis(300);
+const TABLE_SHARE: u32 = 10;
 /// Without a terminal, the remaining time is printed once after this time, if it is long.
 const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
 const LONG_S: f64 = 60.0;
@@ -24,24 +36,73 @@ const STEPS: u64 = 1_000;
 const LINES_VARIABLE: &str = "HBSIM_PROGRESS_LINES";
 const LINES_PER_S: f64 = 5.0;
 
+/// The seconds since the first call.
+pub(super) fn clock() -> f64 {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    START.elapsed().as_secs_f64()
+}
+
 /// A bar on standard error.
 pub(super) struct ProgressDisplay {
     bar: ProgressBar,
+    window: Window,
+    /// When the first progress was reported. Short runs before that say nothing about the rest.
+    work_began: OnceLock<Duration>,
     estimate: Once,
     /// The number of the last line, if lines replace the bar.
     last_line: Option<AtomicU64>,
 }
 
 impl ProgressDisplay {
-    pub(super) fn new() -> ProgressDisplay {
+    pub(super) fn new(quiet: bool) -> ProgressDisplay {
         let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}")
             .expect("it is valid");
         let last_line = env::var_os(LINES_VARIABLE).map(|_| AtomicU64::new(0));
+        let bar = ProgressBar::new(STEPS).with_style(style);
+        let window = Window::default();
+        if quiet {
+            bar.set_draw_target(ProgressDrawTarget::hidden());
+        } else if !bar.is_hidden() && io::stdout().is_terminal() {
+            let target = Box::new(window.clone());
+            bar.set_draw_target(ProgressDrawTarget::term_like_with_hz(target, DRAWINGS_PER_S));
+        }
         ProgressDisplay {
-            bar: ProgressBar::new(STEPS).with_style(style),
+            bar,
+            window,
+            work_began: OnceLock::new(),
             estimate: Once::new(),
             last_line,
         }
+    }
+
+    /// Does some work. Meanwhile, a terminal shows the table of the answer so far.
+    pub(super) fn with_table<T>(
+        &self,
+        so_far: impl Fn() -> Option<AnswerSoFar> + Send,
+        work: impl FnOnce() -> T,
+    ) -> T {
+        if self.bar.is_hidden() || !io::stdout().is_terminal() {
+            return work();
+        }
+        let (working, done) = mpsc::channel::<()>();
+        let renew_table = move || {
+            let mut pause = SHOW_BAR_AFTER;
+            while done.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+                let before = self.bar.elapsed();
+                if let Some(answer) = so_far() {
+                    self.window.show(table_so_far(answer));
+                }
+                pause =
+                    RENEW_TABLE_AFTER.max(TABLE_SHARE * self.bar.elapsed().saturating_sub(before));
+            }
+        };
+        thread::scope(|scope| {
+            // It is dropped when the work ends or panics, and that ends the thread.
+            let _working = working;
+            // If the system allows no further thread, the bar is enough.
+            _ = thread::Builder::new().spawn_scoped(scope, renew_table);
+            work()
+        })
     }
 
     /// Fails if the program that reads the lines has ended.
@@ -51,6 +112,10 @@ impl ProgressDisplay {
             self.bar.reset_elapsed();
         }
         let elapsed = self.bar.elapsed();
+        let working = match progress.share_done {
+            0.0 => Duration::ZERO,
+            _ => elapsed.saturating_sub(*self.work_began.get_or_init(|| elapsed)),
+        };
         if elapsed < SHOW_BAR_AFTER || self.bar.is_finished() {
             return Ok(());
         }
@@ -61,10 +126,10 @@ impl ProgressDisplay {
             }
         } else if !self.bar.is_hidden() {
             self.bar.set_position((progress.share_done * STEPS as f64) as u64);
-            self.bar.set_message(message(progress, elapsed));
-        } else if elapsed > ESTIMATE_AFTER {
+            self.bar.set_message(message(progress, elapsed, working));
+        } else if working > ESTIMATE_AFTER {
             self.estimate.call_once(|| {
-                if let Some(left @ LONG_S..) = seconds_left(progress, elapsed) {
+                if let Some(left @ LONG_S..) = seconds_left(progress, working) {
                     print_to_stderr(format_args!("note: about {} left", rough_duration(left)));
                 }
             });
@@ -74,8 +139,21 @@ impl ProgressDisplay {
 
     /// Removes the bar for good.
     pub(super) fn finish(&self) {
+        self.window.show(Report::default());
         self.bar.finish_and_clear();
     }
+}
+
+/// Sentences and notes would change too often to be read.
+fn table_so_far(so_far: AnswerSoFar) -> Report {
+    let runs = counted(so_far.runs.into(), "run");
+    let mut blocks = vec![Block::Paragraph(format!(
+        "So far, from {runs}. Ctrl-C stops here. {}",
+        so_far.missing()
+    ))];
+    let overview = so_far.report.overview.into_iter();
+    blocks.extend(overview.filter(|block| matches!(block, Block::Table(_) | Block::Facts(_))));
+    Report::of_blocks(blocks)
 }
 
 /// The remaining time, measured by what was done so far.
@@ -83,12 +161,12 @@ fn seconds_left(Progress { share_done, .. }: Progress, elapsed: Duration) -> Opt
     (share_done > 0.0).then(|| elapsed.as_secs_f64() * (1.0 - share_done) / share_done)
 }
 
-/// The event rate and the remaining time.
-fn message(progress: Progress, elapsed: Duration) -> String {
+/// The remaining time, and then the event rate, which a narrow window cuts off.
+fn message(progress: Progress, elapsed: Duration, working: Duration) -> String {
     let rate = progress.events as f64 / elapsed.as_secs_f64() / 1e6;
     let left =
-        seconds_left(progress, elapsed).map(|left| format!(", {} left", rough_duration(left)));
-    format!("{rate:.1} million events/s{}", left.unwrap_or_default())
+        seconds_left(progress, working).map(|left| format!("{} left, ", rough_duration(left)));
+    format!("{}{rate:.1} million events/s", left.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -98,11 +176,12 @@ mod tests {
     #[test]
     fn the_bar_shows_rate_and_time_left() {
         for (events, share_done, text) in [
-            (20_000_000, 0.25, "10.0 million events/s, 6 s left"),
-            (70_000_000, 1.0, "35.0 million events/s, less than a second left"),
+            (20_000_000, 0.25, "6 s left, 10.0 million events/s"),
+            (70_000_000, 1.0, "less than a second left, 35.0 million events/s"),
             (0, 0.0, "0.0 million events/s"),
         ] {
-            assert_eq!(message(Progress { share_done, events }, Duration::from_secs(2)), text);
+            let elapsed = Duration::from_secs(2);
+            assert_eq!(message(Progress { share_done, events }, elapsed, elapsed), text);
         }
     }
 }

@@ -59,19 +59,20 @@ impl Resources {
 pub(super) fn with_progress<T>(
     session: Session,
     quiet: bool,
-    work: impl FnOnce(&Session) -> T,
+    work: impl FnOnce(&Session, &ProgressDisplay) -> T,
 ) -> T {
     let is_interrupted = Arc::new(AtomicBool::new(false));
     set_on_interrupt(&is_interrupted);
-    let display = Arc::new(ProgressDisplay::new());
+    let display = Arc::new(ProgressDisplay::new(quiet));
     let shown = (!quiet).then(|| Arc::clone(&display));
-    let result = work(&session.on_progress(move |progress| {
+    let session = session.on_progress(move |progress| {
         let is_abandoned = shown.as_ref().is_some_and(|display| display.update(progress).is_err());
         match is_abandoned || is_interrupted.load(Ordering::Relaxed) {
             true => ControlFlow::Break(()),
             false => ControlFlow::Continue(()),
         }
-    }));
+    });
+    let result = work(&session, &display);
     display.finish();
     result
 }

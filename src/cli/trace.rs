@@ -76,7 +76,7 @@ pub(super) fn trace(
 
     let quiet = options.output.quiet;
     let write = output_target(file, TRACE_SIGNATURE, "use another name, such as trace.jsonl")?;
-    let (text, note) = with_progress(options.resources.apply_to(session), quiet, |session| {
+    let (text, note) = with_progress(options.resources.apply_to(session), quiet, |session, _| {
         commands::trace(&request, session)
     })?;
     write(&text)?;

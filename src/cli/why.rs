@@ -35,5 +35,8 @@ pub(super) struct WhyArguments {
 pub(super) fn why(arguments: &WhyArguments, session: &Session) -> Result<Status, Error> {
     let WhyArguments { run, wrong_opinion, crash, format, quiet, .. } = *arguments;
     let request = Request::Why { scenario: arguments.scenario.read()?, run, wrong_opinion, crash };
-    format.print(&with_progress(session.clone(), quiet, |session| session.answer(&request))?, quiet)
+    format.print(
+        &with_progress(session.clone(), quiet, |session, _| session.answer(&request))?,
+        quiet,
+    )
 }

@@ -1,14 +1,18 @@
 //! `check` and the dry runs of `sweep` and `compare`: what a simulation would cost.
 
 use hbsim_base::error::Error;
-use hbsim_base::units::{format_bytes, format_number, precise_number, rough_duration};
+use hbsim_base::units::{counted, format_bytes, format_number, precise_number, rough_duration};
 use hbsim_report::{Block, DataTable, Report, ReportTable};
 use hbsim_sim::model::{Cluster, FaultConfig};
 use hbsim_sim::repeatability::check_repeatable;
 use hbsim_sim::runner::{Plan, Row};
 
+use super::stopwatch::{Clock, seconds_of};
 use super::{ScenarioInput, Session};
 use crate::answers::{TOO_LARGE, impossible_text, message_size_text, predicted_detection};
+
+/// A dry run times at most this many groups, and so takes a few seconds.
+const MAX_TIMED_GROUPS: usize = 12;
 
 /// The cost of a simulation, and why it is too high, if it is.
 pub(crate) struct CostEstimate {
@@ -22,13 +26,16 @@ impl CostEstimate {
     }
 }
 
-/// Reads a scenario and estimates its cost. Only a protocol of the user's own is simulated.
-pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEstimate, Error> {
+/// Reads a scenario and estimates its cost. With a clock, it also times a short piece of a run.
+pub(crate) fn check(
+    input: &ScenarioInput,
+    session: &Session,
+    clock: Option<Clock>,
+) -> Result<CostEstimate, Error> {
     let scenario = session.with_protocols(input.clone()).read()?;
     scenario.too_large_message().map_or(Ok(()), Err)?;
     let plan = Plan::of_scenarios(vec![scenario.clone()]);
     let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
-    let seconds = plan.seconds(0, *threads.as_ref().unwrap_or(&1));
     let cluster = scenario.cluster();
     let mut lines = vec![
         ("scenario", scenario.name.clone()),
@@ -43,7 +50,6 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     ];
     let costs = [
         ("messages per run", format_number(cost.messages)),
-        ("events per run", format_number(cost.events)),
         ("memory per run", format_bytes(cost.memory_bytes)),
         (
             "memory per pair",
@@ -53,9 +59,8 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
                 format_number(cost.pairs)
             ),
         ),
-        ("estimated time", rough_duration(seconds)),
     ];
-    let mut numbers = [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number);
+    let mut numbers = [cost.messages, cost.memory_bytes].map(precise_number);
     if scenario.topology.own().is_some() {
         check_repeatable(&scenario, &session.control_single_runs(&scenario, 2)?)?;
         lines.push(("protocol", "a short run gave the same events twice".to_owned()));
@@ -63,6 +68,14 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         numbers = Default::default();
     } else {
         lines.extend(costs);
+        if let Some(clock) = clock
+            && let Ok(threads) = threads
+        {
+            lines.push((
+                "estimated time",
+                rough_duration(seconds_of(&plan, 0, clock)? / threads as f64),
+            ));
+        }
     }
     if let Some(text) = message_size_text(&scenario) {
         lines.push(("message size", text));
@@ -82,10 +95,7 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     }
     let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
     let report = Report {
-        data: DataTable::new(
-            &["messages_per_run", "events_per_run", "memory_bytes_per_run", "time_s"],
-            vec![numbers.to_vec()],
-        ),
+        data: DataTable::new(&["messages_per_run", "memory_bytes_per_run"], vec![numbers.to_vec()]),
         warnings: scenario.warnings(),
         ..Report::of_blocks(vec![Block::Lines(text)])
     };
@@ -123,16 +133,36 @@ fn faults_text(faults: &[FaultConfig]) -> String {
     if text.is_empty() { "none".to_owned() } else { text }
 }
 
-/// The cells of a sweep and their cost. `possible` is the number of threads, or why the sweep
-/// cannot be simulated.
-pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> CostEstimate {
-    let threads = *possible.as_ref().unwrap_or(&1);
-    let costs =
-        ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
-    let names = ["cell".to_owned()].into_iter().chain(plan.columns()).chain(costs);
-    let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
-    let (mut lines, mut notes) = (Vec::new(), Vec::new());
-    let (mut events, mut seconds, mut memory) = (0.0, 0.0, 0.0_f64);
+/// The cells of a sweep or a comparison, and their cost. `possible` is the number of threads, or why
+/// they cannot be simulated.
+pub(super) fn cost_of_cells(
+    plan: &Plan,
+    possible: Result<usize, Error>,
+    clock: Clock,
+) -> Result<CostEstimate, Error> {
+    let groups = plan.cheapest_first();
+    let mut seconds = vec![0.0; plan.groups() as usize];
+    if possible.is_ok() {
+        // In a large sweep, one group stands for its neighbours, in proportion to their messages.
+        for similar in groups.chunks(groups.len().div_ceil(MAX_TIMED_GROUPS)) {
+            let timed = similar[similar.len() - 1];
+            let per_message = seconds_of(plan, timed, clock)? / plan.messages(timed).max(1.0);
+            for group in similar {
+                seconds[*group as usize] = per_message * plan.messages(*group).max(1.0);
+            }
+        }
+    }
+    let time_text =
+        |seconds| if possible.is_ok() { rough_duration(seconds) } else { "unknown".to_owned() };
+
+    let is_sweep = !plan.axes().is_empty();
+    let mut columns = vec![if is_sweep { "#cell" } else { "" }.to_owned()];
+    let costs = ["runs", "messages per run", "processor time", "memory per run", "group"];
+    let names = plan.columns().into_iter().chain(costs.map(str::to_owned));
+    columns.extend(names.map(|name| format!("#{name}")));
+
+    let mut lines = Vec::new();
+    let mut notes = Vec::new();
     for (labels, row) in plan.rows() {
         let cell = match row {
             Row::Cell(cell) => cell,
@@ -145,21 +175,18 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
             }
         };
         let group = plan.group_of(cell);
-        let (cost, runs) = (plan.cost(group), plan.replications(group));
+        let runs = plan.replications(group);
         let mut line = Vec::with_capacity(columns.len());
-        line.push(cell.to_string());
+        line.push(if is_sweep { cell.to_string() } else { plan.scenario(cell)?.name });
         line.extend(labels);
         line.push(runs.to_string());
         if runs == 0 {
             line.extend([TOO_LARGE, "", ""].map(str::to_owned));
         } else if plan.cells_in_group(group)[0] == cell {
-            let time = plan.seconds(group, 1);
-            (events, seconds) = (events + cost.events * f64::from(runs), seconds + time);
-            memory = memory.max(cost.memory_bytes);
             line.extend([
-                format_number(cost.events),
-                rough_duration(time),
-                format_bytes(cost.memory_bytes),
+                format_number(plan.cost(group).messages),
+                time_text(seconds[group as usize]),
+                format_bytes(plan.cost(group).memory_bytes),
             ]);
         } else {
             // All cells of a group share the simulations of its first cell.
@@ -171,47 +198,21 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
     }
     let mut table = ReportTable::new(&columns, lines);
     table.add_notes(notes.into_iter());
+
+    let threads = *possible.as_ref().unwrap_or(&1) as f64;
+    let memory = groups.iter().map(|group| plan.cost(*group).memory_bytes).fold(0.0, f64::max);
+    // Threads cannot share a run.
+    let runs =
+        groups.iter().map(|group| seconds[*group as usize] / f64::from(plan.replications(*group)));
     let totals = Block::Lines(format!(
-        "{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, \
-         up to {} of memory",
+        "{} cells in {} groups with shared simulations, up to {} of memory\n\
+         estimated time in all, on {}: {}",
         format_number(f64::from(plan.cells())),
         format_number(f64::from(plan.groups())),
-        format_number(events),
-        rough_duration(seconds / threads as f64),
-        format_bytes(memory * threads as f64),
+        format_bytes(memory * threads),
+        counted(threads, "thread"),
+        time_text(runs.fold(seconds.iter().sum::<f64>() / threads, f64::max)),
     ));
-    CostEstimate {
-        report: Report::of_blocks(vec![Block::Table(table), totals]),
-        refusal: possible.err(),
-    }
-}
-
-/// The cost of the parts of a comparison, each with its name and all that it simulates.
-pub(super) fn cost_of_parts(
-    parts: &[(String, Vec<Plan>)],
-    threads_for: impl Fn(&Plan) -> Result<usize, Error>,
-) -> CostEstimate {
-    let (mut lines, mut total, mut refusal) = (Vec::new(), 0.0, None);
-    for (name, plans) in parts {
-        let (mut seconds, mut memory) = (0.0, 0.0_f64);
-        for plan in plans {
-            let threads = threads_for(plan).unwrap_or_else(|error| {
-                refusal.get_or_insert(error);
-                1
-            });
-            for group in 0..plan.groups() {
-                seconds += plan.seconds(group, threads);
-                memory = memory.max(plan.cost(group).memory_bytes);
-            }
-        }
-        total += seconds;
-        lines.push(match memory {
-            0.0 => vec![name.clone(), TOO_LARGE.to_owned(), String::new()],
-            _ => vec![name.clone(), rough_duration(seconds), format_bytes(memory)],
-        });
-    }
-
-    let table = ReportTable::new(&["", "#estimated time", "#memory per run"], lines);
-    let total = Block::Lines(format!("estimated time in all: {}", rough_duration(total)));
-    CostEstimate { report: Report::of_blocks(vec![Block::Table(table), total]), refusal }
+    let report = Report::of_blocks(vec![Block::Table(table), totals]);
+    Ok(CostEstimate { report, refusal: possible.err() })
 }

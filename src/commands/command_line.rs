@@ -20,7 +20,7 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
             ("sweep", vec![option("--sweep", axes), option("--where", filters)])
         }
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
-        Request::CompareTopologies { scenario: _, topologies, curves: _ } => {
+        Request::CompareTopologies { scenario: _, topologies } => {
             ("compare", vec![option("--topologies", [topologies.join(",")])])
         }
         Request::Tune { scenario: _, detect, survive, messages, keep, over, curves: _ } => (

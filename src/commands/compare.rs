@@ -2,7 +2,6 @@
 
 use hbsim_base::error::Error;
 use hbsim_report::Report;
-use hbsim_sim::cell::CellResult;
 use hbsim_sim::runner::{Plan, Runner};
 use hbsim_sim::scenario::Scenario;
 
@@ -51,20 +50,23 @@ impl CompareCommand {
             .collect()
     }
 
-    /// Each scenario with its runs. Together they take less if they share their traffic.
-    pub(super) fn parts(&self) -> Vec<(String, Vec<Plan>)> {
-        let part = |one: &Scenario| (one.name.clone(), vec![Plan::of_scenarios(vec![one.clone()])]);
-        self.scenarios.iter().map(part).collect()
+    pub(super) fn plan(&self) -> Plan {
+        Plan::of_scenarios(self.scenarios.clone())
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        let plan = Plan::of_scenarios(self.scenarios.clone());
+        let plan = self.plan();
         workspace.finish_runs(Runner::new(&plan), &mut [])?;
-        let results: Vec<CellResult> = (0..plan.cells())
-            .map(|cell| workspace.result(&plan, cell))
-            .collect::<Result<_, _>>()?;
+        let mut results = Vec::new();
+        let mut names = Vec::new();
+        for (cell, name) in (0..).zip(&self.names) {
+            if !workspace.leaves_out(&plan, cell, || name.clone()) {
+                results.push(workspace.result(&plan, cell)?);
+                names.push(name.clone());
+            }
+        }
 
-        let report = comparison_report(&results, &self.names, &workspace.shown);
+        let report = comparison_report(&results, &names, &workspace.shown);
         workspace.write_tables(&report.data, results.iter().map(|one| (Vec::new(), one)))?;
         let digests: Vec<String> =
             results.iter().map(|one| Summary::of(&one.scenario, &one.records).digest()).collect();

@@ -8,7 +8,6 @@ use hbsim_base::error::Error;
 use hbsim_base::units::Span;
 use hbsim_report::Report;
 use hbsim_sim::ENGINE_REVISION;
-use hbsim_sim::cost::RunCost;
 use hbsim_sim::runner::Plan;
 use hbsim_sim::scenario::Scenario;
 use hbsim_sim::sweep::Sweep;
@@ -29,10 +28,10 @@ struct Description<'a> {
     swept: Vec<&'a str>,
     /// The number of faults in the text, without those of the conditions.
     faults: usize,
-    /// The estimated time of all runs on one thread.
-    time_s: f64,
+    /// The messages of all runs.
+    messages: f64,
     /// The same for the first cell alone. A replay needs no more.
-    first_cell_time_s: f64,
+    first_cell_messages: f64,
     /// The scenario with all changes and all defaults, like `hbsim show --resolved`.
     resolved: &'a str,
     /// The keys that are numbers or durations, the latter in seconds.
@@ -41,7 +40,7 @@ struct Description<'a> {
     parameters: Vec<serde_json::Value>,
 }
 
-/// Describes the scenario, or the first cell of a sweep. Only the time is that of all cells.
+/// Describes the scenario, or the first cell of a sweep. Only the messages are those of all cells.
 pub(super) fn describe(
     input: &ScenarioInput,
     axes: &[Assignment],
@@ -59,7 +58,6 @@ pub(super) fn describe(
         Plan::of_sweep(document, input.input_files(), sweep)?
     };
     session.threads_for(&plan, true)?;
-    let time_s = plan.total_seconds();
     let scenario = &plan.scenario(0)?;
     let resolved = &scenario.to_resolved_toml()?;
     let description = Description {
@@ -71,8 +69,8 @@ pub(super) fn describe(
         nodes: scenario.cluster().members,
         swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),
         faults,
-        time_s,
-        first_cell_time_s: RunCost::of(scenario).seconds(scenario.replications, 1),
+        messages: (0..plan.groups()).map(|group| plan.messages(group)).sum(),
+        first_cell_messages: plan.messages(0),
         resolved,
         numbers: numbers(resolved)?,
         parameters: parameters(scenario),

@@ -8,9 +8,10 @@ use std::io::Write;
 use hbsim_base::error::Error;
 use hbsim_report::{DataFormat, Report};
 
-use super::check::{CostEstimate, cost_of_parts};
+use super::check::{CostEstimate, cost_of_cells};
 use super::compare::CompareCommand;
 use super::run::RunCommand;
+use super::stopwatch::Clock;
 use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::{Goals, TuneCommand};
@@ -46,8 +47,8 @@ impl Job {
             Request::Compare { scenarios, .. } => {
                 Command::Compare(CompareCommand::prepare(scenarios)?)
             }
-            Request::CompareTopologies { scenario, topologies, curves } => {
-                Command::Topologies(TopologiesCommand::prepare(scenario, topologies, *curves)?)
+            Request::CompareTopologies { scenario, topologies } => {
+                Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
             }
             Request::Tune { scenario, detect, survive, messages, keep, over, curves } => {
                 let goals = Goals {
@@ -113,13 +114,25 @@ impl Job {
     }
 
     /// What a sweep or a comparison would cost. `in_memory` says whether the runs stay there.
-    pub(crate) fn cost(&self, session: &Session, in_memory: bool) -> Result<CostEstimate, Error> {
-        let parts = match &self.command {
-            Command::Compare(compare) => compare.parts(),
-            Command::Topologies(topologies) => topologies.expected_parts()?,
-            _ => return Ok(self.as_sweep()?.cost(session, in_memory)),
+    pub(crate) fn cost(
+        &self,
+        session: &Session,
+        in_memory: bool,
+        clock: Clock,
+    ) -> Result<CostEstimate, Error> {
+        let plan = match &self.command {
+            Command::Compare(compare) => &compare.plan(),
+            Command::Topologies(topologies) => &topologies.expected_plan(),
+            _ => &self.as_sweep()?.plan,
         };
-        Ok(cost_of_parts(&parts, |plan| session.threads_for(plan, in_memory)))
+        let mut cost = cost_of_cells(plan, session.threads_for(plan, in_memory), clock)?;
+        cost.report.warnings = self.warnings();
+        if session.has_protocols() {
+            cost.report
+                .warnings
+                .push("for a protocol of your own, messages and memory are a guess".into());
+        }
+        Ok(cost)
     }
 
     /// The job as a sweep, which alone has shards.

@@ -79,16 +79,15 @@ pub enum Request {
         #[serde(default)]
         sources: Vec<String>,
     },
-    /// Which topology suits a scenario? Each gets the detection time of the scenario, and twice
-    /// that.
+    /// Which topology suits a scenario? Each gets the detection time of the scenario.
     ///
     /// ```
     /// # use hbsim::*;
     /// let scenario = ScenarioInput::built_in("game")?;
     /// let topologies = vec!["centralized".to_owned(), "gossip".to_owned()];
-    /// let request = Request::CompareTopologies { scenario, topologies, curves: false };
+    /// let request = Request::CompareTopologies { scenario, topologies };
     /// let report = Session::new().answer(&request)?;
-    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 1 + 2 * 2);
+    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2);
     /// # Ok::<(), Error>(())
     /// ```
     CompareTopologies {
@@ -98,9 +97,6 @@ pub enum Request {
         /// hierarchical.
         #[serde(default)]
         topologies: Vec<String>,
-        /// Whether to simulate further detection times for the chart. The table stays the same.
-        #[serde(default)]
-        curves: bool,
     },
     /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all
     /// goals?
@@ -230,7 +226,7 @@ pub enum Request {
         window: Option<[f64; 2]>,
     },
     /// What does a form need to know about a scenario or a sweep? The JSON of the report has its
-    /// values, the settings of a real system, and the estimated time. It is an error if it needs
+    /// values, the settings of a real system, and the number of messages. It is an error if it needs
     /// too much time or memory.
     ///
     /// ```

@@ -15,9 +15,9 @@ use super::command_line::command_line;
 use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{ChartData, RunReport, Summary, Timeline, add_goals, write_scenario};
 
-/// A run is only simulated again for its timeline if it has fewer events and needs less memory than
+/// A run is only simulated again for its timeline if it has fewer messages and needs less memory than
 /// this.
-const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
+const MAX_MESSAGES_TO_REPEAT: f64 = 1e7;
 const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
 pub(super) struct RunCommand {
@@ -137,8 +137,10 @@ fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error>
         return Ok(Report::default());
     }
     let with_details = workspace.detail >= Detail::Sections;
+    // After Ctrl-C, nobody wants to wait for further runs.
+    let has_timeline = with_details && workspace.unfinished.is_none();
     let timeline =
-        with_details.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
+        has_timeline.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
     workspace.check_interrupted()?;
     Ok(run.report(timeline.as_ref(), with_details))
 }
@@ -151,8 +153,8 @@ pub(crate) fn timeline<'a>(
     records: &[RunRecord],
     control: &RunControl,
 ) -> Option<Timeline<'a>> {
-    let RunCost { events, memory_bytes, .. } = RunCost::of(scenario);
-    if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
+    let RunCost { messages, memory_bytes, .. } = RunCost::of(scenario);
+    if messages > MAX_MESSAGES_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
         return None;
     }
     let dullness = |run: &&RunRecord| {

@@ -104,7 +104,7 @@ impl Session {
         for group in groups() {
             let name =
                 || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
-            if let Some(reason) = plan.cost(group).too_many_events() {
+            if let Some(reason) = plan.cost(group).too_many_messages() {
                 return Err(Error::invalid(format!("{}: {reason}", name()?)));
             }
             if let Some(reason) = plan.cost(group).too_much_memory(kept, threads, memory) {

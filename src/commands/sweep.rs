@@ -12,19 +12,19 @@ use hbsim_sim::results::Digest;
 use hbsim_sim::runner::{Journal, Plan, Row, Runner, Shard};
 use hbsim_sim::sweep::Sweep;
 
-use super::check::{CostEstimate, cost_of_cells};
 use super::command_line::command_line;
 use super::nearby_settings::{nearby_settings, own_setting};
-use super::{Detail, Request, ScenarioInput, Session, Workspace};
+use super::{Detail, Request, ScenarioInput, Workspace};
 use crate::answers::{
-    Alternative, CellColumns, DetailFiles, MAX_ROWS, Summary, sweep_report, write_scenario,
+    Alternative, CellColumns, DetailFiles, MAX_ROWS, Summary, impossible_text, sweep_report,
+    write_scenario,
 };
 
 /// The report of a larger sweep would need too much memory. Its CSV has all cells.
 const MAX_SHOWN_CELLS: usize = 10_000;
 
 pub(crate) struct SweepCommand {
-    plan: Plan,
+    pub(super) plan: Plan,
     /// The text of the file, and whether the request changes it.
     text: String,
     is_changed: bool,
@@ -74,16 +74,6 @@ impl SweepCommand {
             own_setting: own_setting(input),
             command_to_change,
         })
-    }
-
-    /// The cells and their cost. `keeps_runs` says whether all finished runs would stay in memory.
-    pub(crate) fn cost(&self, session: &Session, keeps_runs: bool) -> CostEstimate {
-        let mut cost = cost_of_cells(&self.plan, session.threads_for(&self.plan, keeps_runs));
-        cost.report.warnings = self.warnings();
-        if session.has_protocols() {
-            cost.report.warnings.push("for a protocol of your own, these costs are a guess".into());
-        }
-        cost
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -154,10 +144,15 @@ impl SweepCommand {
         let (plan, columns) = (&self.plan, self.columns());
         let (mut shown, mut row_count) = (Vec::new(), 0);
         let mut data = Summary::empty_table(&columns.names(), &workspace.shown);
-        let keeps_rows = workspace.detail == Detail::Everything;
+        let keeps_rows = workspace.detail == Detail::Everything || workspace.unfinished.is_some();
         let mut totals = SweepTotals::default();
         for (labels, row) in plan.rows() {
             let (cells, mut alternative) = match row {
+                Row::Cell(cell)
+                    if workspace.leaves_out(plan, cell, || columns.setting_text(&labels)) =>
+                {
+                    (Vec::new(), Alternative::without_result(labels, "no finished run".to_owned()))
+                }
                 Row::Cell(cell) => {
                     let CellResult { scenario, records } = workspace.result(plan, cell)?;
                     let summary = Summary::of(&scenario, &records);
@@ -172,11 +167,13 @@ impl SweepCommand {
                 }
                 Row::Impossible(reason) => (
                     columns.impossible_row(&labels, reason),
-                    Alternative::impossible(labels, reason),
+                    Alternative::without_result(labels, impossible_text(reason)),
                 ),
             };
             data.note_values(&cells);
-            data.rows.extend(keeps_rows.then_some(cells));
+            if keeps_rows && !cells.is_empty() {
+                data.rows.push(cells);
+            }
             alternative.keep_what_is_shown(row_count, &workspace.shown);
             shown.extend((row_count < MAX_SHOWN_CELLS).then_some(alternative));
             row_count += 1;

@@ -2,37 +2,50 @@
 
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
-use hbsim_base::units::rough_duration;
+use hbsim_base::units::sort_by_number;
 use hbsim_report::Report;
 use hbsim_sim::cell::CellResult;
-use hbsim_sim::runner::{Plan, work_of};
+use hbsim_sim::cost::RunCost;
+use hbsim_sim::results::Estimates;
+use hbsim_sim::runner::{Journal, Plan, RunId, Runner};
 use hbsim_sim::scenario::{DETECTOR_KIND, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds};
+use hbsim_sim::short_runs::short_runs;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::command_line::command_line;
-use super::steps::NumberedSteps;
 use super::{Request, ScenarioInput, Workspace};
-use crate::analysis::topologies::{
-    Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies, expected_steps,
-};
+use crate::analysis::topologies::{ComparedTopology, Goal, Simulate, USUAL_TOPOLOGIES, Variant};
 use crate::answers::TopologiesReport;
 
-/// Users are told beforehand if a comparison takes more seconds than this.
-const LONG: f64 = 60.0;
+/// The results of short runs are stored under a number that no plain run has.
+const SHORT_RUNS: u32 = u32::MAX;
+const GOAL: RunId = RunId { combination: u32::MAX, run: SHORT_RUNS };
 
 pub(super) struct TopologiesCommand {
     /// With full paths in `set`, so that the changes of a variant can replace them.
     input: ScenarioInput,
-    reference: Scenario,
+    /// The first is the scenario itself.
     variants: Vec<Variant>,
-    with_curves: bool,
+    has_added_crash: bool,
 }
 
 impl TopologiesCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         kinds: &[String],
-        with_curves: bool,
     ) -> Result<TopologiesCommand, Error> {
+        let command = TopologiesCommand::read(input.clone(), kinds)?;
+        let own = command.variants[0].scenario();
+        input.files.clone_from(&own.files);
+        if has_crashes(own) {
+            return Ok(command);
+        }
+        let with_crash = TopologiesCommand::read(with_crash(input.clone(), own), kinds)?;
+        Ok(TopologiesCommand { has_added_crash: true, ..with_crash })
+    }
+
+    fn read(input: ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
         let (document, files) = (input.base_document()?, input.input_files());
         let kinds = if kinds.is_empty() { &USUAL_TOPOLOGIES.map(str::to_owned)[..] } else { kinds };
 
@@ -45,110 +58,104 @@ impl TopologiesCommand {
             swept: Vec::new(),
         };
         let own = change_kinds(document.clone(), &files, &tried)?.document;
-        let reference = Scenario::read(&own, files.clone())?;
-        input.files.clone_from(&reference.files);
+        let mut own = Variant::own(own, &files)?;
+        // With another detector than a fixed timeout, the own topology has a second column.
+        let has_other_detector = tried.detectors.iter().any(|kind| kind != "timeout");
+        if has_other_detector && kinds.iter().any(|kind| kind == own.name) {
+            own.name = "yours";
+        }
 
-        let mut variants: Vec<Variant> = Vec::new();
+        let mut variants = vec![own];
         for kind in kinds {
-            // A timeout that cannot be varied only has the row of the scenario itself.
-            let topology = &reference.topology;
-            let is_shown = topology.kind() == kind && topology.own_timeout().is_some();
-            if !is_shown && variants.iter().all(|variant| variant.kind != kind) {
+            if variants.iter().all(|variant| variant.name != kind) {
                 variants.push(Variant::of(kind, &document, &files, &tried)?);
             }
         }
-
-        let input = input.clone().with_full_paths(&document);
-        Ok(TopologiesCommand { input, reference, variants, with_curves })
+        let input = input.with_full_paths(&document);
+        Ok(TopologiesCommand { input, variants, has_added_crash: false })
     }
 
-    /// What will probably be simulated, for the scenario itself and for each topology.
-    pub(super) fn expected_parts(&self) -> Result<Vec<(String, Vec<Plan>)>, Error> {
-        let own = Plan::of_scenarios(vec![self.reference.clone()]);
-        let mut parts = vec![("your scenario".to_owned(), vec![own])];
+    /// What will be simulated, except that the timeouts are not known yet.
+    pub(super) fn expected_plan(&self) -> Plan {
+        /// All short runs of a topology take about as long as one kind that is so much longer.
+        const ALL_SHORT_RUNS: f64 = 3.0;
+        let mut scenarios = Vec::new();
         for variant in &self.variants {
-            let steps = expected_steps(variant, self.with_curves)?.into_iter();
-            parts.push((variant.kind.to_owned(), steps.map(Plan::of_scenarios).collect()));
+            let short = short_runs(variant.scenario(), ALL_SHORT_RUNS);
+            scenarios
+                .push(Scenario { name: variant.name.to_owned(), ..variant.scenario().clone() });
+            scenarios.push(Scenario { name: "  its short runs".to_owned(), ..short });
         }
-        Ok(parts)
-    }
-
-    fn expected_seconds(&self) -> Result<f64, Error> {
-        let parts = self.expected_parts()?;
-        Ok(parts.iter().flat_map(|(_, plans)| plans).map(Plan::total_seconds).sum())
+        Plan::of_scenarios(scenarios)
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let seconds = self.expected_seconds().unwrap_or_default();
-        let long = (seconds > LONG).then(|| {
-            format!(
-                "this takes {} of processor time; fewer --replications or --topologies take less",
-                rough_duration(seconds)
-            )
-        });
-        let mut warnings = self.reference.warnings();
+        let mut warnings = self.variants[0].scenario().warnings();
         for note in self.variants.iter().map(Variant::scenario).flat_map(Scenario::notes) {
             if !warnings.contains(&note) {
                 warnings.push(note);
             }
         }
-        warnings.extend(long);
         warnings
     }
 
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
-        workspace.control.expect(work_of(self.expected_seconds()?));
-        let mut steps = NumberedSteps::new(workspace);
-        let own = steps.runs(self.reference.clone())?;
-        // Only the runs can tell: a crash may be rare, or hit a node that nobody watches.
-        if own.records.iter().any(|run| !run.outcome.crashes.is_empty()) {
-            return self.compare(own, false, steps);
-        }
-
-        let with_crash = self.with_crash()?;
-        with_crash.compare(steps.runs(with_crash.reference.clone())?, true, steps)
-    }
-
-    /// The same command with one crash in each run. Half of the measured time is left to detect it.
-    fn with_crash(&self) -> Result<TopologiesCommand, Error> {
-        let Scenario { warmup, duration, .. } = self.reference;
-        let [from, until] = [0.25, 0.5].map(|share| warmup + (duration - warmup).scaled(share));
-        let node =
-            if self.reference.topology_properties().elects_leader { "leader" } else { "random:1" };
-        let crash =
-            format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
-        let mut input = match self.reference.own_faults().len() + self.reference.empty_faults.len()
-        {
-            0 => self.input.clone().set("faults", format!("[{crash}]")),
-            count => self.input.clone().set(&format!("faults.{count}"), crash),
-        };
-        let kinds = Vec::from_iter(self.variants.iter().map(|variant| variant.kind.to_owned()));
-        TopologiesCommand::prepare(&mut input, &kinds, self.with_curves)
-    }
-
-    fn compare(
-        &self,
-        own: CellResult,
-        has_added_crash: bool,
-        mut steps: NumberedSteps<'_>,
-    ) -> Result<Report, Error> {
-        // The scenario itself works, so there is something to show.
-        steps.marks_too_large = true;
-        let comparison = &compare_topologies(own, &self.variants, self.with_curves, &mut steps)?;
         let answer = TopologiesReport {
-            comparison,
-            has_added_crash,
-            shown: &steps.workspace.shown.clone(),
+            rows: &self.simulate(workspace)?,
+            has_added_crash: self.has_added_crash,
+            shown: &workspace.shown,
             command_for: &|changes| self.command_for(changes),
         };
         let report = answer.report();
-
-        let workspace = steps.workspace;
         workspace.write_tables(&report.data, answer.settings())?;
-        if let Some(folder) = workspace.folder.as_ref().filter(|_| self.with_curves) {
-            answer.curves_table().write(workspace.csv, folder.file("curves.csv")?)?;
-        }
         Ok(report)
+    }
+
+    fn simulate(&self, workspace: &mut Workspace) -> Result<Vec<ComparedTopology<'_>>, Error> {
+        // What needs too much memory is refused before the user has waited for the others.
+        for variant in self.variants.iter().filter(|_| !workspace.is_read_only) {
+            workspace.session.threads_for_trials(variant.scenario())?;
+        }
+        let own = self.variants[0].scenario();
+        let goal = with_short_runs(workspace, GOAL, own, |simulate| Goal::of(own, simulate))?;
+
+        let mut cheapest_first = Vec::from_iter(&self.variants);
+        sort_by_number(&mut cheapest_first, |variant| RunCost::of(variant.scenario()).messages);
+        let mut scenarios = Vec::new();
+        let mut calibrated = Vec::new();
+        for (cell, variant) in (0..).zip(cheapest_first) {
+            // Even short runs can take a while, so the cheaper topologies get their first result now.
+            let cheaper = Plan::of_scenarios(scenarios.clone());
+            let preview =
+                Runner { preview: Some(1), marks_too_large: true, ..Runner::new(&cheaper) };
+            workspace.finish_runs(preview, &mut [])?;
+
+            let id = RunId { combination: cell, run: SHORT_RUNS };
+            if let Some(unfinished) = &mut workspace.unfinished
+                && (!unfinished.is_empty() || !workspace.journal.contains(id))
+            {
+                unfinished.push(variant.name.to_owned());
+                continue;
+            }
+            let calibration = with_short_runs(workspace, id, variant.scenario(), |simulate| {
+                goal.calibrate(variant, simulate)
+            })?;
+            let (scenario, changes) = variant.with_timeout(calibration.timeout)?;
+            scenarios.push(scenario);
+            calibrated.push((variant, changes, calibration.worst_node));
+        }
+
+        let plan = Plan::of_scenarios(scenarios);
+        workspace.finish_runs(Runner::new(&plan), &mut [])?;
+        let mut rows = Vec::new();
+        for (cell, (variant, changes, worst_node)) in (0..).zip(calibrated) {
+            if !workspace.leaves_out(&plan, cell, || variant.name.to_owned()) {
+                let result = workspace.result(&plan, cell)?;
+                rows.push(ComparedTopology { variant, changes, result, worst_node });
+            }
+        }
+        rows.sort_by_key(|row| self.variants.iter().position(|one| one.name == row.variant.name));
+        Ok(rows)
     }
 
     /// The `hbsim run` that repeats a row.
@@ -158,5 +165,47 @@ impl TopologiesCommand {
             scenario.overwrite(change);
         }
         command_line(&Request::Run { scenario, traffic: false }).unwrap_or_default()
+    }
+}
+
+/// Finds something out from short runs of a scenario. Only that is stored, and not the runs.
+fn with_short_runs<T: Serialize + DeserializeOwned>(
+    workspace: &mut Workspace,
+    id: RunId,
+    scenario: &Scenario,
+    find_out: impl FnOnce(Simulate<'_>) -> Result<T, Error>,
+) -> Result<T, Error> {
+    workspace.trials(id, scenario, |control, threads| {
+        find_out(&|short| {
+            let preview = Some(short.replications);
+            let plan = Plan::of_scenarios(vec![short]);
+            let mut journal = Journal::in_memory();
+            let runner = Runner { threads, preview, marks_too_large: true, ..Runner::new(&plan) };
+            runner.run(&mut journal, control, &mut [])?;
+            Ok(Estimates::of(&CellResult::read(&plan, 0, &mut journal)?.records))
+        })
+    })
+}
+
+/// Whether a member fails in most runs. The answer must not depend on the number of runs.
+fn has_crashes(scenario: &Scenario) -> bool {
+    let cluster = scenario.cluster();
+    let crashes =
+        scenario.faults.iter().filter(|fault| fault.stops_nodes() && !fault.changes_members());
+    crashes.map(|fault| fault.implementation()).any(|crash| {
+        !crash.affects_observers(&cluster)
+            && crash.expected_events(&cluster, scenario.duration) >= 1.0
+    })
+}
+
+/// Adds one crash to each run. Half of the measured time is left to detect it.
+fn with_crash(input: ScenarioInput, scenario: &Scenario) -> ScenarioInput {
+    let Scenario { warmup, duration, .. } = *scenario;
+    let [from, until] = [0.25, 0.5].map(|share| warmup + (duration - warmup).scaled(share));
+    let node = if scenario.topology_properties().elects_leader { "leader" } else { "random:1" };
+    let crash = format!(r#"{{kind="crash",nodes="{node}",at={{between=["{from}","{until}"]}}}}"#);
+    match scenario.own_faults().len() + scenario.empty_faults.len() {
+        0 => input.set("faults", format!("[{crash}]")),
+        count => input.set(&format!("faults.{count}"), crash),
     }
 }

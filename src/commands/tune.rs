@@ -3,12 +3,13 @@
 use hbsim_base::config::Assignment;
 use hbsim_base::error::Error;
 use hbsim_report::Report;
+use hbsim_sim::cell::CellResult;
+use hbsim_sim::runner::{Plan, RunId, Runner};
 use hbsim_sim::scenario::Scenario;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::command_line::command_line;
-use super::steps::NumberedSteps;
 use super::{ConditionsInput, Detail, Request, ScenarioInput, Workspace};
 pub(super) use crate::advice::Goals;
 pub use crate::advice::{DetectionGoal, MessagesGoal, SurvivalGoal};
@@ -52,8 +53,12 @@ impl TuneCommand {
     pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         // The scenario's own number of runs is chosen for `run`, and can take long.
         let runs = self.input.replications.unwrap_or(1);
-        let mut steps = NumberedSteps::new(workspace);
-        let mut advice = self.question.answer(&mut steps, runs, |count| self.command_for(count))?;
+        let mut steps = NumberedSteps { workspace, count: 0 };
+        let mut advice = self.question.answer(
+            &mut steps,
+            |steps, scenario| steps.runs(Scenario { replications: runs, ..scenario.clone() }),
+            |count| self.command_for(count),
+        )?;
 
         // The charts take longer than the review, so only a report that shows them gets them.
         let has_all_charts = workspace.detail == Detail::Charts;
@@ -118,13 +123,29 @@ fn with_own_packet_loss(input: &ScenarioInput) -> Result<ScenarioInput, Error> {
     Ok(if loss_of(&kept)? >= loss_of(input)? { kept } else { input.clone() })
 }
 
+/// The steps of a search. They are stored under their numbers, so that the search can be resumed.
+struct NumberedSteps<'a> {
+    workspace: &'a mut Workspace,
+    count: u32,
+}
+
+impl NumberedSteps<'_> {
+    fn runs(&mut self, scenario: Scenario) -> Result<CellResult, Error> {
+        let plan = Plan::of_step(self.count, vec![scenario]);
+        self.count += 1;
+        self.workspace.finish_runs(Runner::new(&plan), &mut [])?;
+        self.workspace.result(&plan, 0)
+    }
+}
+
 impl Steps for NumberedSteps<'_> {
     fn step<T: Serialize + DeserializeOwned>(
         &mut self,
         scenario: &Scenario,
         simulate: impl FnOnce(Workers<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        let id = self.next_id();
+        let id = RunId { combination: self.count, run: 0 };
+        self.count += 1;
         self.workspace
             .trials(id, scenario, |control, threads| simulate(Workers { control, threads }))
     }

@@ -22,6 +22,8 @@ pub(crate) struct Workspace {
     pub journal: Journal,
     /// Whether missing runs stay missing, because stored results are being shown.
     pub is_read_only: bool,
+    /// In an answer so far, settings may lack their runs. These are their names.
+    pub unfinished: Option<Vec<String>>,
     pub detail: Detail,
     /// The metrics that the user has chosen. Without any, reports have their usual ones.
     pub shown: Vec<Metric>,
@@ -59,6 +61,7 @@ impl Workspace {
             control: session.control(),
             journal: Journal::in_memory(),
             is_read_only: false,
+            unfinished: None,
             detail: Detail::Everything,
             shown: Vec::new(),
             folder: None,
@@ -75,6 +78,10 @@ impl Workspace {
         mut runner: Runner<'_>,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
+        if self.unfinished.is_some() {
+            // An answer so far has none of the details that sinks collect.
+            return Ok(());
+        }
         if self.is_read_only {
             return runner.deliver_finished(&mut self.journal, sinks);
         }
@@ -108,6 +115,22 @@ impl Workspace {
         let result = result?;
         self.journal.add(id, &result)?;
         Ok(result)
+    }
+
+    /// Whether an answer so far leaves out a cell. If so, its name is noted.
+    pub(super) fn leaves_out(
+        &mut self,
+        plan: &Plan,
+        cell: u32,
+        name: impl FnOnce() -> String,
+    ) -> bool {
+        match &mut self.unfinished {
+            Some(names) if !plan.is_finished(cell, &self.journal) => {
+                names.push(name());
+                true
+            }
+            _ => false,
+        }
     }
 
     /// The runs of a cell.

@@ -173,7 +173,8 @@ fn phi_gives_the_same_results_if_it_keeps_only_sums() {
 
 #[test]
 fn a_limit_for_verdicts_needs_all_nodes() {
-    let output = hbsim(&["check", "benches/large.toml", "--set", "verdict.limit={rate='6/m'}"]);
+    let output =
+        hbsim(&["check", "gossip", "--set=follow=sample", "--set", "verdict.limit={rate='6/m'}"]);
     assert!(
         output.code == Some(2) && output.stderr.contains("set topology.follow to \"all\""),
         "{}",

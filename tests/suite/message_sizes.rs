@@ -200,12 +200,13 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
         --topologies hierarchical,pull";
     for (text, command, marks) in [
         (HIERARCHY, pauses, &[false, true][..]),
-        (GOSSIP, reports, &[false, true, false, true, false]),
+        (GOSSIP, reports, &[false, true, false]),
         (GOSSIP, "sweep - --sweep nodes=70,20", &[true, false]),
         (GOSSIP, "sweep - --sweep transport=tcp,udp", &[false, true]),
         (HIERARCHY, "sweep - --sweep entry_bytes=10000,8", &[true, false]),
         (GOSSIP, "compare - swim --replications 2", &[true, false]),
-        (GOSSIP, topologies, &[false, false, true, false, true]),
+        // Gossip gets TCP here.
+        (GOSSIP, topologies, &[false, false, false]),
     ] {
         let output = hbsim(text, &format!("{command} --format csv"));
 
@@ -216,6 +217,8 @@ fn in_a_sweep_or_a_comparison_only_that_row_is_too_large() {
             assert_eq!(row.text("finding") == "too large", *is_too_large, "{command}");
             assert_eq!(row.number("messages_per_s").is_none(), *is_too_large, "{command}");
         }
-        assert!(hbsim(text, command).stdout.contains("(too large), UDP cannot carry"), "{command}");
+        let words =
+            if marks.contains(&true) { "(too large), UDP cannot carry" } else { "uses TCP" };
+        assert!(hbsim(text, command).stdout.contains(words), "{command}");
     }
 }

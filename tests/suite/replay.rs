@@ -132,7 +132,7 @@ fn a_description_has_the_time_of_all_cells_of_a_sweep() {
         (&one["swept"], &three["swept"], &one["faults"]),
         (&json!([]), &json!(["seed"]), &json!(1))
     );
-    assert!((seconds(&three, "time_s") / seconds(&one, "time_s") - 3.0).abs() < 1e-9);
+    assert!((seconds(&three, "messages") / seconds(&one, "messages") - 3.0).abs() < 1e-9);
     assert_eq!(
         describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["swept"],
         json!([])

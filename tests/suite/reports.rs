@@ -373,7 +373,7 @@ fn a_report_that_ends_in_svg_is_the_main_chart_alone() {
         ("sweep --sweep timeout=2s,3s --show bytes,elections", &["Bytes", "Elections"]),
         ("run", &["How long were living nodes marked down"]),
         ("compare game", &[trade_off]),
-        ("compare --topologies=pull", &[trade_off]),
+        ("compare --topologies=pull,gossip", &["Busiest node"]),
         ("compare --topologies=pull --show bytes", &["Bytes"]),
         ("tune --set timeout=8s", &["What other timeouts would survive"]),
     ] {

@@ -18,7 +18,7 @@ use crate::program::{hbsim_ok, scratch, utf8};
 const UNPUBLISHED: [&str; 3] = ["manifest.toml", "records.part", "runs.csv"];
 
 /// These take ten times as long as all others together, so only an exhaustive check repeats them.
-const LARGE: [&str; 2] = ["cluster-size", "topologies"];
+const LARGE: [&str; 2] = ["cluster-size", "topology-curves"];
 
 /// Whether a file shows or explains the results, and so is not written by the command.
 fn is_presentation(name: &str) -> bool {

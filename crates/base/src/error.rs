@@ -89,7 +89,7 @@ impl Error {
 
     /// The user has cancelled the request.
     pub fn interrupted() -> Error {
-        Error::new(ErrorKind::Interrupted, "interrupted; nothing was written")
+        Error::new(ErrorKind::Interrupted, "interrupted; no file was written")
     }
 
     /// All errors of the document `name`.

@@ -40,8 +40,6 @@ pub struct RunControl {
 struct Counters {
     events: AtomicU64,
     planned_work: AtomicU64,
-    /// The estimate for a search that plans its runs step by step; zero without one.
-    expected_work: AtomicU64,
     /// A run counts in proportion to its simulated time.
     done_work: AtomicU64,
 }
@@ -68,19 +66,10 @@ impl RunControl {
         self.counters.planned_work.fetch_add(work, Relaxed);
     }
 
-    /// A search will probably do this much work in all. Its progress then never goes backwards.
-    pub fn expect(&self, work: u64) {
-        self.counters.expected_work.store(work, Relaxed);
-    }
-
     /// What all runs have done so far.
     pub fn progress(&self) -> Progress {
-        let Counters { events, planned_work, expected_work, done_work } = &*self.counters;
-        let done = done_work.load(Relaxed) as f64;
-        let share_done = match expected_work.load(Relaxed) {
-            0 => done / planned_work.load(Relaxed).max(1) as f64,
-            expected => share_of_search(done / expected as f64),
-        };
+        let Counters { events, planned_work, done_work } = &*self.counters;
+        let share_done = done_work.load(Relaxed) as f64 / planned_work.load(Relaxed).max(1) as f64;
         Progress { share_done: share_done.min(1.0), events: events.load(Relaxed) }
     }
 
@@ -134,12 +123,4 @@ impl Reported {
         control.counters.done_work.fetch_add(work - self.work, Relaxed);
         *self = Reported { events, work };
     }
-}
-
-/// The progress of a search that has done this multiple of the expected work. It approaches 1, but
-/// never gets there, because a further step may always follow.
-fn share_of_search(done: f64) -> f64 {
-    /// The rest is left for steps that were not expected.
-    const AS_EXPECTED: f64 = 0.9;
-    if done <= 1.0 { AS_EXPECTED * done } else { 1.0 - (1.0 - AS_EXPECTED) / done }
 }

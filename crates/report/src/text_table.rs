@@ -28,6 +28,32 @@ struct TextColumn<'a> {
 }
 
 impl ReportTable {
+    /// The same with a column for each row, named by its first cell. Intervals and the ends of long
+    /// headings get a second row, so that the columns stay narrow.
+    pub fn transposed(&self) -> ReportTable {
+        let mut names = vec![String::new()];
+        names.extend(self.rows.iter().map(|row| format!("#{}", row[0].trim())));
+
+        let mut rows = Vec::new();
+        for (position, column) in self.columns.iter().enumerate().skip(1) {
+            let (start, end) = match column.name.rsplit_once('\n') {
+                Some((start, end)) if length(&column.name) > HEADING_WIDTH => {
+                    (start, format!("  {end}"))
+                }
+                _ => (column.name.as_str(), String::new()),
+            };
+            let mut values = vec![start.replace('\n', " ")];
+            let mut intervals = vec![end];
+            for (value, interval) in self.rows.iter().map(|row| split_interval(&row[position])) {
+                values.push(value.to_owned());
+                intervals.push(interval.trim().to_owned());
+            }
+            rows.extend([values, intervals]);
+        }
+        rows.retain(|row| row.iter().any(|cell| !cell.is_empty()));
+        ReportTable { key_columns: 1, ..ReportTable::new(&names, rows) }
+    }
+
     /// The table with aligned columns.
     pub(crate) fn to_text(&self, screen: Screen) -> String {
         let positions =
@@ -56,7 +82,10 @@ impl ReportTable {
     ) -> String {
         let mut rows = Vec::from_iter(&self.rows);
         if !is_first {
-            rows.retain(|row| part.iter().any(|column| !row[column.position].is_empty()));
+            rows.retain(|row| {
+                let only_continues_name = row[keys.len()..].iter().all(String::is_empty);
+                only_continues_name || part.iter().any(|column| !row[column.position].is_empty())
+            });
         }
 
         let follows_first_key = |column: &&TextColumn<'_>| {

@@ -1,10 +1,9 @@
-//! Estimates the events, the memory and the time of a run before it starts.
+//! Estimates the messages and the memory of a run before it starts. Its time can only be measured.
 
 mod detector;
 mod tables;
 #[cfg(test)]
 mod tests;
-mod updates;
 
 use hbsim_base::units::{Span, format_bytes};
 use hbsim_engine::faults::FaultConfig;
@@ -23,18 +22,8 @@ pub(crate) use detector::DetectorCost;
 pub struct RunCost {
     /// Messages of one run without packet loss and crashes.
     pub messages: f64,
-    /// Events of one run without the fast path.
-    pub events: f64,
-    /// The share of the time for these events that the fast path saves.
-    pub(crate) fast_path_saving: f64,
-    /// The time that TCP, bursts and other features of links need without the fast path.
-    pub(crate) network_seconds: f64,
-    /// The time that the detectors need for more than the events.
-    pub(crate) detector_seconds: f64,
-    /// The time in which SWIM spreads the suspicions that the faults cause.
-    pub(crate) update_seconds: f64,
-    /// Bytes of message payload that are read in one run.
-    pub(crate) payload_bytes: f64,
+    /// How often faults begin or end in one run.
+    fault_changes: f64,
     /// Bytes of memory that one run needs while it lasts.
     pub memory_bytes: f64,
     /// Pairs of observer and subject.
@@ -45,17 +34,8 @@ pub struct RunCost {
     pub(crate) kept_bytes: f64,
 }
 
-/// Events per second of one core, for a rough estimate of the run time.
-const EVENTS_PER_S: f64 = 15e6;
-
-/// The share of time that the fast path saves if all messages take it.
-const FULL_SAVING: f64 = 0.8;
-
-/// Payload bytes that one core reads and merges per second.
-const PAYLOAD_BYTES_PER_S: f64 = 3e9;
-
-/// More events than this in one run would take days, which is almost certainly a typing error.
-const MAX_EVENTS: f64 = 1e13;
+/// More messages than this in one run would take days, which is almost certainly a typing error.
+const MAX_MESSAGES: f64 = 1e13;
 
 impl RunCost {
     /// Estimates the cost of one run.
@@ -96,7 +76,6 @@ impl RunCost {
         } else {
             fixed_links
         };
-        let handshake_events = if scenario.has_handshakes() { 2.0 * cost.watches } else { 0.0 };
         let queued_events = members * (cost.timers + in_flight) + fault_changes;
         let seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
         let detector_cost = DetectorCost::of(scenario);
@@ -113,19 +92,7 @@ impl RunCost {
             + detector_cost.memory_bytes;
         let total = RunCost {
             messages: heartbeat_messages * copies.sent,
-            events: heartbeats
-                * (cost.events + handshake_events + cost.messages * (copies.sent - 1.0))
-                + detector_cost.deadline_checks
-                + fault_changes
-                + members
-                    * scenario
-                        .clients
-                        .map_or(0.0, |clients| clients.backlog_steps(scenario.duration)),
-            fast_path_saving: fast_path_saving(scenario, cost.messages),
-            network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
-            detector_seconds: detector_cost.seconds,
-            update_seconds: updates::update_seconds(scenario),
-            payload_bytes: heartbeat_messages * copies.sent * cost.payload_bytes,
+            fault_changes,
             memory_bytes,
             pairs: detector_cost.pairs,
             pair_bytes: detector_cost.pair_bytes,
@@ -141,8 +108,6 @@ impl RunCost {
         let add = |(sum, _): (RunCost, DetectorCost),
                    (one, detector_cost): (RunCost, DetectorCost)| {
             let sum = RunCost {
-                events: sum.events + detector_cost.deadline_checks,
-                detector_seconds: sum.detector_seconds + detector_cost.seconds,
                 memory_bytes: sum.memory_bytes + detector_cost.memory_bytes,
                 pair_bytes: sum.pair_bytes + one.pair_bytes,
                 kept_bytes: sum.kept_bytes + one.kept_bytes,
@@ -153,28 +118,19 @@ impl RunCost {
         alone.reduce(add).map_or(RunCost::default(), |(sum, _)| sum)
     }
 
-    /// A rough estimate of the time that `replications` runs take on `threads` cores.
-    pub fn seconds(&self, replications: u32, threads: usize) -> f64 {
-        let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
-        let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
-        let network = self.network_seconds * (1.0 - self.fast_path_saving / FULL_SAVING);
-        let payloads = self.payload_bytes / PAYLOAD_BYTES_PER_S + self.update_seconds;
-        (events + network + payloads + self.detector_seconds) * rounds
-    }
-
     /// How many runs fit into `memory` bytes at once; at least one.
     pub fn max_parallel_runs(&self, replications: u32, memory: f64) -> usize {
         let left = memory - self.kept_bytes * f64::from(replications);
         ((left / self.memory_bytes) as usize).max(1)
     }
 
-    /// An error message if a run needs too many events.
-    pub fn too_many_events(&self) -> Option<String> {
-        (self.events > MAX_EVENTS).then(|| {
+    /// An error message if a run has too many messages.
+    pub fn too_many_messages(&self) -> Option<String> {
+        let count = self.messages + self.fault_changes;
+        (count > MAX_MESSAGES).then(|| {
             format!(
-                "one run would take about {:.1e} events, more than the limit of {MAX_EVENTS:.0e}; \
-                 use fewer nodes, a longer interval or a shorter duration",
-                self.events
+                "one run would have about {count:.1e} messages and faults, more than the limit of \
+                 {MAX_MESSAGES:.0e}; use fewer nodes, a longer interval or a shorter duration"
             )
         })
     }
@@ -186,7 +142,7 @@ impl RunCost {
         (needed > memory).then(|| {
             format!(
                 "{threads} parallel run(s) need about {} of memory, but only {} are free; use \
-                 fewer nodes or --threads 1, or raise the limit with --memory",
+                 fewer nodes, fewer runs or --threads 1, or raise the limit with --memory",
                 format_bytes(needed),
                 format_bytes(memory)
             )
@@ -217,23 +173,6 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     Cost { table_entries, bytes, payload_bytes, ..cost }
 }
 
-/// The share of time that the fast path saves. Each lost message sends a round through the event
-/// queue.
-fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
-    /// What an interruption of the fast path costs, in rounds of the event queue.
-    const COST_OF_LOSS: f64 = 5.0;
-    /// It is of little use unless this share of the exchanges ends before the next one.
-    const USUAL_LATENCIES: f64 = 0.99;
-    let has_exchanges =
-        scenario.topology_properties().speed.has_exchanges && !scenario.has_unplanned_changes();
-    let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
-    let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
-    if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {
-        return 0.0;
-    }
-    (FULL_SAVING - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)
-}
-
 /// The expected number of state changes that faults cause.
 fn expected_fault_changes(scenario: &Scenario) -> f64 {
     let cluster = scenario.cluster();
@@ -252,19 +191,6 @@ struct MessageCopies<'a> {
 impl MessageCopies<'_> {
     fn of(network: &NetworkConfig) -> MessageCopies<'_> {
         MessageCopies { sent: network.channels.len().max(1) as f64, network }
-    }
-
-    /// The time for a copy beyond that on a plain link. It was measured in generated scenarios.
-    fn seconds_per_copy(&self) -> f64 {
-        const WITH_TCP: f64 = 400e-9;
-        const WITH_OTHER_FEATURES: f64 = 150e-9;
-        if self.network.has_tcp() {
-            WITH_TCP
-        } else if !self.network.has_special_links() && self.network.to_network().is_stable() {
-            0.0
-        } else {
-            WITH_OTHER_FEATURES
-        }
     }
 
     /// How many histories a pair has in addition to its own: one for each channel, if there are

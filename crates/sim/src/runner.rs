@@ -13,7 +13,7 @@ pub use hbsim_engine::control::{Progress, ProgressCallback, RunControl};
 pub use hbsim_engine::simulation::RunDetails;
 
 pub use cell_result::missing_runs;
-pub use execute::{Runner, lock, on_threads, work_of};
+pub use execute::{Runner, lock, on_threads};
 pub use journal::{Journal, JournalHeader, RunId, encode_block};
 pub use memory::available_memory;
 pub(crate) use plan::WorkUnit;

@@ -449,14 +449,6 @@ impl Scenario {
             .max(self.verdict.policy.map_or(Span::ZERO, |policy| policy.initial_delay))
     }
 
-    /// Whether nodes change at times that no fault names. Then a run has no fast path.
-    pub(crate) fn has_unplanned_changes(&self) -> bool {
-        self.restart_policy().is_some()
-            || self.load().is_some()
-            || self.time_to_start() > Span::ZERO
-            || self.faults.iter().any(FaultConfig::changes_members)
-    }
-
     /// The number of nodes whose crashes are measured.
     pub fn watched_nodes(&self) -> u32 {
         self.topology_properties().subjects(self.cluster())

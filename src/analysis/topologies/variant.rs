@@ -7,23 +7,37 @@ use hbsim_sim::scenario::{
     DETECTOR_KIND, KindChange, Scenario, TOPOLOGY_KIND, TriedKinds, change_kinds,
 };
 
+use crate::analysis::search::nearest;
 use crate::analysis::settings::Settings;
-
-/// A verdict can come an interval before the timeout has passed since the crash. This factor on
-/// both leaves room for jitter and slow clocks.
-const LONGEST_TIMEOUT_FACTOR: f64 = 2.0;
 
 /// The scenario with one of the topologies.
 pub(crate) struct Variant {
-    pub kind: &'static str,
+    /// What tables call it.
+    pub name: &'static str,
+    /// Whether it got TCP, because its messages are too large for UDP.
+    pub needs_tcp: bool,
     /// The values for `--set` with which `hbsim run` has the same scenario.
-    pub(super) changes: Vec<Assignment>,
+    changes: Vec<Assignment>,
     settings: Settings,
-    /// The timeouts that the topology accepts, in ascending order. There is at least one.
+    /// The timeouts that the topology accepts, in ascending order. The scenario itself has none.
     timeouts: Vec<f64>,
 }
 
 impl Variant {
+    /// The scenario as it is, with TCP if it needs that.
+    pub(crate) fn own(mut document: Document, files: &InputFiles) -> Result<Variant, Error> {
+        let mut changes = Vec::new();
+        let needs_tcp = Scenario::read(&document, files.clone())?.too_large_message().is_some();
+        if needs_tcp {
+            let tcp = Assignment::new("network.transport", "tcp");
+            document.set(&tcp.to_string())?;
+            changes.push(tcp);
+        }
+        let settings = Settings::of(document, files.clone())?;
+        let name = settings.current.topology.kind();
+        Ok(Variant { name, needs_tcp, changes, settings, timeouts: Vec::new() })
+    }
+
     /// Gives a scenario this topology, and a plain timeout that can be varied.
     pub(crate) fn of(
         kind: &str,
@@ -59,8 +73,15 @@ impl Variant {
             ));
         }
 
-        let mut settings = Settings::of(document, files.clone()).map_err(|error| error.with_context(format!(
-"So the scenario cannot have the topology {kind}. Replace that part with --set, or list other topologies after --topologies.")))?;
+        let context = format!(
+            "So the scenario cannot have the topology {kind}. Replace that part with --set, or \
+             list other topologies after --topologies."
+        );
+        let mut variant =
+            Variant::own(document, files).map_err(|error| error.with_context(context))?;
+        changes.append(&mut variant.changes);
+
+        let settings = &mut variant.settings;
         if settings.current.topology.own_timeout().is_some() {
             let help = format!(
                 "make {kind} the topology of the scenario, and list only the others after \
@@ -73,14 +94,14 @@ impl Variant {
         settings.follow(DETECTOR_KIND);
         // Round values would be too far apart to match a detection time.
         settings.round = |seconds| seconds;
-        let timeouts = valid_timeouts(&settings).ok_or_else(|| {
+        let timeouts = valid_timeouts(settings).ok_or_else(|| {
             Error::invalid(format!(
                 "runs of {} are too short for the timeouts of {kind}",
                 settings.current.duration
             ))
             .with_help("increase duration, or shorten topology.interval")
         })?;
-        Ok(Variant { kind, changes, settings, timeouts })
+        Ok(Variant { changes, timeouts, ..variant })
     }
 
     /// The scenario before its timeout is chosen.
@@ -88,33 +109,23 @@ impl Variant {
         &self.settings.current
     }
 
-    pub(super) fn own_timeout(&self) -> f64 {
-        self.scenario().timeout().shortest().unwrap_or_default().seconds()
+    pub(crate) fn is_own(&self) -> bool {
+        self.timeouts.is_empty()
     }
 
-    /// The valid timeout that is likely to give this multiple of the scenario's detection time.
-    pub(super) fn timeout_near(&self, factor: f64) -> f64 {
-        /// With the usual three partners, gossip needs about this share of its time to spread to
-        /// tell the majority that heartbeats have stopped.
-        const SHARE_OF_SPREAD: f64 = 0.2;
-        let properties = self.scenario().topology_properties();
-        let spread = match properties.has_tables() {
-            true => properties.time_to_spread(self.scenario().cluster()).seconds(),
-            false => 0.0,
+    /// The valid timeout that is closest to these seconds; `None` for the scenario itself.
+    pub(super) fn timeout_near(&self, seconds: f64) -> Option<f64> {
+        self.timeouts.get(nearest(&self.timeouts, seconds)).copied()
+    }
+
+    /// The scenario with a timeout or with its own, and the values for `--set` that give it.
+    pub(crate) fn with_timeout(
+        &self,
+        timeout: Option<f64>,
+    ) -> Result<(Scenario, Vec<Assignment>), Error> {
+        let Some(timeout) = timeout else {
+            return Ok((self.scenario().clone(), self.changes.clone()));
         };
-        let wanted = factor * self.own_timeout() - SHARE_OF_SPREAD * spread;
-        let position = self.timeouts.partition_point(|timeout| *timeout < wanted);
-        self.timeouts[position.min(self.timeouts.len() - 1)]
-    }
-
-    /// The timeouts that might give this detection time, or else the shortest.
-    pub(super) fn timeouts_for(&self, detection: f64) -> &[f64] {
-        let longest = LONGEST_TIMEOUT_FACTOR * (detection + self.scenario().time_scale().gap);
-        &self.timeouts[..self.timeouts.partition_point(|timeout| *timeout <= longest).max(1)]
-    }
-
-    /// The scenario with a timeout, and the values for `--set` that give it.
-    pub(super) fn with_timeout(&self, timeout: f64) -> Result<(Scenario, Vec<Assignment>), Error> {
         let assignments = self.settings.with_timeout(timeout)?.assignments;
         let mut changes = self.changes.clone();
         for assignment in &assignments {

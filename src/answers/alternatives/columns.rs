@@ -80,8 +80,7 @@ pub(super) const DETECTION_TIMES: [Column; 5] = [
     Column::with_interval(Metric::DetectionP99, "p99 of\ndetection"),
     Column::with_interval(Metric::DetectionP999, "p99.9 of\ndetection"),
 ];
-pub(in crate::answers) const MEDIAN: Column =
-    Column::plain(Metric::DetectionP50, "median\ndetection time");
+const MEDIAN: Column = Column::plain(Metric::DetectionP50, "median\ndetection time");
 pub(super) const CRASHES: Column = Column::plain(Metric::Crashes, "crashes");
 pub(super) const UNDETECTED: Column = Column::plain(Metric::Undetected, "undetected");
 pub(super) const UNNOTICED: Column = Column::plain(Metric::Unnoticed, "back\nunnoticed");

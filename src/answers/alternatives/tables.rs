@@ -15,7 +15,7 @@ use super::{Alternative, Alternatives};
 use crate::answers::causes::{CAUSES, main_causes};
 use crate::answers::clients::FAILURE_CAUSES;
 use crate::answers::expectations::Grade;
-use crate::answers::findings::{Finding, impossible_text};
+use crate::answers::findings::Finding;
 use crate::answers::setup::list_text;
 use crate::answers::uncertainty::{
     NOTABLE_SHARE, format_estimate, limit_of_zeros, with_rounded_ends,
@@ -31,16 +31,22 @@ const PRECISE: f64 = 0.15;
 impl Alternatives<'_> {
     /// The table below the answer.
     pub(in crate::answers) fn main_table(&self) -> Block {
-        let mut table = self.table();
-        let marks = self.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
-        table.add_column("", marks.map(str::to_owned));
-        self.add(&mut table, &self.main_columns());
-        self.add_notes(&mut table);
+        let mut table = self.table_of(&self.main_columns());
+        table.add_notes(self.all.iter().map(Alternative::notes));
         Block::Table(table)
     }
 
+    /// The keys, the marks for goals, and these columns.
+    pub(in crate::answers) fn table_of(&self, columns: &[Column]) -> ReportTable {
+        let mut table = self.table();
+        let marks = self.all.iter().map(|one| Grade::of_all(&one.goals).map_or("", Grade::mark));
+        table.add_column("", marks.map(str::to_owned));
+        self.add(&mut table, columns);
+        table
+    }
+
     /// The chosen columns, or else those for how fast, how often wrong, and at what cost.
-    pub(super) fn main_columns(&self) -> Vec<Column> {
+    pub(in crate::answers) fn main_columns(&self) -> Vec<Column> {
         if !self.chosen.is_empty() {
             return self.chosen.iter().copied().map(Column::of).collect();
         }
@@ -94,7 +100,7 @@ impl Alternatives<'_> {
     }
 
     /// Failed requests and other consequences, if there are any.
-    pub(in crate::answers) fn client_columns(&self) -> Vec<Column> {
+    fn client_columns(&self) -> Vec<Column> {
         let [_, per_run] = FAILED_REQUESTS;
         let mut columns = vec![self.common(&FAILED_REQUESTS).unwrap_or(per_run)];
         // Where the election is the verdict, the failover time would only repeat the detection time.
@@ -117,7 +123,8 @@ impl Alternatives<'_> {
             ratios.fold(0.0, f64::max) > (1.0 + NOTABLE_SHARE) * lowest
         };
         let mut columns = Vec::from_iter(COSTS.into_iter().filter(tells_another_story));
-        if !columns.is_empty() || self.shared(|one| one.cell(MESSAGES)).is_none() {
+        let lacks_rows = self.all.iter().any(|one| one.runs == 0);
+        if lacks_rows || !columns.is_empty() || self.shared(|one| one.cell(MESSAGES)).is_none() {
             columns.insert(0, MESSAGES);
         }
         columns
@@ -145,7 +152,7 @@ impl Alternatives<'_> {
     }
 
     /// The false positives, and what they alone would hide.
-    pub(in crate::answers) fn mistake_columns(&self) -> Vec<Column> {
+    fn mistake_columns(&self) -> Vec<Column> {
         let any_two = |test: fn(&Alternative, &Alternative) -> bool| {
             self.rows().any(|one| self.rows().any(|other| test(one, other)))
         };
@@ -288,7 +295,7 @@ impl Alternatives<'_> {
     }
 
     /// A table with the keys of the first alternatives.
-    pub(in crate::answers) fn table(&self) -> ReportTable {
+    fn table(&self) -> ReportTable {
         let rows = vec![Vec::new(); MAX_ROWS.min(self.all.len())];
         let mut table = ReportTable { rows, ..ReportTable::default() };
         for (number, key) in (1..).zip(&self.keys) {
@@ -316,7 +323,7 @@ impl Alternatives<'_> {
     }
 
     /// Adds these columns, and the main causes beside a count that has causes.
-    pub(in crate::answers) fn add(&self, table: &mut ReportTable, columns: &[Column]) {
+    fn add(&self, table: &mut ReportTable, columns: &[Column]) {
         for column in columns {
             // Among seconds, 750 ms would look like the longest time.
             let values = self.rows().filter_map(|one| one.value(column.metric));
@@ -343,21 +350,16 @@ impl Alternatives<'_> {
             }
         }
     }
-
-    /// Adds what was observed in a row, and what was left out of its scenario.
-    pub(in crate::answers) fn add_notes(&self, table: &mut ReportTable) {
-        let note = |one: &Alternative| {
-            if let Some(reason) = &one.impossible {
-                return impossible_text(reason);
-            }
-            let mark = one.finding.map(Finding::mark);
-            Vec::from_iter(mark.into_iter().chain(one.note.as_deref())).join("; ")
-        };
-        table.add_notes(self.all.iter().map(note));
-    }
 }
 
 impl Alternative {
+    /// What was observed in its runs, and what was left out of its scenario.
+    pub(in crate::answers) fn notes(&self) -> String {
+        let mark = self.finding.map(Finding::mark);
+        let notes = [self.why_no_result.as_deref(), mark, self.note.as_deref()];
+        Vec::from_iter(notes.into_iter().flatten()).join("; ")
+    }
+
     /// The main causes of its false positives or failed requests; empty for other columns.
     fn causes(&self, column: Column) -> String {
         let count = |metric| self.value(metric).unwrap_or(0.0);
@@ -375,7 +377,7 @@ impl Alternative {
         }
     }
 
-    pub(in crate::answers) fn cell(&self, column: Column) -> String {
+    pub(super) fn cell(&self, column: Column) -> String {
         self.formatted(column, |value| column.format(value))
     }
 

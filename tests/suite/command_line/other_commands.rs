@@ -25,7 +25,6 @@ fn check_estimates_the_cost_and_writes_no_files() {
         "runs ",
         "latency ",
         "messages per run ",
-        "events per run ",
         "memory per run ",
         "estimated time ",
     ] {

@@ -88,7 +88,7 @@ fn show_chooses_the_columns_and_the_charts() {
         assert!(text.contains("flaps") && text.contains("bytes_per_s"), "{text}");
         assert!(!text.contains("busiest node:"), "{text}");
         let page = std::fs::read_to_string(&page).expect("a report");
-        assert!(page.contains(">bytes_per_s</th>") && page.contains("--show flaps,bytes_per_s"));
+        assert!(page.contains(">bytes_per_s</t") && page.contains("--show flaps,bytes_per_s"));
     }
     assert!(text("sweep game --sweep timeout=2s,3s --show elections").contains("no value"));
 

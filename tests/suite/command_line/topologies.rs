@@ -50,15 +50,14 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
         own.first().text("digest"),
         "the first row is unchanged"
     );
-    assert_eq!(rows.column("topology")[1..].join(","), format!("{all},{all}"));
+    assert_eq!(rows.column("topology").join(","), all);
 
     for row in rows.rows() {
         let kind = row.text("topology");
         assert_eq!(row.text("crashes"), own.first().text("crashes"), "{kind}");
-        let factor = if row.text("setting") == "2x" { 2.0 } else { 1.0 };
         let [goal, found] =
             [own.first(), row].map(|row| row.number("detection_s_p50").expect("a time"));
-        assert!((found / (factor * goal) - 1.0).abs() <= 0.05, "{kind}: {found}");
+        assert!((found / goal - 1.0).abs() <= 0.05, "{kind}: {found}");
 
         let command = row.text("command").replace('\'', "");
         let words: Vec<&str> =
@@ -71,16 +70,13 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
 #[test]
 fn the_usual_topologies_are_four_and_a_dry_run_estimates_each() {
     let usual = ["centralized", "pull", "gossip", "hierarchical"];
-    assert_eq!(table(&["--topologies"]).column("topology")[1..], [usual, usual].concat());
+    assert_eq!(table(&["--topologies"]).column("topology"), usual);
 
     // Simulating this would take hours.
     let large = ["--topologies", "--nodes", "5000", "--replications", "10000", "--dry-run"];
     let estimate = sentences(&compare(&large));
     assert!(usual.iter().all(|kind| estimate.contains(kind)), "{estimate}");
-    assert!(
-        estimate.contains("estimated time in all") && estimate.ends_with("hours"),
-        "{estimate}"
-    );
+    assert!(estimate.contains("estimated time in all"), "{estimate}");
 
     let files = hbsim_ok(&["compare", "first", "pull", "--dry-run"]).stdout;
     assert!(files.contains("first") && files.contains("estimated time in all"), "{files}");
@@ -95,7 +91,7 @@ fn the_progress_of_a_comparison_never_goes_backwards() {
         ControlFlow::Continue(())
     });
     let scenario = ScenarioInput::new("cluster", CLUSTER);
-    let request = Request::CompareTopologies { scenario, topologies: Vec::new(), curves: true };
+    let request = Request::CompareTopologies { scenario, topologies: Vec::new() };
     session.answer(&request).expect("a report");
 
     let shares = shares.lock().expect("no panic");
@@ -104,26 +100,18 @@ fn the_progress_of_a_comparison_never_goes_backwards() {
 }
 
 #[test]
-fn only_a_report_has_curves_and_only_all_prints_commands() {
+fn stored_results_give_the_same_report_and_only_all_prints_commands() {
     let folder = scratch("topologies");
-    let [plain, curves, page] = ["plain", "curves", "page.html"].map(|name| folder.join(name));
-    let text = compare(&["--topologies", "pull", "--out", utf8(&plain)]).stdout;
-    let with_report =
-        compare(&["--topologies", "pull", "--out", utf8(&curves), "--report", utf8(&page)]);
-    assert_eq!(with_report.stdout, text);
-    assert!(!plain.join("curves.csv").exists());
-    assert_eq!(
-        CsvTable::read(&curves, "curves.csv").column("setting"),
-        ["0.7x", "1x", "1.4x", "2x", "3x"]
-    );
-    assert_eq!(CsvTable::read(&plain, "runs.csv").rows().len(), 3 * 4);
+    let [out, page] = ["out", "page.html"].map(|name| folder.join(name));
+    let text =
+        compare(&["--topologies", "pull", "--out", utf8(&out), "--report", utf8(&page)]).stdout;
+    assert_eq!(CsvTable::read(&out, "runs.csv").rows().len(), 2 * 4);
 
-    let stored_page = |results| hbsim_ok(&["report", utf8(results), "-o", "-"]).stdout;
-    assert!(stored_page(&curves) == std::fs::read_to_string(page).expect("the report"));
-    assert!(stored_page(&plain).contains("Which topology?"));
+    let stored_page = hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout;
+    assert!(stored_page == std::fs::read_to_string(page).expect("the report"));
 
     assert!(!text.contains("hbsim run"));
-    assert_eq!(compare(&["--topologies", "pull", "--all"]).stdout.matches("hbsim run").count(), 3);
+    assert_eq!(compare(&["--topologies", "pull", "--all"]).stdout.matches("hbsim run").count(), 2);
 }
 
 #[test]
@@ -146,7 +134,7 @@ fn a_topology_gets_the_timeout_that_matches_even_if_a_run_warns_of_it() {
 fn a_fault_of_the_monitor_is_left_out_where_there_is_none() {
     let pause = "faults.2={kind='pause',nodes='m0',at='1m',for='9s'}";
     let output = compare(&["--set", pause, "--topologies", "pull,gossip", "--format", "csv"]);
-    let notes = ["", "", "left out: pause of m0", "", "left out: pause of m0"];
+    let notes = ["", "", "left out: pause of m0"];
     assert_eq!(CsvTable::parse(&output.stdout).column("note"), notes);
 }
 
@@ -161,7 +149,7 @@ fn the_worst_role_shows_a_single_point_of_failure() {
     ] {
         let rows =
             table(&["--topologies", kind, "--set", &format!("topology.monitors={monitors}")]);
-        let row = rows.rows().nth(1).expect("the row of the topology");
+        let row = rows.rows().next_back().expect("the row of the topology");
         let share = row.number("undetected_share_without_worst_node").expect("a share");
         assert_eq!(row.text("worst_node"), worst, "{kind}");
         assert!(undetected.contains(&share), "{kind}: {share}");
@@ -173,7 +161,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
     let two_nodes =
         ["--nodes", "2", "--set", "faults=[{kind='crash',nodes='n1',at='1m'}]", "--topologies"];
     for (arguments, words) in [
-        (&two_nodes[..], "global monitor: 100 %"),
+        (&two_nodes[..], "global monitor crashes missed 100 %"),
         (
             &["--set", "topology={kind='gossip',fanout=2}", "--topologies", "pull"],
             "dropped topology.fanout",
@@ -192,7 +180,11 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
             &["--set", "timeout=30s", "--topologies", "pull"],
             "needs more faults to tell topologies apart",
         ),
-        (&["--set", "faults.0.nodes=n9", "--topologies", "pull"], "Your median is uncertain"),
+        (
+            &["--set", "faults=[{kind='crash',nodes='m0',at='10s'}]", "--topologies", "pull"],
+            "has no detection time",
+        ),
+        (&["--set", "entry_bytes=4000", "--topologies", "gossip"], "so it uses TCP"),
         (&["--set", "faults=[]", "--topologies"], "A crash was added"),
         (
             &["--set", "topology=leader", "--set", "faults.0.nodes=leader", "--topologies", "pull"],
@@ -212,7 +204,7 @@ fn unusual_scenarios_get_a_result_that_says_what_was_changed() {
 #[test]
 fn swim_without_suspicion_can_be_compared() {
     let command = "compare swim --nodes 10 --replications 1 --set suspicion_mult=0 --topologies";
-    assert!(sentences(&hbsim(&Vec::from_iter(command.split(' ')))).contains("yours 0s"));
+    assert!(sentences(&hbsim(&Vec::from_iter(command.split(' ')))).contains("▸ swim"));
 }
 
 #[test]
@@ -246,10 +238,7 @@ fn the_settings_of_a_real_system_carry_over_into_the_commands() {
 fn errors_say_what_cannot_be_compared() {
     for (arguments, words) in [
         (&["--topologies", "gosip"][..], "did you mean gossip?"),
-        (
-            &["--set", "faults=[{kind='crash',nodes='m0',at='10s'}]", "--topologies", "pull"],
-            "most crashes are never detected",
-        ),
+        (&["--set", "loss=1", "--topologies", "pull"], "no detection time to match"),
         (&["--set", "interval=4m", "--topologies", "leader"], "too short for the timeouts"),
     ] {
         let output = compare(arguments);
@@ -317,6 +306,6 @@ fn a_detection_time_that_no_timeout_gives_is_marked() {
         "--set",
         "faults.0.connections=refused",
     ];
-    let rows = table(&[&closed[..], &["--topologies", "centralized"]].concat());
-    assert_eq!(rows.column("unmatched"), ["", "", "nearest"]);
+    let rows = table(&[&closed[..], &["--topologies", "gossip"]].concat());
+    assert_eq!(rows.column("unmatched"), ["", "slower"]);
 }

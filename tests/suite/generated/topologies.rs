@@ -93,8 +93,7 @@ fn compare(generated: &Generated) -> bool {
         return false;
     }
     assert_eq!(output.code, Some(0), "{}", output.stderr);
-    // A second row of each topology would take as long again, and only differs in its timeout.
-    for row in CsvTable::parse(&output.stdout).rows().filter(|row| row.text("setting") != "2x") {
+    for row in CsvTable::parse(&output.stdout).rows() {
         let words = shell_words(row.text("command"));
         let arguments: Vec<&str> =
             words.iter().skip(1).map(String::as_str).chain(AS_TABLE).collect();
@@ -118,7 +117,7 @@ fn compare(generated: &Generated) -> bool {
         sweep.extend(
             words
                 .iter()
-                .filter(|word| word.starts_with("faults"))
+                .filter(|word| word.starts_with("faults") || word.starts_with("network"))
                 .flat_map(|fault| ["--set", fault]),
         );
         sweep.extend(axes.iter().flat_map(|axis| ["--sweep", axis]).chain(AS_TABLE));

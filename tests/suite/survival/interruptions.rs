@@ -133,3 +133,20 @@ fn a_printed_sweep_can_be_simulated_without_its_file() {
     folder.hbsim_ok("merge parts --out out");
     assert_same_files(&folder.results("out"), &expected, "merged");
 }
+
+#[test]
+fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
+    let folder = TestFolder::new("answer-so-far");
+    let child = folder.start("sweep small.toml --replications 10000 --threads 1 --out out");
+    while folder.runs("out.journal") < super::RUNS {
+        sleep(Duration::from_millis(1));
+    }
+    send_signal("INT", &child);
+    let output = wait(child);
+
+    let (mark, answer) = output.stdout.split_once("\n\n").expect("two parts");
+    assert!(output.code == Some(130) && mark.starts_with("Interrupted after "), "{mark}");
+    let (_, option) =
+        mark.trim_end_matches(" repeats these numbers.").split_once("; ").expect(mark);
+    assert_eq!(answer, folder.hbsim_ok(&format!("sweep small.toml {option}")).stdout);
+}

@@ -87,12 +87,6 @@ impl Clients {
         (steps, self.timeout.scaled(1.0 / (steps as f64 + 0.5)).max(SHORTEST_STEP))
     }
 
-    /// The most steps that backlogs need in a run. One takes about as long for each node as an
-    /// event.
-    pub fn backlog_steps(&self, duration: Span) -> f64 {
-        self.backlog.map_or(0.0, |_| duration.seconds() / self.steps().1.seconds())
-    }
-
     /// The backlogs at the beginning of a run, in a network with this latency.
     pub fn empty_backlogs(&self, latency: &LatencyDistribution) -> Box<dyn Backlogs> {
         Box::new(Servers::new(self, latency, Tally::new(0.0, Time::ZERO..Time::ZERO)))

@@ -112,7 +112,7 @@ impl Detector for Percentile {
             last: now,
             timeout: self.timeout,
             last_change: now,
-empty_at: Time::NEVER,
+            empty_at: Time::NEVER,
             latencies: LatencyWindow::default(),
         }
     }

@@ -485,17 +485,12 @@ impl Leader {
         let members = f64::from(cluster.members);
         let followers = (members - 1.0) / members;
         // Heartbeats per member and interval.
-        let (heartbeats, timers) = match self.heartbeats {
-            HeartbeatSenders::Leader => (followers, 1.0 / members),
-            HeartbeatSenders::All => (members - 1.0, 1.0),
+        let heartbeats = match self.heartbeats {
+            HeartbeatSenders::Leader => followers,
+            HeartbeatSenders::All => members - 1.0,
         };
-        // The random election timeout starts again with each message of the leader. Often it then
-        // ends before the timer that is set, and needs a new one.
-        let min = self.election_timeout.min;
-        let checks = (1.5 * self.heartbeat_schedule.interval.seconds() / min.seconds()).min(1.0);
         Cost {
             messages: 2.0 * heartbeats,
-            events: 2.0 * heartbeats + checks * followers + timers,
             timers: 2.0,
             watches: followers,
             reserved_watches: members - followers,

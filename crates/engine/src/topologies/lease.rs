@@ -381,7 +381,6 @@ impl Predictable for Lease {
         let observers = if self.store_watches() { 1.0 } else { members };
         let cost = Cost {
             messages,
-            events: messages + reads + 2.0,
             timers: 2.0,
             watches: observers / members,
             reserved_watches: observers,

@@ -81,8 +81,6 @@ impl TopologyModel {
 pub struct Cost {
     /// Messages per interval.
     pub messages: f64,
-    /// Events per interval, without timeouts of the failure detector.
-    pub events: f64,
     /// Pending timers.
     pub timers: f64,
     /// How many observers watch it.

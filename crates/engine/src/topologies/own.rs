@@ -264,8 +264,7 @@ impl Predictable for Own {
         });
         // This is a guess: a heartbeat for each observer, or else a probe and its reply.
         let messages = if watches > 0.0 { watches } else { 2.0 };
-        let cost =
-            Cost { messages, events: 1.0 + messages, timers: 1.0, watches, ..Cost::default() };
+        let cost = Cost { messages, timers: 1.0, watches, ..Cost::default() };
         let schedule = TopologyReadContext::of(None).schedule_with_default_interval(self.interval);
         TopologyModel {
             has_single_observer: watches == 1.0,

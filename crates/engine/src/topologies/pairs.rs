@@ -93,7 +93,7 @@ impl Predictable for Pairs {
     fn model(&self, Cluster { members, .. }: Cluster) -> TopologyModel {
         // With an odd number of members, the last one has no partner.
         let paired = f64::from(members & !1) / f64::from(members);
-        let cost = Cost { messages: paired, events: 2.0, watches: paired, ..Cost::default() };
+        let cost = Cost { messages: paired, watches: paired, ..Cost::default() };
         TopologyModel {
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern::HEARTBEATS_ONLY),

@@ -519,14 +519,7 @@ impl Peers {
         // With observers = "all", the engine also reserves a watch of each member on itself.
         let reserved =
             if self.observers == ObserversPerMember::All { watches + 1.0 } else { watches };
-        Cost {
-            messages,
-            events: 1.0 + timers + messages,
-            timers,
-            watches: reserved,
-            bytes: 20.0 * watches,
-            ..Cost::default()
-        }
+        Cost { messages, timers, watches: reserved, bytes: 20.0 * watches, ..Cost::default() }
     }
 }
 

@@ -420,21 +420,15 @@ impl Predictable for Swim {
 impl Swim {
     fn cost(&self, cluster: Cluster) -> Cost {
         if cluster.members < 2 {
-            return Cost { events: 1.0, ..Cost::default() };
+            return Cost::default();
         }
         let interval = self.heartbeat_schedule.interval.seconds();
         let push_pulls = match self.push_pull_interval {
             Span::ZERO => 0.0,
             base => interval / timing::push_pull_scaled(base, cluster.members).seconds(),
         };
-        let reconnects = match self.reconnect_interval {
-            Span::ZERO => 0.0,
-            period => interval / period.seconds(),
-        };
         Cost {
             messages: 2.0 + 2.0 * push_pulls,
-            // The probe timer, the ping, the ack, and the probe timeout.
-            events: 4.0 + 3.0 * push_pulls + reconnects,
             timers: self.probe_timeout.seconds() / interval + f64::from(u8::from(push_pulls > 0.0)),
             bytes: BYTES_PER_BROADCAST,
             ..Cost::default()

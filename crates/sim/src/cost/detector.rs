@@ -8,7 +8,7 @@ use hbsim_engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE
 use hbsim_engine::outcome::Scorer;
 use hbsim_engine::protocol::NodeId;
 
-use super::tables::TableCost;
+use super::tables::wrong_opinions_per_interval;
 use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
 use crate::scenario::Scenario;
 use crate::single_run::footprint_of;
@@ -16,10 +16,6 @@ use crate::single_run::footprint_of;
 /// The cost of one detector in a run.
 #[derive(Clone, Copy)]
 pub(crate) struct DetectorCost {
-    /// How often deadlines are checked.
-    pub(super) deadline_checks: f64,
-    /// The time for more than the events.
-    pub(super) seconds: f64,
     /// Bytes of memory while the run lasts.
     pub(super) memory_bytes: f64,
     /// Pairs of observer and subject.
@@ -39,9 +35,6 @@ impl DetectorCost {
         // Each pair receives at most one heartbeat per interval.
         let heartbeats =
             scenario.duration.seconds() / scenario.heartbeat_timing().interval.seconds();
-        let table_cost =
-            if cost.tables > 0.0 { TableCost::of(scenario, cost) } else { TableCost::default() };
-        let checks = members * heartbeats * checks_per_heartbeat(scenario) * cost.watches;
         let fault_changes = expected_fault_changes(scenario);
         let footprint = footprint_of(scenario);
         let kind = &scenario.detector.kind;
@@ -60,9 +53,11 @@ impl DetectorCost {
             });
         let history = kind.detector().boxed_bytes() as f64
             + if needs_bytes { kind.implementation().history_bytes(heartbeats) } else { 0.0 };
-        let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };
         let copies = MessageCopies::of(&scenario.network);
-        let pending_checks = if checks > 0.0 { pairs } else { 0.0 };
+        let pending_checks = match scenario.detector_silence() {
+            Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
+            _ => pairs,
+        };
         let counted_observers =
             scenario.topology_properties().counted_observers(cluster, NodeId(0));
         let observers = counted_observers
@@ -76,7 +71,7 @@ impl DetectorCost {
         let suspected =
             if cost.table_entries > 0.0 { suspected.min(cost.table_entries) } else { suspected };
         // A wrong opinion lasts for about an interval.
-        let opinions = (suspected * observers).max(table_cost.wrong_opinions / heartbeats);
+        let opinions = (suspected * observers).max(wrong_opinions_per_interval(scenario, cost));
         let protocol_opinion_bytes = if scenario.topology_properties().detects_failures_itself() {
             BYTES_PER_PROTOCOL_OPINION
         } else {
@@ -96,26 +91,7 @@ impl DetectorCost {
             + opinions * (footprint.opinion as f64 + protocol_opinion_bytes);
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
         let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
-        let seconds = table_cost.seconds + learned * SECONDS_TO_LEARN;
-        DetectorCost { deadline_checks: checks, seconds, memory_bytes, pairs, pair_bytes }
-    }
-}
-
-/// The number of deadline checks per interval. A check finds the newest heartbeat and schedules the
-/// next check for the end of its timeout: as many intervals later as fit into the timeout, minus
-/// one because a heartbeat may be late. A timeout of at most one interval expires after each
-/// heartbeat. Where the timeout is not known in advance, it is assumed to tolerate hardly any lost
-/// heartbeat.
-fn checks_per_heartbeat(scenario: &Scenario) -> f64 {
-    const MAX: f64 = 1.5;
-    const IF_UNKNOWN: f64 = 1.0;
-    match scenario.detector_silence() {
-        None => IF_UNKNOWN,
-        Some(silence) if silence.since == SilenceStart::LastAnsweredRequest => 0.0,
-        Some(silence) => {
-            let intervals = silence.min.seconds() / scenario.heartbeat_timing().interval.seconds();
-            if intervals > 1.0 { 1.0 / (intervals.ceil() - 1.0) } else { MAX }
-        }
+        DetectorCost { memory_bytes, pairs, pair_bytes }
     }
 }
 
@@ -154,5 +130,3 @@ fn can_miss_messages(scenario: &Scenario) -> bool {
 /// What a protocol with its own failure detection remembers and reports of each node that it
 /// considers dead.
 const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;
-/// The time in which a detector learns from a heartbeat, and calculates its next deadline.
-const SECONDS_TO_LEARN: f64 = 200e-9;

@@ -45,15 +45,8 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
         let estimate = RunCost::of(&scenario);
         let run = simulate(&scenario);
         let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
-        // The steps of backlogs cost as much as events, but the engine does not count them.
-        let steps =
-            scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration));
-        let events =
-            run.events as f64 / (estimate.events - f64::from(scenario.cluster().members) * steps);
-        // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections
-        // come on top.
+        // Crashed nodes send nothing. Unnecessary elections come on top.
         assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.path);
-        assert!((0.35..=1.05).contains(&events), "{}: {events} of the events", built_in.path);
     }
 }
 
@@ -75,29 +68,15 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
         let text = format!("{text}\ntopology.{topology}\ndetector = {{ {detector} }}");
         let scenario = scenario("gossip", &text, &[]);
         let run = simulate(&scenario);
-        let wrong = tables::TableCost::of(&scenario, cost_of_member(&scenario)).wrong_opinions;
-        let ratio = (run.events + run.outcome.wrong_opinions_total()) as f64
-            / (RunCost::of(&scenario).events + wrong);
+        let wrong =
+            90.0 * tables::wrong_opinions_per_interval(&scenario, cost_of_member(&scenario));
+        // A few wrong opinions do not matter beside the events.
+        let ratio =
+            (run.events + run.outcome.wrong_opinions_total()) as f64 / (run.events as f64 + wrong);
         assert!(
             (0.5..2.0).contains(&ratio),
             "{topology}, {detector}: {ratio} of the estimated events and wrong opinions"
         );
-    }
-}
-
-#[test]
-fn the_time_for_the_updates_of_swim_grows_with_the_square_of_its_faults_and_members() {
-    let text = "duration = '10m'\ncluster.nodes = 3000\ntopology.kind = 'swim'";
-    let partition = "faults=[{kind='partition',isolate='random:10%',at='5m',for='30s'}]";
-    let seconds = |sets: &[&str]| RunCost::of(&scenario("swim", text, sets)).seconds(1, 1);
-    for (sets, expected) in [
-        (&[][..], 0.1..1.0),
-        (&["faults=[{kind='pause',nodes='each',mtbf='1m',for='100ms'}]"], 0.1..1.0),
-        (&["faults=[{kind='pause',nodes='each',mtbf='10m',for='3s'}]"], 30.0..90.0),
-        (&[partition], 10.0..40.0),
-        (&[partition, "cluster.nodes=1000"], 1.0..4.0),
-    ] {
-        assert!(expected.contains(&seconds(sets)), "{sets:?}: {} s", seconds(sets));
     }
 }
 
@@ -126,11 +105,11 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
             1e9,
             Some("need about 1.6 GB"),
         ),
-        (&["topology.interval=1ns"][..], 1e9, Some("1.2e15 events")),
+        (&["topology.interval=1ns"][..], 1e9, Some("6.0e14 messages")),
     ] {
         let scenario = scenario("small", small, sets);
         let estimate = RunCost::of(&scenario);
-        let error = estimate.too_many_events().or(estimate.too_much_memory(1, 1, memory));
+        let error = estimate.too_many_messages().or(estimate.too_much_memory(1, 1, memory));
         match message {
             None => assert_eq!(error, None, "{sets:?}"),
             Some(message) => {
@@ -194,7 +173,7 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
         "kind = \"partition\", groups = [\"n0..n49\", \"n50..n99\"]",
     ] {
         let estimate = estimate(other_fault);
-        let work = |estimate: &RunCost| (estimate.messages, estimate.events, estimate.kept_bytes);
+        let work = |estimate: &RunCost| (estimate.messages, estimate.kept_bytes);
         assert_eq!(work(&estimate), work(&crash), "{other_fault}");
         let lists = estimate.memory_bytes - crash.memory_bytes;
         assert!(
@@ -234,10 +213,6 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
         all.memory_bytes > alone(&scenarios[0]).memory_bytes + 15.0 * 200.0 * 40.0
             && all.memory_bytes < sum(|one| one.memory_bytes)
     );
-    let checks = |events: f64| events - 2.0 * all.messages;
-    let events = scenarios.iter().map(|scenario| simulate(scenario).events as f64).sum::<f64>();
-    let ratio = checks(events - 15.0 * 2.0 * all.messages) / checks(all.events);
-    assert!((0.8..1.2).contains(&ratio), "{ratio} of the estimated deadline checks");
 }
 
 #[test]

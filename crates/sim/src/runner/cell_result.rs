@@ -17,6 +17,9 @@ impl CellResult {
             }
             let mut record = journal.record(id, &scenario)?;
             record.drop_details();
+            // The run may have been planned as one of more.
+            record.possible.stands_for_long_term =
+                record.possible.stands_for_long_term && scenario.shows_long_term();
             records.push(record);
         }
         if records.iter().any(|record| record.traffic.too_large.is_some()) {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::panic::resume_unwind;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use hbsim_base::error::Error;
 use hbsim_engine::control::RunControl;
@@ -27,7 +27,13 @@ pub struct Runner<'a> {
     /// Whether a message beyond UDP's limit only leaves its cell without a result. Otherwise it is
     /// an error.
     pub marks_too_large: bool,
+    /// Only this many runs of each cell are simulated, before the main work is known. They do not
+    /// count as progress, which would otherwise go backwards.
+    pub preview: Option<u32>,
 }
+
+/// The scenarios of a group. They are read for its first unit, and dropped with its last.
+type SharedScenarios = Arc<OnceLock<Vec<Scenario>>>;
 
 /// What all threads share.
 struct SharedState<'a, 's> {
@@ -35,7 +41,7 @@ struct SharedState<'a, 's> {
     journal: &'a mut Journal,
     sinks: &'a mut [&'s mut dyn RunSink],
     /// The units to simulate.
-    units: std::vec::IntoIter<WorkUnit>,
+    units: std::vec::IntoIter<(WorkUnit, SharedScenarios)>,
     /// How many runs the sinks have received.
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
@@ -52,6 +58,7 @@ impl Runner<'_> {
             threads: 1,
             detector: None,
             marks_too_large: plan.cells() > 1,
+            preview: None,
         }
     }
 
@@ -63,8 +70,13 @@ impl Runner<'_> {
         control: &RunControl,
         sinks: &mut [&mut dyn RunSink],
     ) -> Result<(), Error> {
-        let units: Vec<WorkUnit> = self.missing_units(journal).collect();
-        control.plan(units.iter().map(|unit| self.work(unit.group)).sum());
+        let scenarios = Vec::from_iter((0..self.plan.groups()).map(|_| SharedScenarios::default()));
+        let mut units = Vec::new();
+        for unit in self.missing_units(journal) {
+            control.plan(self.work(unit.group));
+            units.push((unit, Arc::clone(&scenarios[unit.group as usize])));
+        }
+        drop(scenarios);
 
         let mut state = SharedState { units: units.into_iter(), ..self.state(journal, sinks) };
         // The runs of an interrupted command come first.
@@ -99,23 +111,23 @@ impl Runner<'_> {
         plan.units().filter(move |unit| {
             let mut cells = plan.cells_in_group(unit.group).iter();
             plan.shard_of(*unit, self.shard.count) == self.shard
+                && self.preview.is_none_or(|runs| unit.run < runs)
                 && cells.any(|cell| !journal.contains(plan.run_id(*cell, unit.run)))
         })
     }
 
-    /// The estimated work of one run of a group.
+    /// What one run of a group adds to the progress. Its messages are only a rough measure, but
+    /// the groups take turns, so their errors cancel out after the first run.
     fn work(&self, group: u32) -> u64 {
-        work_of(self.plan.cost(group).seconds(1, 1))
+        if self.preview.is_some() { 0 } else { self.plan.cost(group).messages.max(1.0) as u64 }
     }
 
     /// Simulates units until none is left.
     fn simulate_units(&self, state: &Mutex<SharedState<'_, '_>>, control: &RunControl) {
         let _others_stop = StopOnPanic(control);
-        // Keep the scenarios of the last group: neighbouring units are mostly of the same group.
-        let mut current_group = None;
         loop {
-            let Some(unit) = lock(state).units.next() else { return };
-            let simulated = self.simulate_unit(unit, &mut current_group, control);
+            let Some((unit, scenarios)) = lock(state).units.next() else { return };
+            let simulated = self.simulate_unit(unit, &scenarios, control);
             let mut state = lock(state);
             if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
                 // Keep the first error; later ones follow from it.
@@ -129,19 +141,14 @@ impl Runner<'_> {
     fn simulate_unit(
         &self,
         unit: WorkUnit,
-        current_group: &mut Option<(u32, Vec<Scenario>)>,
+        shared: &SharedScenarios,
         control: &RunControl,
     ) -> Result<Vec<RunRecord>, Error> {
-        // Units of one group follow each other, so their scenarios are read only once.
-        let scenarios = match current_group {
-            Some((group, scenarios)) if *group == unit.group => scenarios,
-            _ => {
-                let cells = self.plan.cells_in_group(unit.group).iter();
-                let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>()?;
-                &mut current_group.insert((unit.group, read)).1
-            }
-        };
-        let scenarios = Vec::from_iter(&*scenarios);
+        if shared.get().is_none() {
+            // Another thread may have read them meanwhile.
+            _ = shared.set(self.plan.scenarios_of(unit.group)?);
+        }
+        let scenarios = Vec::from_iter(shared.wait());
 
         let control = control.with_work(self.work(unit.group));
         let records =
@@ -196,11 +203,6 @@ impl SharedState<'_, '_> {
     }
 }
 
-/// The unit of progress is an estimated microsecond.
-pub fn work_of(seconds: f64) -> u64 {
-    (seconds * 1e6).max(1.0) as u64
-}
-
 /// Stops the other threads if this one panics.
 struct StopOnPanic<'a>(&'a RunControl);
 
@@ -227,6 +229,6 @@ pub fn on_threads(threads: usize, work: impl Fn() + Sync) {
 }
 
 /// A panic of another thread is reported where the threads are joined.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
 }

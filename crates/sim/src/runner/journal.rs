@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 use hbsim_base::error::Error;
 use hbsim_base::files;
@@ -16,7 +17,7 @@ use hbsim_engine::metrics::RunRecord;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{Shard, is_plausible};
+use super::{Shard, is_plausible, lock};
 use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
@@ -36,11 +37,11 @@ pub struct RunId {
 /// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are
 /// kept in memory.
 pub struct Journal {
-    storage: Box<dyn Storage>,
+    storage: Arc<Mutex<dyn Storage>>,
     /// The file; `None` for a journal in memory.
     path: Option<PathBuf>,
     /// The position of the block of each run.
-    runs: BTreeMap<RunId, u64>,
+    runs: Arc<Mutex<BTreeMap<RunId, u64>>>,
     /// The position for the next block.
     end: u64,
     /// The checksum of the header. It is part of all other checksums, so that blocks of another
@@ -69,11 +70,10 @@ pub trait JournalHeader: Serialize + DeserializeOwned {
 impl Journal {
     /// A journal for results that are not kept.
     pub fn in_memory() -> Journal {
-        let (storage, runs) = (Box::new(Cursor::new(Vec::new())), BTreeMap::new());
         Journal {
-            storage,
+            storage: Arc::new(Mutex::new(Cursor::new(Vec::new()))),
             path: None,
-            runs,
+            runs: Arc::default(),
             end: 0,
             seed: 0,
             lost_bytes: 0,
@@ -99,7 +99,8 @@ impl Journal {
             let written = file.rewind().and_then(|()| file.write_all(&header));
             written.map_err(failed)?;
             let mut journal = Journal::in_memory();
-            (journal.storage, journal.path) = (Box::new(file), Some(path.to_path_buf()));
+            journal.storage = Arc::new(Mutex::new(file));
+            journal.path = Some(path.to_path_buf());
             (journal.end, journal.seed) = (header.len() as u64, seed);
             return Ok(Some(journal));
         }
@@ -163,19 +164,28 @@ impl Journal {
             end += block_length(&content);
         }
         drop(reader);
-        let (storage, path, lost_bytes) =
-            (Box::new(file), Some(path.to_path_buf()), length.saturating_sub(end));
         let journal = Journal {
-            storage,
-            path,
-            runs,
+            storage: Arc::new(Mutex::new(file)),
+            path: Some(path.to_path_buf()),
+            runs: Arc::new(Mutex::new(runs)),
             end,
             seed,
-            lost_bytes,
+            lost_bytes: length.saturating_sub(end),
             is_writer: false,
             has_foreign_runs: true,
         };
         Ok(Some((header, shard, journal)))
+    }
+
+    /// A second handle, with which another thread can read the runs while more are added.
+    pub fn reader(&self) -> Journal {
+        Journal {
+            storage: Arc::clone(&self.storage),
+            path: self.path.clone(),
+            runs: Arc::clone(&self.runs),
+            is_writer: false,
+            ..*self
+        }
     }
 
     /// Whether the runs are in a file.
@@ -189,13 +199,13 @@ impl Journal {
     }
 
     /// The finished runs, in order.
-    pub fn runs(&self) -> impl ExactSizeIterator<Item = RunId> {
-        self.runs.keys().copied()
+    pub fn runs(&self) -> impl ExactSizeIterator<Item = RunId> + use<> {
+        Vec::from_iter(lock(&self.runs).keys().copied()).into_iter()
     }
 
     /// Whether a run is finished.
-    pub(crate) fn contains(&self, id: RunId) -> bool {
-        self.runs.contains_key(&id)
+    pub fn contains(&self, id: RunId) -> bool {
+        lock(&self.runs).contains_key(&id)
     }
 
     /// The number of bytes at the end of the file that were incomplete or damaged when it was
@@ -213,12 +223,11 @@ impl Journal {
 
     fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
         let block = encode_block(content, self.seed).0;
-        let written = self
-            .storage
-            .seek(SeekFrom::Start(self.end))
-            .and_then(|_| self.storage.write_all(&block));
+        let mut storage = lock(&self.storage);
+        let written =
+            storage.seek(SeekFrom::Start(self.end)).and_then(|_| storage.write_all(&block));
         written.map_err(|error| self.error("write", &error))?;
-        self.runs.insert(id, self.end);
+        lock(&self.runs).insert(id, self.end);
         self.end += block.len() as u64;
         Ok(())
     }
@@ -250,9 +259,10 @@ impl Journal {
     }
 
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
-        let position = self.runs.get(&id).copied().unwrap_or(self.end);
-        let found = self.storage.seek(SeekFrom::Start(position));
-        let block = found.and_then(|_| read_block(&mut self.storage, self.seed));
+        let position = lock(&self.runs).get(&id).copied().unwrap_or(self.end);
+        let mut storage = lock(&self.storage);
+        let found = storage.seek(SeekFrom::Start(position));
+        let block = found.and_then(|_| read_block(&mut *storage, self.seed));
         let content = block.and_then(|block| block.map(|(content, _)| content).ok_or_else(damaged));
         Ok(content.map_err(|error| self.error("read", &error))?)
     }
@@ -261,7 +271,7 @@ impl Journal {
     /// results there.
     pub fn import(&mut self, other: &mut Journal) -> Result<(), Error> {
         self.has_foreign_runs = true;
-        for id in other.runs().collect::<Vec<_>>() {
+        for id in other.runs() {
             let content = other.content(id)?;
             if !self.contains(id) {
                 self.add_content(id, &content)?;
@@ -287,7 +297,7 @@ impl Journal {
     ) -> Result<(), Error> {
         let (header, seed) = encode_header(experiment, Shard::ALL)?;
         to.write_all(&header)?;
-        for id in self.runs().collect::<Vec<_>>() {
+        for id in self.runs() {
             to.write_all(&encode_block(&self.content(id)?, seed).0)?;
         }
         Ok(to.flush()?)
@@ -309,7 +319,8 @@ impl Drop for Journal {
     /// Deletes a file without runs. This happens while it is still locked, so that a waiting
     /// process does not use it.
     fn drop(&mut self) {
-        if let (Some(path), true, true) = (&self.path, self.is_writer, self.runs.is_empty()) {
+        if let (Some(path), true, true) = (&self.path, self.is_writer, lock(&self.runs).is_empty())
+        {
             files::delete(path);
         }
     }
@@ -350,7 +361,7 @@ fn block_length(content: &[u8]) -> u64 {
 }
 
 /// Reads the content of a block and its checksum; `None` if it is incomplete or damaged.
-fn read_block(from: &mut impl Read, seed: u32) -> io::Result<Option<(Vec<u8>, u32)>> {
+fn read_block(from: &mut dyn Read, seed: u32) -> io::Result<Option<(Vec<u8>, u32)>> {
     let mut start = Vec::new();
     from.take(8).read_to_end(&mut start)?;
     let Ok([a, b, c, d, checksum @ ..]) = <[u8; 8]>::try_from(start) else { return Ok(None) };

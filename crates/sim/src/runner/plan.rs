@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hbsim_base::config::{Document, InputFile, InputFiles};
 use hbsim_base::error::Error;
+use hbsim_base::units::sort_by_number;
 use hbsim_engine::outcome::Digest;
 use hbsim_engine::simulation::RunDetails;
 
 use super::execute::{lock, on_threads};
-use super::{RunId, Shard};
+use super::{Journal, RunId, Shard};
 use crate::cost::{DetectorCost, RunCost};
 use crate::scenario::Scenario;
 use crate::single_run::MAX_TOGETHER;
@@ -104,6 +105,9 @@ enum TrafficKey {
 
 /// The number of cells that a thread reads at a time.
 const CELLS_PER_STEP: u64 = 64;
+/// A larger sweep is simulated part by part, because its scenarios stay in memory between their
+/// runs. No table has room for so many rows.
+const CELLS_AT_ONCE: usize = 1024;
 
 impl Plan {
     /// Plans a list of scenarios.
@@ -155,8 +159,6 @@ impl Plan {
         let traffic = |cell: &u32| summaries[*cell as usize].traffic;
         let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
         by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
-        // Order the groups by their first cells, so that the results appear roughly in the order of
-        // the cells.
         let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
         let mut groups: Vec<&[u32]> =
             same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
@@ -261,6 +263,17 @@ impl Plan {
         }
     }
 
+    /// The scenarios of all cells in a group.
+    pub fn scenarios_of(&self, group: u32) -> Result<Vec<Scenario>, Error> {
+        self.cells_in_group(group).iter().map(|cell| self.scenario(*cell)).collect()
+    }
+
+    /// Whether all runs of a cell are in the journal.
+    pub fn is_finished(&self, cell: u32, journal: &Journal) -> bool {
+        (0..self.replications(self.group_of(cell)))
+            .all(|run| journal.contains(self.run_id(cell, run)))
+    }
+
     /// The position of a cell in the product of all axes.
     pub(crate) fn combination_of(&self, cell: u32) -> u32 {
         self.cells[cell as usize].combination.position
@@ -296,14 +309,17 @@ impl Plan {
         &self.groups[group as usize].cost
     }
 
-    /// The estimated time for all runs of a group.
-    pub fn seconds(&self, group: u32, threads: usize) -> f64 {
-        self.cost(group).seconds(self.replications(group), threads)
+    /// The estimated messages in all runs of a group.
+    pub fn messages(&self, group: u32) -> f64 {
+        self.cost(group).messages * f64::from(self.replications(group))
     }
 
-    /// The estimated time for all groups on one thread.
-    pub fn total_seconds(&self) -> f64 {
-        (0..self.groups()).map(|group| self.seconds(group, 1)).sum()
+    /// The groups that have runs, those with the fewest messages in a run first.
+    pub fn cheapest_first(&self) -> Vec<u32> {
+        let mut groups =
+            Vec::from_iter((0..self.groups()).filter(|group| self.replications(*group) > 0));
+        sort_by_number(&mut groups, |group| self.cost(*group).messages);
+        groups
     }
 
     /// What the runs keep besides their counts.
@@ -311,10 +327,19 @@ impl Plan {
         self.details
     }
 
-    /// All simulations, group by group.
-    pub fn units(&self) -> impl Iterator<Item = WorkUnit> {
-        (0..self.groups())
-            .flat_map(|group| (0..self.replications(group)).map(move |run| WorkUnit { group, run }))
+    /// All simulations: the first run of each group, then the second, and so on. So all cells have a
+    /// first result early.
+    pub fn units(&self) -> impl Iterator<Item = WorkUnit> + use<> {
+        let largest = self.groups.iter().map(|group| group.cells.len()).max().unwrap_or(1);
+        let mut units = Vec::new();
+        for groups in self.cheapest_first().chunks(CELLS_AT_ONCE / largest) {
+            let start = units.len();
+            for group in groups.iter().copied() {
+                units.extend((0..self.replications(group)).map(|run| WorkUnit { group, run }));
+            }
+            units[start..].sort_by_key(|unit| unit.run);
+        }
+        units.into_iter()
     }
 
     /// The shard, out of `count`, that executes a unit.

@@ -90,8 +90,8 @@ def compare(
 
     hbsim.compare("same-heartbeats/timeout", "same-heartbeats/chen", nodes=50)
 
-    With `topologies`, one scenario gets each of them, at its own median detection time and at twice that. The first
-    row is the scenario itself. `True` stands for the usual four. `tables["curves"]` has further detection times.
+    With `topologies`, one scenario gets each of them, at its own mean detection time. The first
+    row is the scenario itself. `True` stands for the usual four.
 
     hbsim.compare("which-topology", topologies=["centralized", "swim"], nodes=30)
     """

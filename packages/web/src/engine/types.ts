@@ -134,8 +134,8 @@ export interface Description {
   nodes: number;
   swept: string[];
   faults: number;
-  time_s: number;
-  first_cell_time_s: number;
+  messages: number;
+  first_cell_messages: number;
   numbers: Record<string, number>;
   parameters: Parameter[];
 }

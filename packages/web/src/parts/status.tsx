@@ -4,12 +4,9 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Asked } from "../engine/hooks";
 import type { Answer, Description } from "../engine/types";
-import { formatDuration } from "./words";
 
-/** The page asks before anything that takes longer. */
-const MAX_UNASKED_SECONDS = 5;
-/** About how much slower the engine is in a browser. */
-const SLOWDOWN = 2.5;
+/** The page asks before it simulates more messages. So many take seconds with a monitor, and minutes in gossip. */
+const MAX_UNASKED_MESSAGES = 20e6;
 
 export function Failures({ of }: { of: Asked<unknown>[] }) {
   const failure = of.find((asked) => asked.failure)?.failure;
@@ -60,13 +57,16 @@ export function Result<T>({ asked, children }: { asked: Asked<T>; children: (res
 }
 
 /** Whether what is described may be simulated, and else the question for the visitor. */
-export function usePermission(described: Asked<Answer<Description>>, time: "time_s" | "first_cell_time_s" = "time_s") {
-  const [allowedSeconds, setAllowedSeconds] = useState(MAX_UNASKED_SECONDS);
-  const seconds = (described.fresh?.data[time] ?? 0) * SLOWDOWN;
-  const question = seconds > allowedSeconds && (
+export function usePermission(
+  described: Asked<Answer<Description>>,
+  count: "messages" | "first_cell_messages" = "messages",
+) {
+  const [allowed, setAllowed] = useState(MAX_UNASKED_MESSAGES);
+  const messages = described.fresh?.data[count] ?? 0;
+  const question = messages > allowed && (
     <p class="warning" role="status">
-      This takes about {formatDuration(seconds, 2)} here.{" "}
-      <button type="button" onClick={() => setAllowedSeconds(1.5 * seconds)}>
+      This simulates {Math.round(messages / 1e6).toLocaleString("en")} million messages, which can take a while.{" "}
+      <button type="button" onClick={() => setAllowed(1.5 * messages)}>
         Simulate it
       </button>
     </p>

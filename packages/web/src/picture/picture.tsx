@@ -36,7 +36,7 @@ export function Picture(props: Props) {
   const { link } = props;
   const scenario = { ...props.scenario, replications: 1 };
   const described = useAnswer<Description>(quick, { describe: { scenario } });
-  const { isAllowed, question } = usePermission(described, "first_cell_time_s");
+  const { isAllowed, question } = usePermission(described, "first_cell_messages");
   const window = link.window ? link.window.split(",").map(Number) : undefined;
   const replay = useAnswer<Recording>(quick, isAllowed ? { replay: { scenario, window } } : null);
   // Another text can need another scale, so it gets a new player.

@@ -61,7 +61,8 @@ fn a_panic_of_a_protocol_loses_no_finished_run() {
     let error = sweep(&folder, &session::<true>("1")).unwrap_err();
 
     assert!(error.to_string().contains("it is too large"), "{error}");
-    assert_eq!(sweep(&folder, &session::<false>("1")).unwrap(), 3);
+    // The cells take turns, so the first had one run before the second failed.
+    assert_eq!(sweep(&folder, &session::<false>("1")).unwrap(), 1);
 }
 
 #[test]

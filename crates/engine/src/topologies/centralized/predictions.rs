@@ -39,17 +39,9 @@ impl Centralized {
         // From the active monitor to the standbys.
         let announcements = standbys / members;
         let watches = self.monitors.watches_per_member();
-        let heartbeats_to_members = watches - active;
-        // A heartbeat that waits for a reply needs a second timer for the timeout.
-        let timers = if self.ack_timeout.is_some() { 2.0 } else { 1.0 };
 
         Cost {
             messages: watches + replies + announcements,
-            events: timers
-                + active * (1.0 + handled.unwrap_or(0.0))
-                + heartbeats_to_members
-                + replies
-                + 2.0 * announcements,
             timers: if self.ack_timeout.is_some() { 2.0 } else { 0.0 },
             bytes: if self.is_plain() { 0.0 } else { size_of::<Role>() as f64 },
             watches,

@@ -83,7 +83,11 @@ pub(super) enum Follow {
 
 impl Follow {
     fn default_for(context: &TopologyReadContext<'_>) -> Follow {
-        if context.members > Some(1000) && !context.needs_all_verdicts { Follow::Sample } else { Follow::All }
+        if context.members > Some(1000) && !context.needs_all_verdicts {
+            Follow::Sample
+        } else {
+            Follow::All
+        }
     }
 }
 

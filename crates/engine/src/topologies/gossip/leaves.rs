@@ -20,7 +20,8 @@ impl Gossip {
         let alive = risen.without(&state.counters.left());
         if self.avoid == ExcludedPartners::Nobody {
             let followed = context.followed();
-            let is_back = |member| followed.entry_of(member).is_some_and(|entry| alive.contains(entry));
+            let is_back =
+                |member| followed.entry_of(member).is_some_and(|entry| alive.contains(entry));
             state.partners.include_again(is_back);
         }
         for entry in risen.without(&alive).iter() {

@@ -64,10 +64,8 @@ impl Gossip {
             ExchangeMode::PushPull | ExchangeMode::PushPullAck | ExchangeMode::Digests => 2.0,
         };
 
-        // The half event is for timeouts of the table, which are checked every few intervals.
         Cost {
             messages,
-            events: 1.5 + messages,
             timers: 1.0,
             tables: partners * directions,
             table_entries: entries,

@@ -1,7 +1,5 @@
 //! What formulas can say about a hierarchy, and what simulating it costs.
 
-use hbsim_base::units::Span;
-
 use super::uplink::{Reporting, Uplink};
 use super::{Coordinator, Global, Hierarchical};
 use crate::protocol::Cluster;
@@ -44,29 +42,20 @@ impl Hierarchical {
         let (regions, per_region) = (self.regions.len() as f64, f64::from(self.coordinators));
 
         // Costs are per member and heartbeat interval. Reports have an interval of their own.
-        let share = |interval: Span| {
-            self.heartbeat_schedule.interval.seconds() / interval.seconds() / members
-        };
-        let report_share = share(self.uplink.interval);
-        let timeout_share = share(self.uplink.report_timeout());
+        let report_share =
+            self.heartbeat_schedule.interval.seconds() / self.uplink.interval.seconds() / members;
 
         let voters = if self.quorum.needs_votes() { globals } else { 0.0 };
         let votes = voters * (globals - 1.0);
         let reports = (regions * (globals + per_region - 1.0) + votes) * report_share;
         let announcements = regions * (per_region - 1.0) / members;
-        let failover_timers = if per_region > 1.0 { coordinators / members } else { 0.0 };
         let messages = 1.0 + reports + announcements;
 
-        let handled = if self.capacity.is_some() { messages } else { 0.0 };
-        let timers = (coordinators + voters) * report_share
-            + failover_timers
-            + regions * globals * timeout_share;
         let observer_bytes = coordinators * size_of::<Coordinator>() as f64
             + globals * (size_of::<Global>() as f64 + regions * Global::BYTES_PER_REGION);
 
         Cost {
             messages,
-            events: 1.0 + messages + handled + timers,
             timers: (2.0 * coordinators + voters + regions * globals) / members,
             watches: per_region,
             bytes: per_region + observer_bytes / members,

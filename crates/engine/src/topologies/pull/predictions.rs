@@ -30,16 +30,11 @@ impl Pull {
         // If members also probe the monitors, there is twice as much traffic.
         let watches = self.monitors.watches_per_member();
         let standbys = f64::from(self.monitors.standby_count());
-        let received = members * watches / f64::from(self.monitors.active_count());
-        let handled =
-            self.monitors.handled_share(received, self.heartbeat_schedule.interval).unwrap_or(0.0);
         // From the active monitor to the standbys.
         let announcements = standbys / members;
 
         Cost {
             messages: 2.0 * watches + announcements,
-            // A probe has four: its timer, the request, the reply and the timeout.
-            events: (4.0 + handled) * watches + 2.0 * announcements,
             timers: watches,
             bytes: size_of::<Probes>() as f64 * (watches + standbys),
             watches,

@@ -1,0 +1,90 @@
+//! Wherever a job is stopped, its answer so far has the numbers of a plain job with that many runs.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use hbsim_base::config::Assignment;
+
+use super::*;
+use crate::commands::ScenarioInput;
+
+/// Only all four runs together have enough crashes for failed requests per month.
+const SMALL: &str = "duration = '2m'\nreplications = 4\ncluster.nodes = 10\nnetwork.loss = 0.1
+    clients.rate = '10/s'
+    topology = { kind = 'centralized', interval = '1s' }
+    detector = { kind = 'timeout', timeout = '4s' }
+    faults = [{ kind = 'crash', nodes = 'each', mtbf = '6m', for = '20s' }]";
+
+fn requests(runs: Option<u32>) -> [Request; 4] {
+    let scenario = || ScenarioInput { replications: runs, ..ScenarioInput::new("small", SMALL) };
+    let axes = vec![Assignment::new("interval", "500ms,1s"), Assignment::new("timeout", "3s,4s")];
+    let scenarios = vec![scenario().set("topology", "pull").set("name", "pull"), scenario()];
+    [
+        Request::Run { scenario: scenario(), traffic: false },
+        Request::Sweep { scenario: scenario(), axes, filters: Vec::new() },
+        Request::Compare { scenarios, sources: Vec::new() },
+        Request::CompareTopologies { scenario: scenario(), topologies: vec!["pull".to_owned()] },
+    ]
+}
+
+/// The answers after each report of progress.
+fn answers_so_far(request: Request) -> Vec<AnswerSoFar> {
+    let job = Job::prepare(request, &Session::new()).expect("it is valid");
+    let mut answers = Vec::new();
+    for last in 0.. {
+        let calls = AtomicU32::new(0);
+        let session = Session::new().threads(1).on_progress(move |_| {
+            match calls.fetch_add(1, Ordering::Relaxed) < last {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(()),
+            }
+        });
+        let mut workspace = Workspace::new(&session);
+        if job.execute(&mut workspace).is_ok() {
+            break;
+        }
+        answers.extend(job.answer_so_far(
+            &workspace.journal,
+            &[],
+            Detail::Overview,
+            &Session::new(),
+        ));
+    }
+    answers
+}
+
+#[test]
+fn each_row_is_that_of_a_plain_job_and_the_others_are_named() {
+    for (number, request) in requests(None).into_iter().enumerate() {
+        let answers = answers_so_far(request);
+        assert_eq!(BTreeSet::from_iter(answers.iter().map(|one| one.runs)), [1, 2, 3, 4].into());
+
+        for AnswerSoFar { report, runs, unfinished } in answers {
+            let plain = Session::new().answer(&requests(Some(runs))[number]).expect("it is valid");
+            assert!(
+                report.data.rows.iter().all(|row| plain.data.rows.contains(row)),
+                "{}",
+                plain.command
+            );
+            assert_eq!(report.data.rows.len() + unfinished.len(), plain.data.rows.len());
+            if unfinished.is_empty() {
+                assert_eq!(report.to_text(false), plain.to_text(false));
+            }
+        }
+    }
+}
+
+#[test]
+fn the_settings_with_the_fewest_messages_come_first() {
+    let first =
+        requests(None).map(|request| answers_so_far(request).remove(0).unfinished.join(", "));
+    assert_eq!(first, ["", "interval=500ms timeout=3s, interval=500ms timeout=4s", "pull", "pull"]);
+}
+
+#[test]
+fn a_run_that_has_overtaken_an_earlier_one_does_not_count_yet() {
+    let finished = [(0, 0), (0, 1), (0, 3), (1, 0), (1, 1), (1, 2), (2, 1)];
+    let ids = finished.into_iter().map(|(combination, run)| RunId { combination, run });
+    assert_eq!(common_runs(ids), Some(2));
+}

@@ -1,0 +1,52 @@
+//! Estimates how long runs will take on this machine, by timing their beginning.
+
+use std::ops::ControlFlow;
+use std::sync::{Arc, OnceLock};
+
+use hbsim_base::error::Error;
+use hbsim_sim::runner::{Plan, Progress, RunControl, RunDetails};
+use hbsim_sim::single_run::run_together;
+
+/// The first moments say little about the rest, because the nodes and their memory are set up.
+const WARM_UP_S: f64 = 0.1;
+/// Long enough to even out the noise of a busy machine, and too short to feel like waiting.
+const TIMED_S: f64 = 0.2;
+/// Fine enough for the progress in a tiny piece of a very long run.
+const WORK_OF_A_RUN: u64 = 1 << 40;
+
+/// Seconds since any moment. Only the command line has a clock, so no result can depend on one.
+pub(crate) type Clock = fn() -> f64;
+
+/// The seconds that all runs of a group take on one thread.
+pub(super) fn seconds_of(plan: &Plan, group: u32, clock: Clock) -> Result<f64, Error> {
+    let scenarios = plan.scenarios_of(group)?;
+    let runs = plan.replications(group);
+
+    let started = clock();
+    let after_warm_up = OnceLock::new();
+    let estimate = Arc::new(OnceLock::new());
+    let result = Arc::clone(&estimate);
+    let watch = move |Progress { share_done, .. }| {
+        let now = clock() - started;
+        if now < WARM_UP_S {
+            return ControlFlow::Continue(());
+        }
+        let (then, share_then) = *after_warm_up.get_or_init(|| (now, share_done));
+        if now - then < TIMED_S || share_done == share_then {
+            return ControlFlow::Continue(());
+        }
+        _ = result.set((now - then) / (share_done - share_then));
+        ControlFlow::Break(())
+    };
+
+    let control = RunControl::new(Some(Arc::new(watch))).with_work(WORK_OF_A_RUN);
+    control.plan(u64::from(runs) * WORK_OF_A_RUN);
+    for run in 0..runs {
+        if run_together(&Vec::from_iter(&scenarios), None, RunDetails::NONE, run, &control)
+            .is_none()
+        {
+            return estimate.get().copied().ok_or_else(|| control.reason_to_stop());
+        }
+    }
+    Ok(clock() - started)
+}
