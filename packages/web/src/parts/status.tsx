@@ -5,8 +5,8 @@ import { useState } from "preact/hooks";
 import type { Asked } from "../engine/hooks";
 import type { Answer, Description } from "../engine/types";
 
-/** The page asks before it simulates more messages. So many take seconds with a monitor, and minutes in gossip. */
-const MAX_UNASKED_MESSAGES = 20e6;
+/** The page asks before it simulates more messages. Those to a monitor mostly take the engine's fast path. */
+const MAX_UNASKED_MESSAGES = { withMonitor: 100e6, without: 20e6 };
 
 export function Failures({ of }: { of: Asked<unknown>[] }) {
   const failure = of.find((asked) => asked.failure)?.failure;
@@ -61,9 +61,10 @@ export function usePermission(
   described: Asked<Answer<Description>>,
   count: "messages" | "first_cell_messages" = "messages",
 ) {
-  const [allowed, setAllowed] = useState(MAX_UNASKED_MESSAGES);
+  const [allowed, setAllowed] = useState(0);
   const messages = described.fresh?.data[count] ?? 0;
-  const question = messages > allowed && (
+  const limit = MAX_UNASKED_MESSAGES[described.fresh?.data.numbers["topology.monitors"] ? "withMonitor" : "without"];
+  const question = messages > Math.max(limit, allowed) && (
     <p class="warning" role="status">
       This simulates {Math.round(messages / 1e6).toLocaleString("en")} million messages, which can take a while.{" "}
       <button type="button" onClick={() => setAllowed(1.5 * messages)}>
