@@ -25,6 +25,8 @@ const OTHER_TIMEOUTS: [f64; 4] = [0.5, 0.75, 1.5, 2.0];
 const MANY_HEARTBEATS: f64 = 1000.0;
 /// Beyond them, tables that need more messages than this are refused, because they take minutes.
 const MOST_MESSAGES: f64 = 5e8;
+/// On the fast path, about this many times more messages take as long.
+const WITH_FAST_PATH: f64 = 4.0;
 
 /// The settings that may be tried, and the goals.
 pub(crate) struct Question {
@@ -176,7 +178,10 @@ fn check_length_of_trials(scenario: &Scenario, goals: &Goals) -> Result<(), Erro
     let fault = goals.longest_fault().unwrap_or_default().seconds();
     let wait = scale.longest_timeout.max(fault);
     let heartbeats = wait / scale.gap;
-    if heartbeats < MANY_HEARTBEATS || Trials::messages_of_table(scenario, wait) < MOST_MESSAGES {
+    let has_fast_path =
+        scenario.topology_properties().speed.has_exchanges && scenario.restart_policy().is_none();
+    let most_messages = MOST_MESSAGES * if has_fast_path { WITH_FAST_PATH } else { 1.0 };
+    if heartbeats < MANY_HEARTBEATS || Trials::messages_of_table(scenario, wait) < most_messages {
         return Ok(());
     }
 
