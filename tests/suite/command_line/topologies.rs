@@ -56,7 +56,7 @@ fn each_row_has_the_same_crashes_its_detection_time_and_a_command_that_repeats_i
         let kind = row.text("topology");
         assert_eq!(row.text("crashes"), own.first().text("crashes"), "{kind}");
         let [goal, found] =
-            [own.first(), row].map(|row| row.number("detection_s_p50").expect("a time"));
+            [own.first(), row].map(|row| row.number("detected_s_mean").expect("a time"));
         assert!((found / goal - 1.0).abs() <= 0.05, "{kind}: {found}");
 
         let command = row.text("command").replace('\'', "");

@@ -137,7 +137,11 @@ fn a_printed_sweep_can_be_simulated_without_its_file() {
 #[test]
 fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
     let folder = TestFolder::new("answer-so-far");
-    let child = folder.start("sweep small.toml --replications 10000 --threads 1 --out out");
+    let start = |options| {
+        let mut command = folder.command(&format!("sweep small.toml {options}"));
+        command.stdout(Stdio::piped()).spawn().expect("hbsim can be started")
+    };
+    let child = start("--replications 10000 --threads 1 --out out");
     while folder.runs("out.journal") < super::RUNS {
         sleep(Duration::from_millis(1));
     }
@@ -148,5 +152,5 @@ fn a_pipe_gets_the_answer_so_far_with_the_option_that_repeats_it() {
     assert!(output.code == Some(130) && mark.starts_with("Interrupted after "), "{mark}");
     let (_, option) =
         mark.trim_end_matches(" repeats these numbers.").split_once("; ").expect(mark);
-    assert_eq!(answer, folder.hbsim_ok(&format!("sweep small.toml {option}")).stdout);
+    assert_eq!(answer, wait(start(option)).stdout);
 }
