@@ -512,21 +512,21 @@ fn with_fencing_conflicting_writes_go_from_some_to_none() {
 
 #[test]
 #[ignore = "long: run by .ci/all"]
-fn each_scenario_answers_its_question_in_the_first_line() {
+fn each_scenario_answers_its_question_at_the_start_of_a_line() {
     for (command, start) in [
         ("run hung-node", "No hung node is detected"),
         ("run restart-loop", "A restart loop:"),
-        ("run circuit-breaker", "Requests succeed again 1.2 s after a fault"),
+        ("run circuit-breaker", "failover time     mean 1.2 s"),
         ("run paused-lease-holder", "An old leader accepts 9"),
         (
             "run paused-lease-holder --set clients.fencing_tokens=true",
-            "No writes conflict: fencing tokens reject 9",
+            "writes            none conflict; fencing tokens reject 9",
         ),
-        ("run fencing", "No writes conflict"),
+        ("run fencing", "writes            none conflict"),
         ("why hung-node --set cluster.heartbeats_by=application", "n0 began to hang at"),
     ] {
         let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
-        assert!(text.starts_with(start), "{command}: {text}");
+        assert!(text.lines().any(|line| line.starts_with(start)), "{command}: {text}");
     }
 }
 

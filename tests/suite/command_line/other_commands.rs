@@ -359,11 +359,11 @@ fn the_help_of_a_command_begins_with_the_everyday_options() {
 #[test]
 #[ignore = "long: run by .ci/all"]
 fn more_details_are_only_offered_if_there_are_some() {
-    for (arguments, last_line) in [
-        (["run", "game"], "More with --all, charts with --report FILE.html."),
-        (["tune", "etcd-lease"], "Charts with --report FILE.html."),
-    ] {
-        assert_eq!(hbsim_ok(&arguments).stdout.lines().last(), Some(last_line));
+    for [command, scenario] in [["run", "game"], ["tune", "mqtt"]] {
+        let text = hbsim_ok(&[command, scenario]).stdout;
+        assert!(hbsim_ok(&[command, scenario, "--all"]).stdout.len() > text.len());
+        let last_line = "More with --all, charts with --report FILE.html.";
+        assert_eq!(text.lines().last(), Some(last_line));
     }
 }
 
