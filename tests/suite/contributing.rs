@@ -15,7 +15,7 @@ const RECIPES: [(&str, &str); 2] =
     [("CONTRIBUTING.md", "Adding a topology"), ("CONTRIBUTING.md", "Adding other parts")];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 9] = [
+const SOURCES: [&str; 10] = [
     "Cargo.toml",
     "Cargo.lock",
     "build.rs",
@@ -23,6 +23,7 @@ const SOURCES: [&str; 9] = [
     "crates",
     "tests/support",
     "scenarios",
+    "docs/reference",
     "examples",
     "tests/suite/main.rs",
 ];
