@@ -97,7 +97,8 @@ impl RunReport<'_> {
                 self.value(Metric::DetectionAllMean)?,
             )
         {
-            let (first, all) = (time(Metric::DetectionFirstMean)?, time(Metric::DetectionAllMean)?);
+            let first = time(Metric::DetectionFirstMean)?;
+            let all = time(Metric::DetectionAllMean)?;
             format!("Mean time until a crash is known: {first} to one observer, {all} to all")
         } else {
             return None;
