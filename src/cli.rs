@@ -115,9 +115,18 @@ enum Command {
     Shard(Box<shard::ShardArguments>),
 }
 
+/// Enough to read the arguments and a scenario, with the stack of a second thread.
+const BYTES_TO_START: f64 = 4e6;
+
 /// The whole command line of hbsim, with the protocols of this session. Runs the command in the
 /// arguments of the program, and returns its exit code.
 pub fn main(session: Session) -> ExitCode {
+    // An allocation that fails aborts the process, and runs only check their memory much later.
+    if hbsim_sim::runner::free_address_space().is_some_and(|bytes| bytes < BYTES_TO_START) {
+        let error = Error::system("there is too little memory to start");
+        return ExitCode::from(fail(&error.with_help("raise the limit of ulimit -v")));
+    }
+
     let arguments = parse_arguments();
     signals::report_system_limits();
     // A panic is reported like any other error. Only authors of a protocol want to see its line.

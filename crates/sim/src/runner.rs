@@ -15,7 +15,7 @@ pub use hbsim_engine::simulation::RunDetails;
 pub use cell_result::missing_runs;
 pub use execute::{Runner, lock, on_threads};
 pub use journal::{Journal, JournalHeader, RunId, encode_block};
-pub use memory::available_memory;
+pub use memory::{available_memory, free_address_space};
 pub(crate) use plan::WorkUnit;
 pub use plan::{Plan, Row};
 pub use plausibility::is_plausible;

@@ -9,6 +9,18 @@ pub fn available_memory() -> f64 {
     available_memory_in(Path::new("/"))
 }
 
+/// The bytes that `ulimit -v` still allows, if it sets a limit.
+pub fn free_address_space() -> Option<f64> {
+    free_address_space_in(Path::new("/"))
+}
+
+fn free_address_space_in(root: &Path) -> Option<f64> {
+    let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
+    let limit = number_after("Max address space", &read("proc/self/limits"))?;
+    let used = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0) * 1024.0;
+    Some(limit - used)
+}
+
 /// The names of the files in a control group: the limit, the usage, and the part of it that is only
 /// a cache.
 const GROUP_FILES: [[&str; 3]; 2] = [
@@ -22,9 +34,7 @@ fn available_memory_in(root: &Path) -> f64 {
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
     let mut available =
         vec![number_after("MemAvailable:", &read("proc/meminfo")).map(|kib| kib * 1024.0)];
-    let address_space = number_after("Max address space", &read("proc/self/limits"));
-    let used = number_after("VmSize:", &read("proc/self/status")).unwrap_or(0.0) * 1024.0;
-    available.push(address_space.map(|limit| limit - used));
+    available.push(free_address_space_in(root));
     for line in read("proc/self/cgroup").lines() {
         let mut parts = line.splitn(3, ':').skip(1);
         let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { continue };
