@@ -590,7 +590,11 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
                 serde_json::from_str::<Value>(&output.stdout).expect(&output.stderr)
             });
             // `tune` does not call the loss of a monitor harmless if its own trials show harm.
-            if is_of_observer && review["current"]["harmful_takeovers"].as_f64() > Some(0.0) {
+            let (built_in, set) = preset.built_in(name, &preset.settings[&setting].set);
+            let tried = scenario(built_in, &set);
+            let is_replaced = is_of_observer
+                && tried.monitor_replaced_after().is_some_and(|limit| length_s >= limit.seconds());
+            if is_replaced && review["current"]["harmful_takeovers"].as_f64() > Some(0.0) {
                 continue;
             }
             // There is no figure for a fault that the preset does not simulate.
@@ -602,9 +606,13 @@ fn no_recorded_fault_does_harm_that_tune_calls_survived() {
                 let harmed = samples.iter().filter(|sample| sample.dead_s.is_some()).count();
                 let share = clopper_pearson(harmed as f64, samples.len() as f64, 0.025);
                 // The answer for such a preset names the faults that have broken its limits.
-                let is_named = scenario(preset.built_in(name, &[]).0, &[])
-                    .note_on(Affected::Survival)
-                    .is_some_and(|note| note.contains(&format!("of {length_s} s")));
+                let note = tried.note_on(Affected::Survival).unwrap_or_default();
+                let is_named = match fault {
+                    "slow" => ["delay", "one", "round trips"]
+                        .iter()
+                        .any(|noun| note.contains(&format!("{noun} of {length_s} s"))),
+                    _ => note.contains(&format!("{fault}s of {length_s} s")),
+                };
                 broken.extend((share.low > 0.02 && !is_named).then(|| {
                     format!("{title}: {harmed} of {}, but {survived:?} s", samples.len())
                 }));

@@ -395,9 +395,14 @@ impl Recommendation {
         let roles = ["random:1", "leader", "m0", "g0", "c-east-0", "c-0-0"].into_iter();
         // `tune` gives the loss of a monitor that has a successor a row of its own.
         let admits_harm = self.json["harmful_takeovers"].as_f64() > Some(0.0);
+        let advised = self.scenario(&self.generated, "");
+        let length_for_monitor = match advised.and_then(|one| one.monitor_replaced_after()) {
+            Some(limit) if admits_harm => length.min((1.0 - TIME_TOLERANCE) * limit.seconds()),
+            _ => length,
+        };
         roles
-            .filter(|nodes| *nodes != "m0" || !admits_harm)
             .filter_map(|nodes| {
+                let length = if nodes == "m0" { length_for_monitor } else { length };
                 self.harmful_share(&format!("{fault} = '{nodes}'"), length, trials, harm)
             })
             .reduce(f64::max)
